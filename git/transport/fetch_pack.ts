@@ -205,17 +205,19 @@ export class FetchSession {
   }
 
   #commandHead(command: string): Uint8Array[] {
-    const out = [packet(`command=${command}`), packet(`agent=${AGENT}`)];
-    if (this.capabilities.has("object-format")) {
-      out.push(packet(`object-format=${this.objectFormat}`));
-    }
-    if (this.capabilities.has("server-option")) {
-      for (const option of this.#serverOptions) out.push(packet(`server-option=${option}`));
-    } else if (this.#serverOptions.length > 0) {
+    if (this.#serverOptions.length > 0 && !this.capabilities.has("server-option")) {
       throw new GitError("protocol", "Cannot send server options: the server does not accept them");
     }
-    out.push(DELIMITER);
-    return out;
+
+    return [
+      ...keywordLines("=", {
+        "command": command,
+        "agent": AGENT,
+        "object-format": this.capabilities.has("object-format") ? this.objectFormat : undefined,
+        "server-option": this.#serverOptions,
+      }),
+      DELIMITER,
+    ];
   }
 
   /** Refs of the other side whose names start with one of some prefixes; all without any. */
@@ -225,16 +227,14 @@ export class FetchSession {
         ? [...this.#refs]
         : this.#refs.filter((ref) => prefixes.some((prefix) => ref.name.startsWith(prefix)));
     }
-    const parts = this.#commandHead("ls-refs");
-    parts.push(packet("peel\n"), packet("symrefs\n"));
-    if ((this.capabilities.get("ls-refs") ?? "").split(" ").includes("unborn")) {
-      parts.push(packet("unborn\n"));
-    }
+
+    const extras = this.capabilities.get("ls-refs")?.match(/(?<!\S)unborn(?!\S)/) ?? [];
     // Many prefixes are worse than none.
-    if (prefixes.length < 65536) {
-      for (const prefix of new Set(prefixes)) parts.push(packet(`ref-prefix ${prefix}\n`));
-    }
-    parts.push(FLUSH);
+    const filters = new Set(
+      prefixes.length < 65536 ? prefixes.map((prefix) => `ref-prefix ${prefix}`) : [],
+    );
+    const lines = [...filters, "peel", "symrefs", ...extras].map((line) => packet(`${line}\n`));
+    const parts = [...this.#commandHead("ls-refs"), ...lines, FLUSH];
     const stream = await this.transport.request("git-upload-pack", concatBytes(parts));
     try {
       return await readRefs(stream, this.#maxRefs);
@@ -317,54 +317,59 @@ export class FetchSession {
 
   #startNegotiation(repository: Repository, request: FetchRequest): Negotiator {
     const store = repository.objects;
-    const plain = request.cloning || request.noNegotiation;
-    const negotiator = new Negotiator(store, plain ? "noop" : request.negotiation);
-    if (plain || request.negotiation === "noop") return negotiator;
-    const deepen = cutsHistory(request);
-    for (const ref of request.remoteRefs ?? []) {
-      if (ref.id === undefined || deepen || !store.hasLocally(ref.id)) continue;
-      const commit = peelTo(store, ref.id, "commit");
-      if (commit !== undefined) negotiator.offerAlone(commit);
-    }
-    const tips = request.haveTips ??
-      repository.refs.list().filter((ref) => !ref.broken).map((ref) => ref.id);
-    for (const id of tips) {
-      const commit = store.has(id) ? peelTo(store, id, "commit") : undefined;
-      if (commit !== undefined) negotiator.startFrom(commit);
+    const algorithm = request.cloning || request.noNegotiation ? "noop" : request.negotiation;
+    const negotiator = new Negotiator(store, algorithm);
+    if (algorithm === "noop") return negotiator;
+
+    // A fetch that moves the ends of history cannot take what is below a shared ref for granted.
+    const theirs = cutsHistory(request) ? [] : request.remoteRefs ?? [];
+    const shared = new Set(theirs.flatMap(({ id }) => id && store.hasLocally(id) ? id : []));
+    const ours = request.haveTips ??
+      repository.refs.list().flatMap(({ id, broken }) => broken ? [] : id);
+
+    for (const id of new Set([...shared, ...ours.filter((id) => store.has(id))])) {
+      const commit = peelTo(store, id, "commit");
+      if (commit === undefined) continue;
+      if (shared.has(id)) negotiator.offerAlone(commit);
+      else negotiator.startFrom(commit);
     }
     return negotiator;
   }
 
-  #shallowLines(state: FetchState): Uint8Array[] {
-    const { request, own } = state;
-    const out = own.map((id) => packet(`shallow ${id}`));
-    if ((request.depth ?? 0) > 0) {
-      out.push(packet(`deepen ${request.depth}`));
-      if (request.relative && this.version === 2) out.push(packet("deepen-relative\n"));
-    }
-    if (request.since !== undefined) out.push(packet(`deepen-since ${request.since}`));
-    for (const name of request.not ?? []) out.push(packet(`deepen-not ${name}`));
-    if (state.filtered) out.push(packet(`filter ${request.filter}`));
-    return out;
+  /** The lines that narrow a request, in the order of the grammar in gitprotocol-pack(5). */
+  #limitLines({ request, own, filtered }: FetchState): Uint8Array[] {
+    const { depth = 0, relative } = request;
+    const lines = keywordLines(" ", {
+      "shallow": own,
+      "deepen": depth > 0 ? depth : undefined,
+      "deepen-since": request.since,
+      "deepen-not": request.not,
+      "filter": filtered ? request.filter : undefined,
+    });
+    return relative && depth > 0 && this.version === 2
+      ? [packet("deepen-relative\n"), ...lines]
+      : lines;
   }
 
-  /** The capabilities that versions 0 and 1 ask for: of each row, the first that is offered. */
+  /** The capabilities that versions 0 and 1 ask for: the offered ones that we can use. */
   #chooseCapabilities({ request, filtered }: FetchState): string[] {
-    const mayOmitDone = this.transport.stateless && this.supports("multi_ack_detailed");
-    const wishes = [
-      ["multi_ack_detailed", "multi_ack"],
-      mayOmitDone ? ["no-done"] : [],
-      ["side-band-64k", "side-band"],
-      ...packFeatures(request).map((feature) => [feature]),
-      request.relative ? ["deepen-relative"] : [],
-      filtered ? ["filter"] : [],
-    ];
-    const values = { "object-format": this.objectFormat, "agent": AGENT };
-    return [
-      ...wishes.flatMap((row) => row.find((name) => this.supports(name)) ?? []),
-      ...Object.entries(values).filter(([name]) => this.supports(name))
-        .map(([name, value]) => `${name}=${value}`),
-    ];
+    const usable = new Set([
+      ...packFeatures(request),
+      "multi_ack",
+      "multi_ack_detailed",
+      "side-band",
+      "side-band-64k",
+    ]);
+    if (filtered) usable.add("filter");
+    if (request.relative) usable.add("deepen-relative");
+    if (this.supports("side-band-64k")) usable.delete("side-band");
+    if (this.supports("multi_ack_detailed")) {
+      usable.delete("multi_ack");
+      if (this.transport.stateless) usable.add("no-done");
+    }
+
+    return [...usable, `agent=${AGENT}`, `object-format=${this.objectFormat}`]
+      .filter((word) => this.supports(word.split("=", 1)[0]!)).sort();
   }
 
   /** Asks for the wanted objects in the server's version of the protocol, and stores them. */
@@ -374,7 +379,7 @@ export class FetchSession {
     const capabilities = isV2 ? [] : this.#chooseCapabilities(state);
     const wants = [...new Set(request.wants)]
       .map((id, at) => packet(`${["want", id, ...at === 0 ? capabilities : []].join(" ")}\n`));
-    const limits = this.#shallowLines(state);
+    const limits = this.#limitLines(state);
     const features = packFeatures(request).map((feature) => packet(feature));
 
     const setup = {
@@ -490,6 +495,16 @@ function packFeatures({ quiet, includeTags }: FetchRequest): string[] {
     ...includeTags ? ["include-tag"] : [],
     "ofs-delta",
   ];
+}
+
+/** A packet for each value of each keyword. */
+function keywordLines(
+  separator: string,
+  values: Record<string, ByteString | number | readonly ByteString[] | undefined>,
+): Uint8Array[] {
+  return Object.entries(values).flatMap(([keyword, given = []]) =>
+    [given].flat().map((value) => packet(keyword + separator + value))
+  );
 }
 
 /** Most refs of the other side unless the options say otherwise. */

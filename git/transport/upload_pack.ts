@@ -142,19 +142,37 @@ export function advertise(
     service === "git-upload-pack" || ref.name !== "HEAD"
   );
   const head = refs.find((ref) => ref.name === "HEAD");
-  const capabilities = service === "git-upload-pack"
-    ? `multi_ack thin-pack side-band side-band-64k ofs-delta shallow deepen-since deepen-not deepen-relative no-progress include-tag multi_ack_detailed${
-      options.stateless === false ? "" : " no-done"
-    }${options.allow === undefined || options.allow.tips ? " allow-tip-sha1-in-want" : ""}${
-      options.allow === undefined || options.allow.reachable ? " allow-reachable-sha1-in-want" : ""
-    }${head?.symbolic === undefined ? "" : ` symref=HEAD:${head.symbolic}`}${
-      options.filter === false ? "" : " filter"
-    } object-format=${algorithm.name} agent=${AGENT}`
-    : `report-status delete-refs side-band-64k quiet${
-      options.push?.atomic === false ? "" : " atomic"
-    } ofs-delta${
-      options.push?.options ? " push-options" : ""
-    } object-format=${algorithm.name} agent=${AGENT}`;
+  const { allow = { reachable: true, tips: true }, push } = options;
+  const offers = service === "git-upload-pack"
+    ? {
+      "allow-reachable-sha1-in-want": allow.reachable,
+      "allow-tip-sha1-in-want": allow.tips,
+      "deepen-not": true,
+      "deepen-relative": true,
+      "deepen-since": true,
+      "filter": options.filter !== false,
+      "include-tag": true,
+      "multi_ack": true,
+      "multi_ack_detailed": true,
+      "no-done": options.stateless !== false,
+      "no-progress": true,
+      "shallow": true,
+      "side-band": true,
+      [`symref=HEAD:${head?.symbolic}`]: head?.symbolic !== undefined,
+      "thin-pack": true,
+    }
+    : {
+      "atomic": push?.atomic !== false,
+      "delete-refs": true,
+      "push-options": push?.options,
+      "quiet": true,
+      "report-status": true,
+    };
+  const capabilities = Object.entries(offers).flatMap(([name, isOn]) => isOn ? name : [])
+    .concat("ofs-delta", "side-band-64k", `object-format=${algorithm.name}`, `agent=${AGENT}`).join(
+      " ",
+    );
+
   const parts: Uint8Array[] = [];
   if (version === 1) parts.push(packet("version 1\n"));
   if (refs.length === 0) parts.push(packet(`${algorithm.zero} capabilities^{}\0${capabilities}\n`));

@@ -53,24 +53,19 @@ function normalisePort(text: string, scheme: string): string {
 }
 
 function normalisePathAndQuery(text: ByteString): ByteString {
-  const query = /[?#]/.exec(text)?.index ?? text.length;
-  const segments: string[] = [];
-  const given = text.slice(text.startsWith("/") ? 1 : 0, query).split("/");
-  given.forEach((raw, i) => {
-    const segment = normaliseEscapes(raw);
-    const last = i === given.length - 1;
-    if (segment === ".") {
-      if (last && segments.length > 0) segments.push("");
-    } else if (segment === "..") {
-      if (segments.length === 0) {
-        throw new GitError("invalid", "A '..' in the URL leads above its root");
-      }
-      segments.pop();
-      if (last && segments.length > 0) segments.push("");
-    } else segments.push(segment);
-  });
-  const rest = normaliseEscapes(text.slice(query));
-  return `/${segments.join("/")}${rest}`;
+  const { path, query } = /^\/?(?<path>[^?#]*)(?<query>.*)/s.exec(normaliseEscapes(text))!.groups!;
+  // A path that ends in dots names a folder.
+  const segments = path!.replace(/(?:^|\/)\.\.?$/, "$&/").split("/").filter((name) => name !== ".");
+
+  // Read from the end, each `..` cancels one of the names that are still to come.
+  let owed = 0;
+  let kept = "";
+  for (const name of segments.reverse()) {
+    if (name === "..") owed++;
+    else if (owed > 0) owed--;
+    else kept = `/${name}${kept}`;
+  }
+  return owed === 0 ? kept + query : invalid("A '..' in the URL leads above its root");
 }
 
 /** Parses a URL. With `globs`, its host may have `*`. Throws `GitError` ("invalid"). */
