@@ -110,10 +110,10 @@ export class ObjectChecker {
         found = this.tree(data);
         break;
       case "commit":
-        found = checkCommit(data, this.#algorithm);
+        found = checkFields("commit", data, this.#algorithm);
         break;
       case "tag":
-        found = checkTag(data, this.#algorithm);
+        found = checkFields("tag", data, this.#algorithm);
         break;
       case "blob":
         return NO_PROBLEMS;
@@ -279,9 +279,9 @@ export function checkObject(
     case "tree":
       return new ObjectChecker(algorithm).tree(data);
     case "commit":
-      return checkCommit(data, algorithm);
+      return checkFields("commit", data, algorithm);
     case "tag":
-      return checkTag(data, algorithm);
+      return checkFields("tag", data, algorithm);
     case "blob":
       return [];
   }
@@ -309,104 +309,99 @@ const IDENT_GRAMMAR: readonly (readonly [part: RegExp, id: string, message: stri
   [/^[+-]\d{4}$/, "badTimezone", "has a time zone that is not like +0100"],
 ];
 
-/** Takes the header lines of a commit or tag from the top, and collects their problems. */
-class HeaderCheck {
-  readonly problems: FsckProblem[] = [];
-  readonly #lines: ByteString[];
-  readonly #algorithm: HashAlgorithm;
-  #taken = 0;
+/** Returns the problems of the values of all lines with a key. */
+type ValueCheck = (values: ByteString[], key: string, algorithm: HashAlgorithm) => FsckProblem[];
 
-  constructor(text: ByteString, algorithm: HashAlgorithm) {
-    this.#lines = text.split("\n\n", 1)[0]!.replace(/\n$/, "").split("\n");
-    this.#algorithm = algorithm;
-  }
+/** A run of header lines with the same key. */
+interface Field {
+  readonly key: string;
+  readonly repeats?: boolean;
+  /** The problem of an object without such a line. */
+  readonly absent?: readonly [id: string, severity: FsckSeverity];
+  readonly checks: readonly ValueCheck[];
+}
 
-  get isAtEnd(): boolean {
-    return this.#taken === this.#lines.length;
-  }
+function objectIds(id: string): ValueCheck {
+  return (values, key, { hexSize }) =>
+    values.every((value) => isHex(value.toLowerCase(), hexSize))
+      ? []
+      : [problem(id, "error", `the '${key}' line does not hold an object ID`)];
+}
 
-  /** Notes a problem, unless the condition holds. */
-  expect(condition: boolean, id: string, message: string, severity: FsckSeverity = "error"): void {
-    if (!condition) this.problems.push(problem(id, severity, message));
-  }
-
-  /** Takes up to `most` lines with a key, and returns their values. */
-  take(key: string, most = Infinity): ByteString[] {
-    const values: ByteString[] = [];
-    while (values.length < most && this.#lines[this.#taken]?.startsWith(`${key} `)) {
-      values.push(this.#lines[this.#taken++]!.slice(key.length + 1));
+const idents: ValueCheck = (values, key) =>
+  values.flatMap((rest) => {
+    for (const [part, id, message] of IDENT_GRAMMAR) {
+      if (!part.test(rest)) return problem(id, "error", `the '${key}' line ${message}`);
+      rest = rest.replace(part, "");
     }
-    return values;
-  }
+    return [];
+  });
 
-  /** Like `take()`, but it is the problem `id` if there is no such line. */
-  need(key: string, id: string, most = 1, severity: FsckSeverity = "error"): ByteString[] {
-    const values = this.take(key, most);
-    this.expect(values.length > 0, id, `the '${key}' line is missing`, severity);
-    return values;
-  }
+const oneAuthor: ValueCheck = ({ length }) =>
+  length > 1 ? [problem("multipleAuthors", "error", "there is more than one 'author' line")] : [];
 
-  expectIds(values: readonly ByteString[], id: string, key: string): void {
-    const areIds = values.every((value) => isHex(value.toLowerCase(), this.#algorithm.hexSize));
-    this.expect(areIds, id, `the '${key}' line does not hold an object ID`);
-  }
+const tagNames: ValueCheck = (values) =>
+  values.filter((name) => !isRefName(`refs/tags/${name}`))
+    .map((name) => problem("badTagName", "info", `'${name}' cannot be the name of a ref`));
 
-  expectIdents(values: readonly ByteString[], key: string): void {
-    for (let rest of values) {
-      for (const [part, id, message] of IDENT_GRAMMAR) {
-        const match = part.exec(rest);
-        if (match === null) {
-          this.problems.push(problem(id, "error", `the '${key}' line ${message}`));
-          break;
-        }
-        rest = rest.slice(match[0].length);
-      }
-    }
-  }
-}
+const typeNames: ValueCheck = (values) =>
+  values.filter((name) => !isObjectType(name))
+    .map((name) => problem("badType", "error", `'${name}' is not a type of object`));
 
-function headerProblems(text: ByteString): FsckProblem | undefined {
-  const end = text.indexOf("\n\n");
-  const headers = end < 0 ? text : text.slice(0, end + 1);
-  const nul = headers.indexOf("\0");
-  if (nul >= 0) return problem("nulInHeader", "error", `the header has a NUL at byte ${nul}`);
-  if (end < 0 && !text.endsWith("\n")) {
-    return problem("unterminatedHeader", "error", "the header's last line has no end");
-  }
-  return undefined;
-}
+/** The fields that commits and tags begin with, in the order of their formats. */
+const FIELDS: Readonly<Record<"commit" | "tag", readonly Field[]>> = {
+  commit: [
+    { key: "tree", absent: ["missingTree", "error"], checks: [objectIds("badTreeSha1")] },
+    { key: "parent", repeats: true, checks: [objectIds("badParentSha1")] },
+    {
+      key: "author",
+      repeats: true,
+      absent: ["missingAuthor", "error"],
+      checks: [idents, oneAuthor],
+    },
+    { key: "committer", absent: ["missingCommitter", "error"], checks: [idents] },
+  ],
+  tag: [
+    { key: "object", absent: ["missingObject", "error"], checks: [objectIds("badObjectSha1")] },
+    { key: "type", absent: ["missingTypeEntry", "error"], checks: [typeNames] },
+    { key: "tag", absent: ["missingTagEntry", "error"], checks: [tagNames] },
+    { key: "tagger", absent: ["missingTaggerEntry", "info"], checks: [idents] },
+  ],
+};
 
-function checkCommit(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] {
+function checkFields(
+  type: keyof typeof FIELDS,
+  data: Uint8Array,
+  algorithm: HashAlgorithm,
+): FsckProblem[] {
   const text = toByteString(data);
-  const unreadable = headerProblems(text);
-  if (unreadable !== undefined) return [unreadable];
+  // The header is readable up to the first of these.
+  const { 0: stop, index } = /\0|\n\n|\n?$/.exec(text)!;
+  if (stop === "") {
+    return [problem("unterminatedHeader", "error", "the header's last line has no end")];
+  }
+  if (stop === "\0") {
+    return [problem("nulInHeader", "error", `the header has a NUL at byte ${index}`)];
+  }
 
-  const check = new HeaderCheck(text, algorithm);
-  check.expectIds(check.need("tree", "missingTree"), "badTreeSha1", "tree");
-  check.expectIds(check.take("parent"), "badParentSha1", "parent");
-  const authors = check.need("author", "missingAuthor", Infinity);
-  check.expectIdents(authors, "author");
-  check.expect(authors.length < 2, "multipleAuthors", "there is more than one 'author' line");
-  check.expectIdents(check.need("committer", "missingCommitter"), "committer");
-  check.expect(!text.includes("\0"), "nulInCommit", "the message has a NUL", "warn");
-  return check.problems;
-}
+  const lines = text.slice(0, index).split("\n");
+  const problems = FIELDS[type].flatMap(({ key, repeats, absent, checks }) => {
+    const end = lines.findIndex((line, at) => !line.startsWith(`${key} `) || (at > 0 && !repeats));
+    const values = lines.splice(0, end < 0 ? lines.length : end).map((line) =>
+      line.slice(key.length + 1)
+    );
+    return values.length === 0 && absent !== undefined
+      ? problem(...absent, `the '${key}' line is missing`)
+      : checks.flatMap((check) => check(values, key, algorithm));
+  });
 
-function checkTag(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] {
-  const text = toByteString(data);
-  const unreadable = headerProblems(text);
-  if (unreadable !== undefined) return [unreadable];
-
-  const check = new HeaderCheck(text, algorithm);
-  check.expectIds(check.need("object", "missingObject"), "badObjectSha1", "object");
-  const types = check.need("type", "missingTypeEntry");
-  check.expect(types.every(isObjectType), "badType", `'${types[0]}' is not a type of object`);
-  const names = check.need("tag", "missingTagEntry");
-  const isRef = names.every((name) => isRefName(`refs/tags/${name}`));
-  check.expect(isRef, "badTagName", `'${names[0]}' cannot be the name of a ref`, "info");
-  check.expectIdents(check.need("tagger", "missingTaggerEntry", 1, "info"), "tagger");
-  check.expect(check.isAtEnd, "extraHeaderEntry", "a line follows the 'tagger' line", "ignore");
-  return check.problems;
+  if (type === "tag" && lines.length > 0) {
+    problems.push(problem("extraHeaderEntry", "ignore", "a line follows the 'tagger' line"));
+  }
+  if (type === "commit" && text.includes("\0")) {
+    problems.push(problem("nulInCommit", "warn", "the message has a NUL"));
+  }
+  return problems;
 }
 
 /** The largest `.gitattributes` that is read (bytes). */

@@ -161,14 +161,24 @@ class RecentObjects {
     return this.#objects.get(number);
   }
 
+  /** Removes an object, and returns it. */
+  take(number: number): Uint8Array | undefined {
+    const data = this.#objects.get(number);
+    if (this.#objects.delete(number)) this.#size -= data!.length + 128;
+    return data;
+  }
+
+  /** Adds an object, unless it would push many others out. */
   add(number: number, data: Uint8Array): void {
-    if (data.length > this.#limit / 8) return;
+    if (data.length <= this.#limit / 8) this.keep(number, data);
+  }
+
+  /** Adds an object of any size. It stays at least until the next is added. */
+  keep(number: number, data: Uint8Array): void {
     this.#objects.set(number, data);
     this.#size += data.length + 128;
-    while (this.#size > this.#limit) {
-      const [oldest, { length }] = this.#objects.entries().next().value!;
-      this.#objects.delete(oldest);
-      this.#size -= length + 128;
+    while (this.#size > this.#limit && this.#objects.size > 1) {
+      this.take(this.#objects.keys().next().value!);
     }
   }
 }
@@ -422,98 +432,76 @@ class PackIndexer {
     return out;
   }
 
+  /** Works off the deltas that wait. One is ready once its base has an ID. */
   *#resolve(appended: AppendedObject[]): Generator<void, void> {
-    for (let i = 0; i < this.#count; i++) {
-      if (this.#types[i] === 0) continue;
-      const children = this.#takeWaiting(i, undefined);
-      if (children.length > 0) yield* this.#resolveFrom(i, undefined, children);
+    const shelf = new RecentObjects(this.#heldLimit);
+    for (const { type, deltas } of this.#readyDeltas(appended, shelf)) {
+      const ready = deltas.reverse();
+      for (let i; (i = ready.pop()) !== undefined;) {
+        const base = this.#bases[i]!;
+        const source = shelf.take(base) ?? this.#rebuildBaseOf(i);
+        // Deltas with the same base are neighbours in the list.
+        if (ready.length > 0 && this.#bases[ready.at(-1)!] === base) shelf.keep(base, source);
+
+        const data = applyDelta(source, this.#inflate(i), this.#maxSize);
+        this.#finish(i, type, data);
+        const unblocked = this.#takeWaiting(i, undefined);
+        if (unblocked.length > 0) shelf.keep(i, data);
+        for (const delta of unblocked.reverse()) ready.push(delta);
+        if ((i & 31) === 0 && this.#mayPause()) yield;
+      }
     }
+  }
+
+  /** The deltas of each known base. The store is asked only for what the pack has not produced. */
+  *#readyDeltas(
+    appended: AppendedObject[],
+    shelf: RecentObjects,
+  ): Generator<{ type: number; deltas: number[] }> {
+    for (const [i, type] of this.#types.entries()) {
+      if (type !== 0) yield { type, deltas: this.#takeWaiting(i, undefined) };
+    }
+
     const { store } = this.#options;
-    if (store === undefined) return;
-    for (const id of [...this.#waitingById.keys()]) {
-      if (!this.#waitingById.has(id)) continue;
-      const base = store.read(id);
+    for (const id of this.#waitingById.keys()) {
+      const base = store?.read(id);
       if (base === undefined) continue;
+      shelf.keep(BY_ID, base.data);
       appended.push({
         id,
         type: base.type,
         get data() {
-          return mustRead(store, id).data;
+          return mustRead(store!, id).data;
         },
       });
-      yield* this.#resolveFrom(-1, base, this.#takeWaiting(-1, id));
+      yield { type: packTypeNumber(base.type), deltas: this.#takeWaiting(-1, id) };
     }
   }
 
-  /** Resolves everything below an object. What is held of it is bounded, but for the two at work. */
-  *#resolveFrom(
-    root: number,
-    external: GitObject | undefined,
-    children: number[],
-  ): Generator<void, void> {
-    const type = external === undefined ? this.#types[root]! : packTypeNumber(external.type);
-    const stack: { number: number; children: number[]; next: number; data?: Uint8Array }[] = [
-      { number: root, children, next: 0 },
-    ];
-    let held = 0;
-    // Frames below this one hold nothing.
-    let lowest = 0;
-    while (stack.length > 0) {
-      const top = stack[stack.length - 1]!;
-      if (top.next === top.children.length) {
-        held -= top.data?.length ?? 0;
-        stack.pop();
-        lowest = Math.min(lowest, stack.length);
-        continue;
-      }
-      if (top.data === undefined) {
-        top.data = top.number < 0 ? external!.data : this.#make(top.number);
-        held += top.data.length;
-        lowest = Math.min(lowest, stack.length - 1);
-      }
-      const base = top.data;
-      const i = top.children[top.next++]!;
-      if (top.next === top.children.length) {
-        held -= base.length;
-        delete top.data;
-      }
-      const delta = this.#pack.inflate(this.#header(this.#offsets[i]!));
-      const data = applyDelta(base, delta, this.#maxSize);
-      this.#finish(i, type, data);
-      if ((i & 31) === 0 && this.#mayPause()) yield;
-      const below = this.#takeWaiting(i, undefined);
-      if (below.length === 0) continue;
-      stack.push({ number: i, children: below, next: 0, data });
-      held += data.length;
-      while (held > this.#heldLimit && lowest < stack.length - 1) {
-        const frame = stack[lowest++]!;
-        held -= frame.data?.length ?? 0;
-        delete frame.data;
-      }
-    }
+  #inflate(i: number): Uint8Array {
+    return this.#pack.inflate(this.#header(this.#offsets[i]!));
   }
 
-  /** Makes an object whose base is known anew. */
-  #make(i: number): Uint8Array {
-    const chain: number[] = [];
-    let data: Uint8Array | undefined;
-    for (let at = i; data === undefined; at = this.#bases[at]!) {
-      data = this.#recent.get(at);
-      if (data !== undefined) break;
-      if (this.#bases[at] === WHOLE) {
-        data = this.#pack.inflate(this.#header(this.#offsets[at]!));
-        break;
+  /** Computes the content that a delta applies to, from the nearest content that is at hand. */
+  #rebuildBaseOf(delta: number): Uint8Array {
+    const sourceOf = (i: number): Uint8Array | undefined => {
+      const base = this.#bases[i]!;
+      if (base === BY_ID) return mustRead(this.#options.store!, this.#baseIds.get(i)!).data;
+      return this.#recent.get(base) ??
+        (this.#bases[base] === WHOLE ? this.#inflate(base) : undefined);
+    };
+
+    const between: number[] = [];
+    for (let i = delta;; i = this.#bases[i]!) {
+      const source = sourceOf(i);
+      if (source !== undefined) {
+        return between.reduceRight(
+          (data, step) => applyDelta(data, this.#inflate(step), this.#maxSize),
+          source,
+        );
       }
-      chain.push(at);
-      if (this.#bases[at] === BY_ID) {
-        data = mustRead(this.#options.store!, this.#baseIds.get(at)!).data;
-      }
+      between.push(this.#bases[i]!);
     }
-    for (let k = chain.length - 1; k >= 0; k--) {
-      const delta = this.#pack.inflate(this.#header(this.#offsets[chain[k]!]!));
-      data = applyDelta(data, delta, this.#maxSize);
-    }
-    return data;
   }
 }
 

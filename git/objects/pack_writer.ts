@@ -37,7 +37,7 @@ import {
   openBigObject,
   STREAMED_SIZE,
 } from "./object_stream.ts";
-import { isGitlinkMode, isTreeMode } from "./objects.ts";
+import { type GitObject, isGitlinkMode, isTreeMode } from "./objects.ts";
 import { OFS_DELTA, PACK_TYPES, packTypeNumber, REF_DELTA } from "./pack_file.ts";
 import { formatPackIndex, formatPackIndexV1, type PackIndexEntry } from "./pack_index.ts";
 
@@ -656,6 +656,146 @@ export function packChunksAfter(
   );
 }
 
+/** The compressed bytes of an entry, and what they inflate to. */
+interface Payload {
+  /** The type number of a whole object; none for a delta against the planned base. */
+  readonly type: number | undefined;
+  readonly size: number;
+  readonly body: Uint8Array;
+  readonly isCopy: boolean;
+}
+
+/** An entry that is ready to be written. */
+interface Entry {
+  readonly blocks: Iterable<Uint8Array>;
+  /** The room that it is taken to need below a limit on the pack's size. */
+  readonly roomBytes: number;
+  readonly isDelta: boolean;
+  readonly isCopy: boolean;
+  /** Whether its blocks take time to come. */
+  readonly isStreamed: boolean;
+  /** The checksum that its blocks must have. */
+  readonly crc: number | undefined;
+}
+
+/** Turns the objects of a plan into entries, from the cheapest source that has their bytes. */
+class EntryEncoder {
+  readonly #store: ObjectStore;
+  readonly #plan: PackPlan;
+  readonly #found: FoundDeltas;
+  readonly #options: PackWriterOptions;
+
+  constructor(store: ObjectStore, plan: PackPlan, found: FoundDeltas, options: PackWriterOptions) {
+    this.#store = store;
+    this.#plan = plan;
+    this.#found = found;
+    this.#options = options;
+  }
+
+  /** `offsets` has the places of the object and of those before it. */
+  encode(i: number, offsets: Float64Array): Entry {
+    const { bases, count, externalBases, ids, sizes } = this.#plan;
+    const base = bases[i]!;
+    const big = base === NO_BASE && sizes[i]! > STREAMED_SIZE &&
+      openBigObject(this.#store, ids[i]!);
+    if (big) return this.#streamed(i, big);
+
+    const { type, size, body, isCopy } = this.#newDelta(i) ?? this.#copy(i) ?? this.#whole(i);
+    const isDelta = type === undefined;
+    const isNear = base >= 0 && base < count && this.#options.offsetDeltas !== false;
+    const link = () =>
+      isNear
+        ? offsetVarint(offsets[i]! - offsets[base]!)
+        : fromHex(externalBases.get(i) ?? ids[base]!);
+    const blocks = isDelta
+      ? [packEntryHeader(isNear ? OFS_DELTA : REF_DELTA, size), link(), body]
+      : [packEntryHeader(type, size), body];
+    const roomBytes = blocks.reduce(
+      (sum, { length }) => sum + length,
+      2 * this.#store.algorithm.rawSize,
+    );
+    return { blocks, roomBytes, isDelta, isCopy, isStreamed: false, crc: undefined };
+  }
+
+  #streamed(i: number, object: BigObject): Entry {
+    const { compression = -1, reuseObjects = true } = this.#options;
+    const layout = reuseObjects ? this.#plan.layouts[this.#plan.packs[i]!] : undefined;
+    const at = this.#plan.storedAt[i]!;
+    return {
+      blocks: bigEntry(object, compression, layout, at),
+      roomBytes: object.size,
+      isDelta: false,
+      isCopy: layout !== undefined,
+      isStreamed: true,
+      crc: layout?.crc(at),
+    };
+  }
+
+  #newDelta(i: number): Payload | undefined {
+    const place = this.#found.places.get(i);
+    if (place === undefined) return undefined;
+    if (place.at >= 0) {
+      const body = this.#found.arena.get(place.at, place.packedSize);
+      return { type: undefined, size: place.size, body, isCopy: false };
+    }
+
+    const index = new DeltaIndex(this.#read(this.#plan.bases[i]!).data);
+    return this.#compress(undefined, index.make(this.#read(i).data)!);
+  }
+
+  /** The stored bytes, if they may be used and are not damaged. */
+  #copy(i: number): Payload | undefined {
+    const { isCopiedDelta, isStoredWhole, layouts, packs, storedAt } = this.#plan;
+    const isWhole = isStoredWhole[i] && this.#options.reuseObjects !== false;
+    if (!isWhole && !isCopiedDelta[i]) return undefined;
+
+    const layout = layouts[packs[i]!]!;
+    const at = storedAt[i]!;
+    const { type, size, dataAt } = layout.pack.file.header(at);
+    const bytes = layout.pack.file.source.read(at, layout.end(at) - at);
+    const expected = layout.crc(at);
+    if (expected !== undefined && zlib().crc32(bytes) !== expected) return undefined;
+    return {
+      type: isWhole ? type : undefined,
+      size,
+      body: bytes.subarray(dataAt - at),
+      isCopy: true,
+    };
+  }
+
+  #whole(i: number): Payload {
+    const { type, data } = this.#read(i);
+    return this.#compress(packTypeNumber(type), data);
+  }
+
+  #compress(type: number | undefined, data: Uint8Array): Payload {
+    const body = zlib().deflateSync(data, { level: this.#options.compression ?? -1 });
+    return { type, size: data.length, body, isCopy: false };
+  }
+
+  #read(i: number): GitObject {
+    const id = this.#plan.ids[i]!;
+    const object = this.#store.read(id);
+    if (object !== undefined) return object;
+    throw new GitError("not_found", `Cannot pack ${id}: the object is missing or damaged`);
+  }
+}
+
+/** The objects in the order given, but with each base moved up before its first delta. */
+function basesFirst({ bases, count }: PackPlan): Int32Array {
+  const order = new Int32Array(count);
+  const isListed = new Uint8Array(count);
+  for (let i = 0, end = 0; end < count; i++) {
+    const start = end;
+    for (let at = i; at >= 0 && isListed[at] === 0; at = bases[at]!) {
+      isListed[at] = 1;
+      order[end++] = at;
+    }
+    if (end > start + 1) order.subarray(start, end).reverse();
+  }
+  return order;
+}
+
 function* packChunksWithEntries(
   store: ObjectStore,
   objects: Iterable<PackCandidate>,
@@ -668,154 +808,58 @@ function* packChunksWithEntries(
   yield* plan.locate(store, options);
   const found = new FoundDeltas();
   yield* chooseBases(store, plan, found, options);
-  const { ids, bases, types, sizes, count } = plan;
-  const { crc32, deflateSync } = zlib();
-  const level = options.compression ?? -1;
+
   const out = new ChunkBuffer(store.algorithm.create(1 << 20));
   const head = new Uint8Array(12);
   writeU32(head, 0, 0x5041434b);
   writeU32(head, 4, 2);
-  writeU32(head, 8, count + (first?.index.count ?? 0));
+  writeU32(head, 8, plan.count + (first?.index.count ?? 0));
   out.add(head);
-  if (first !== undefined) {
-    for (
-      const block of blocksOf(
-        first.file.source,
-        head.length,
-        first.file.size - store.algorithm.rawSize,
-      )
-    ) {
-      options.signal?.throwIfAborted();
-      out.add(block);
-      yield* out.take();
-    }
+  const copied = first &&
+    blocksOf(first.file.source, head.length, first.file.size - store.algorithm.rawSize);
+  for (const block of copied ?? []) {
+    options.signal?.throwIfAborted();
+    out.add(block);
+    yield* out.take();
   }
-  const offsets = new Float64Array(count);
-  let written = 0, deltas = 0, reused = 0, reusedDeltas = 0;
-  const read = (i: number): Uint8Array => {
-    const object = store.read(ids[i]!);
-    if (object === undefined) {
-      throw new GitError("not_found", `Cannot pack ${ids[i]}: the object is missing or damaged`);
-    }
-    return object.data;
-  };
-  /** The compressed bytes of a stored entry; `undefined` when they are damaged. */
-  const stored = (i: number): { size: number; body: Uint8Array } | undefined => {
-    const layout = plan.layouts[plan.packs[i]!]!;
-    const { file } = layout.pack;
-    const at = plan.storedAt[i]!;
-    const header = file.header(at);
-    const bytes = file.source.read(at, layout.end(at) - at);
-    const expected = layout.crc(at);
-    if (expected !== undefined && crc32(bytes) !== expected) return undefined;
-    return { size: header.size, body: bytes.subarray(header.dataAt - at) };
-  };
-  const put = (i: number): boolean => {
-    const at = out.offset;
-    let base = bases[i]!;
-    let size = sizes[i]!;
-    let body: Uint8Array | undefined;
-    let isCopy = false;
-    const place = found.places.get(i);
-    if (place !== undefined) {
-      size = place.size;
-      if (place.at >= 0) body = found.arena.get(place.at, place.packedSize);
-      else {
-        const delta = new DeltaIndex(read(base)).make(read(i));
-        if (delta === undefined) throw corrupt(`object ${ids[i]} changed while it was packed`);
-        size = delta.length;
-        body = deflateSync(delta, { level });
-      }
-    } else if (plan.isCopiedDelta[i] === 1) {
-      const copy = stored(i);
-      if (copy !== undefined) {
-        ({ size, body } = copy);
-        isCopy = true;
-      } else base = NO_BASE;
-    } else if (plan.packs[i]! >= 0 && options.reuseObjects !== false) {
-      const { file } = plan.layouts[plan.packs[i]!]!.pack;
-      if (PACK_TYPES[file.header(plan.storedAt[i]!).type] !== undefined) {
-        body = stored(i)?.body;
-        isCopy = body !== undefined;
-      }
-    }
-    let type = types[i]!;
-    if (body === undefined) {
-      const object = store.read(ids[i]!);
-      if (object === undefined) {
-        throw new GitError("not_found", `Cannot pack ${ids[i]}: the object is missing or damaged`);
-      }
-      type = packTypeNumber(object.type);
-      size = object.data.length;
-      body = deflateSync(object.data, { level });
-    }
-    let header: Uint8Array;
-    let name: Uint8Array = NOTHING;
-    if (base === NO_BASE) header = packEntryHeader(type, size);
-    else if (base >= 0 && base < count && options.offsetDeltas !== false) {
-      header = packEntryHeader(OFS_DELTA, size);
-      name = offsetVarint(at - offsets[base]!);
-    } else {
-      header = packEntryHeader(REF_DELTA, size);
-      name = fromHex(base >= 0 ? ids[base]! : plan.externalBases.get(i)!);
-    }
-    const end = at + header.length + name.length + body.length;
-    if (written > 0 && end + 2 * store.algorithm.rawSize >= sizeLimit) return false;
-    offsets[i] = at;
-    if (base !== NO_BASE) deltas++;
-    if (isCopy) {
-      reused++;
-      if (base !== NO_BASE) reusedDeltas++;
-    }
-    out.add(header);
-    out.add(name);
-    out.add(body);
-    onEntry?.({ id: ids[i]!, offset: at, crc: crc32(body, crc32(name, crc32(header))) });
-    written++;
-    return true;
-  };
-  const putBig = function* (i: number, object: BigObject): Generator<Uint8Array, boolean> {
-    if (written > 0 && out.offset + object.size >= sizeLimit) return false;
-    const layout = options.reuseObjects === false ? undefined : plan.layouts[plan.packs[i]!];
+
+  const { crc32 } = zlib();
+  const encoder = new EntryEncoder(store, plan, found, options);
+  const offsets = new Float64Array(plan.count);
+  const tally = { count: 0, deltas: 0, reused: 0, reusedDeltas: 0 };
+  for (const i of basesFirst(plan)) {
+    const id = plan.ids[i]!;
     offsets[i] = out.offset;
+    const entry = encoder.encode(i, offsets);
+    if (tally.count > 0 && out.offset + entry.roomBytes >= sizeLimit) break;
+
     let crc = 0;
-    for (const block of bigEntry(object, level, layout, plan.storedAt[i]!)) {
-      options.signal?.throwIfAborted();
-      crc = crc32(block, crc);
+    for (const block of entry.blocks) {
+      if (onEntry !== undefined || entry.crc !== undefined) crc = crc32(block, crc);
       out.add(block);
+      if (!entry.isStreamed) continue;
+      options.signal?.throwIfAborted();
       yield* out.isReady ? out.take() : [NOTHING];
     }
-    if (crc !== (layout?.crc(plan.storedAt[i]!) ?? crc)) {
-      throw corrupt(
-        `The stored bytes of ${ids[i]} do not match the checksum in their pack's index`,
-      );
+    if (crc !== (entry.crc ?? crc)) {
+      throw corrupt(`The stored bytes of ${id} do not match the checksum in their pack's index`);
     }
-    onEntry?.({ id: ids[i]!, offset: offsets[i]!, crc });
-    if (layout !== undefined) reused++;
-    written++;
-    return true;
-  };
-  const chain: number[] = [];
-  let isFull = false;
-  for (let i = 0; i < count && !isFull; i++) {
-    // Bases go first.
-    for (let at = i; at >= 0 && at < count && offsets[at] === 0; at = bases[at]!) chain.push(at);
-    while (chain.length > 0 && !isFull) {
-      const next = chain.pop()!;
-      const big = bases[next] === NO_BASE && sizes[next]! > STREAMED_SIZE &&
-        openBigObject(store, ids[next]!);
-      isFull = !(big ? yield* putBig(next, big) : put(next));
-    }
-    if (out.isReady) {
-      options.signal?.throwIfAborted();
-      options.progress?.(written, count, "write");
-      yield* out.take();
-    }
+
+    onEntry?.({ id, offset: offsets[i]!, crc });
+    tally.count++;
+    tally.deltas += Number(entry.isDelta);
+    tally.reused += Number(entry.isCopy);
+    tally.reusedDeltas += Number(entry.isCopy && entry.isDelta);
+    if (!out.isReady) continue;
+    options.signal?.throwIfAborted();
+    options.progress?.(tally.count, plan.count, "write");
+    yield* out.take();
   }
+
   const checksum = out.finish();
-  options.progress?.(count, count, "write");
+  options.progress?.(plan.count, plan.count, "write");
   yield* out.take();
-  return { checksum, count: written, deltas, reused, reusedDeltas };
+  return { checksum, ...tally };
 }
 
 /**
