@@ -336,7 +336,11 @@ export function* readPieces(path: ByteString): Generator<Uint8Array> {
 
 /** The directories on the way to a relative path, outermost first. */
 export function directoriesAbove(path: ByteString): ByteString[] {
-  return Array.from(path.matchAll(/\//g), ({ index }) => path.slice(0, index));
+  const directories: ByteString[] = [];
+  for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1)) {
+    directories.push(path.slice(0, end));
+  }
+  return directories;
 }
 
 /** `lstat` of such a path, by way of a link that has a plain name. */

@@ -12,6 +12,7 @@ import {
   joinPath,
   lstat,
   nativePath,
+  readLink,
   readTextIfAny,
   realPath,
   stat,
@@ -238,38 +239,36 @@ export function expandHome(path: ByteString, home: ByteString | undefined): Byte
   return path;
 }
 
+const CONDITION = /^(?<keyword>gitdir|gitdir\/i|hasconfig:remote\.\*\.url|onbranch):(?<glob>.*)/s;
+
+/** Whether the glob of an `includeIf` matches any of the facts that its keyword stands for. */
 function conditionHolds(
   condition: ByteString,
   file: ByteString,
-  context: IncludeContext,
+  { branch, collecting, gitDir, home, remoteUrls }: IncludeContext,
 ): boolean {
-  if (condition.startsWith("gitdir:") || condition.startsWith("gitdir/i:")) {
-    const fold = condition.startsWith("gitdir/i:");
-    let pattern = condition.slice(condition.indexOf(":") + 1);
-    if (context.gitDir === undefined) return false;
-    pattern = expandHome(pattern, context.home);
-    if (pattern.startsWith("./")) {
-      pattern = `${directoryName(realPath(file))}/${pattern.slice(2)}`;
-    } else if (!isAbsolute(pattern)) pattern = `**/${pattern}`;
-    if (pattern.endsWith("/")) pattern += "**";
-    const flags = { pathname: true, fold };
-    return wildmatch(pattern, context.gitDir, flags) ||
-      wildmatch(pattern, realPath(context.gitDir), flags);
+  const { keyword, glob = "" } = CONDITION.exec(condition)?.groups ?? {};
+  const flags = { pathname: true, fold: keyword === "gitdir/i" };
+  const covers = (pattern: ByteString, fact: ByteString | undefined) =>
+    fact !== undefined && wildmatch(pattern.replace(/\/$/, "/**"), fact, flags);
+
+  switch (keyword) {
+    case undefined:
+      return false;
+    case "hasconfig:remote.*.url":
+      return collecting || (remoteUrls?.() ?? []).some((url) => wildmatch(glob, url, flags));
+    case "onbranch":
+      return covers(glob, branch?.());
+    default:
+      return (gitDir === undefined ? [] : [gitDir, realPath(gitDir)])
+        .some((folder) => covers(fromRoot(expandHome(glob, home), file), folder));
   }
-  if (condition.startsWith("onbranch:")) {
-    let pattern = condition.slice(9);
-    const branch = context.branch?.();
-    if (branch === undefined) return false;
-    if (pattern.endsWith("/")) pattern += "**";
-    return wildmatch(pattern, branch, { pathname: true });
-  }
-  if (condition.startsWith(HAS_REMOTE_URL)) {
-    if (context.collecting) return true;
-    const pattern = condition.slice(HAS_REMOTE_URL.length);
-    return context.remoteUrls?.().some((url) => wildmatch(pattern, url, { pathname: true })) ??
-      false;
-  }
-  return false;
+}
+
+/** Completes a glob of folders. A leading dot is the folder of `file`, and none is any folder. */
+function fromRoot(glob: ByteString, file: ByteString): ByteString {
+  if (isAbsolute(glob)) return glob;
+  return glob.replace(/^(?:\.\/)?/, (dot) => `${dot ? directoryName(realPath(file)) : "**"}/`);
 }
 
 /** Where text of a configuration comes from. */
@@ -749,14 +748,17 @@ export function copySection(
   return out + text.slice(at);
 }
 
+/** The longest chain of symbolic links that Linux follows. */
+const MAX_LINKS = 40;
+
 /** Where a symbolic link to nothing leads, so that the file is made there. */
-function danglingTarget(path: ByteString): ByteString {
-  let at = path;
-  for (let depth = 0; depth < 5 && lstat(at)?.isSymlink; depth++) {
-    const target = encodeText(Deno.readLinkSync(nativePath(at)));
-    at = isAbsolute(target) ? target : joinPath(directoryName(at), target);
-  }
-  return at;
+function danglingTarget(path: ByteString, linksLeft = MAX_LINKS): ByteString {
+  if (linksLeft === 0 || !lstat(path)?.isSymlink) return path;
+  const link = readLink(path);
+  return danglingTarget(
+    isAbsolute(link) ? link : joinPath(directoryName(path), link),
+    linksLeft - 1,
+  );
 }
 
 /** Reads, changes and replaces a configuration file under its lock. */

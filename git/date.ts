@@ -143,48 +143,56 @@ export function parseDate(text: ByteString, now: number = currentTime()): GitTim
   } else if ((match = take(/(?:^|\s)([+-])(\d{2})(?=$|\s)/)) !== undefined) {
     zone = (match[1] === "-" ? -1 : 1) * Number(match[2]) * 60;
   }
-  for (const word of rest.split(/[\s,()]+/)) {
-    if (word === "") continue;
-    const low = word.toLowerCase();
-    if (low.length >= 3) {
-      const m = FULL_MONTHS.findIndex((name) => name.startsWith(low));
-      if (m >= 0) {
-        month = m;
-        continue;
-      }
-      if (FULL_DAYS.some((name) => name.startsWith(low))) continue;
-    }
-    if (ZONES.has(low)) {
-      zone ??= ZONES.get(low)! * 60;
-      continue;
-    }
-    const number = /^(\d{1,4})(st|nd|rd|th)?$/.exec(low);
-    if (number !== null) {
-      const n = Number(number[1]);
-      if (number[1]!.length === 4) year = n;
-      else if (day < 0 && n > 0 && n < 32) day = n;
-      else if (year < 0) year = n < 70 ? 2000 + n : n < 100 ? 1900 + n : n;
-      continue;
-    }
-    return undefined;
-  }
-  if (year < 0 && month < 0 && day < 0) return undefined;
-  if (month < 0 || day < 0 || month > 11 || day > 31) return undefined;
-  if (year < 0) {
-    const today = new Date(now * 1000);
-    year = today.getFullYear();
-    if (month > today.getMonth()) year--;
-  }
-  if (hour < 0 && minute < 0) return undefined;
-  if (hour > 24 || minute > 59 || second > 60) return undefined;
-  if (year < 1970 || year > 2099) return undefined;
-  const utc = Date.UTC(year, month, day, hour, minute, second) / 1000;
-  if (zone === undefined) {
-    const local = new Date(year, month, day, hour, minute, second);
-    zone = -local.getTimezoneOffset();
-  }
-  const time = utc - zone * 60;
-  return time < 0 ? undefined : { time, zone: formatZone(zone) };
+
+  const words = rest.toLowerCase().match(/[^\s,()]+/g) ?? [];
+  const { months = [], years = [], numbers = [], zones = [], unknown } = Object.groupBy(
+    words,
+    kindOfWord,
+  );
+  if (months.length > 0) month = placeAmong(FULL_MONTHS, months.at(-1)!);
+  if (zones.length > 0) zone ??= ZONES.get(zones[0]!)! * 60;
+
+  // The first short number that can be the day is the day, and another one can be the year.
+  const short = numbers.map((word) => parseInt(word, 10));
+  const dayAt = day < 0 ? short.findIndex((number) => number >= 1 && number <= 31) : -1;
+  day = short[dayAt] ?? day;
+  if (years.length > 0) year = parseInt(years.at(-1)!, 10);
+  else if (year < 0) year = impliedYear(short.find((_, at) => at !== dayAt), month, now);
+
+  const fields = [year, month, day, hour, minute, second] as const;
+  const isInRange = FIELD_RANGES.every(([least, most], at) =>
+    fields[at]! >= least && fields[at]! <= most
+  );
+  zone ??= -new Date(...fields).getTimezoneOffset();
+  const time = Date.UTC(...fields) / 1000 - zone * 60;
+  return isInRange && unknown === undefined && time >= 0
+    ? { time, zone: formatZone(zone) }
+    : undefined;
+}
+
+/** The values that year, month, day, hour, minute and second may have. */
+const FIELD_RANGES = [[1970, 2099], [0, 11], [0, 31], [0, 24], [0, 59], [0, 60]] as const;
+
+/** The place of the name that a word of three letters or more begins, or -1. */
+function placeAmong(names: readonly string[], word: string): number {
+  return word.length < 3 ? -1 : names.findIndex((name) => name.startsWith(word));
+}
+
+function kindOfWord(
+  word: string,
+): "months" | "numbers" | "unknown" | "weekdays" | "years" | "zones" {
+  const digits = /^(\d{1,4})(?:st|nd|rd|th)?$/.exec(word)?.[1];
+  if (digits !== undefined) return digits.length === 4 ? "years" : "numbers";
+  if (ZONES.has(word)) return "zones";
+  if (placeAmong(FULL_DAYS, word) >= 0) return "weekdays";
+  return placeAmong(FULL_MONTHS, word) >= 0 ? "months" : "unknown";
+}
+
+/** The year from 1970 on that ends in two digits, or else the latest in which a month has begun. */
+function impliedYear(digits: number | undefined, month: number, now: number): number {
+  if (digits !== undefined) return digits < 100 ? 1970 + (digits + 30) % 100 : digits;
+  const today = new Date(now * 1000);
+  return today.getFullYear() - Number(month > today.getMonth());
 }
 
 const UNITS: Record<string, number> = {

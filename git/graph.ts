@@ -55,10 +55,10 @@ const CLOSING = { slope: "/", corner: "'" };
  * import { assertEquals } from "@std/assert";
  *
  * const graph = new HistoryGraph();
- * graph.update({ id: "b", parents: ["a"] });
- * assertEquals(graph.nextLine().text, "* ");
- * graph.update({ id: "a", parents: [] });
- * assertEquals(graph.nextLine().text, "* ");
+ * graph.addCommit({ id: "b", parents: ["a"] });
+ * assertEquals(graph.drawRow().text, "* ");
+ * graph.addCommit({ id: "a", parents: [] });
+ * assertEquals(graph.drawRow().text, "* ");
  * ```
  */
 export class HistoryGraph {
@@ -69,7 +69,7 @@ export class HistoryGraph {
   #lanesOpened = 0;
   /** The column of the last commit, until a line without it has been drawn. */
   #column = -1;
-  /** The rows that `nextLine()` has yet to return. */
+  /** The rows that `drawRow()` has yet to return. */
   #rows: Row[] = [];
   #width = 0;
 
@@ -80,20 +80,20 @@ export class HistoryGraph {
   }
 
   /** Whether all lines of the current commit have been drawn. */
-  get finished(): boolean {
+  get isDrawn(): boolean {
     return this.#rows.length === 0;
   }
 
   /** The width of the current commit's lines, in characters. */
-  get width(): number {
+  get marginColumns(): number {
     return this.#width;
   }
 
   /** Begins the next commit. Lines of the last one that were not taken become a line `...`. */
-  update({ id, parents, mark = "*" }: GraphCommit): void {
+  addCommit({ id, parents, mark = "*" }: GraphCommit): void {
     const lanes = this.#lanes;
     while (lanes.length > 0 && lanes.at(-1) === undefined) lanes.pop();
-    this.#rows = this.finished ? [] : [{ cells: [..."..."] }];
+    this.#rows = this.isDrawn ? [] : [{ cells: [..."..."] }];
     const above = this.#verticals();
 
     // A tip directly below a root would look like the root's parent.
@@ -120,20 +120,65 @@ export class HistoryGraph {
   }
 
   /** Returns the next line of the drawing, and whether it is the one with the commit. */
-  nextLine(): { text: string; commit: boolean } {
+  drawRow(): { text: string; commit: boolean } {
     const { cells, above } = this.#takeRow();
     return { text: this.#text(cells), commit: above !== undefined };
   }
 
   /** Returns a line for text between or beside commits, which is never the one with the commit. */
-  paddingLine(): string {
+  drawSpacer(): string {
     const [filler] = this.#rows.flatMap(({ above }) => above ? [above] : []);
     return this.#text(filler ?? this.#takeRow().cells);
   }
 
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode HistoryGraph.isDrawn}.
+   */
+  get finished(): boolean {
+    return this.isDrawn;
+  }
+
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode HistoryGraph.drawRow}.
+   */
+  nextLine(): { text: string; commit: boolean } {
+    return this.drawRow();
+  }
+
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode HistoryGraph.drawSpacer}.
+   */
+  paddingLine(): string {
+    return this.drawSpacer();
+  }
+
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode HistoryGraph.addCommit}.
+   */
+  update(commit: GraphCommit): void {
+    this.addCommit(commit);
+  }
+
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode HistoryGraph.marginColumns}.
+   */
+  get width(): number {
+    return this.marginColumns;
+  }
+
   /** Takes the next row. After those of the commit, the lanes run straight on. */
   #takeRow(): Row {
-    if (this.finished) this.#column = -1;
+    if (this.isDrawn) this.#column = -1;
     return this.#rows.shift() ?? { cells: this.#verticals() };
   }
 

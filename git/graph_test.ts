@@ -7,13 +7,13 @@ function draw(commits: readonly (readonly [id: string, ...parents: string[]])[])
   const graph = new HistoryGraph();
   const out: string[] = [];
   for (const [id, ...parents] of commits) {
-    graph.update({ id, parents });
+    graph.addCommit({ id, parents });
     for (;;) {
-      const { text, commit } = graph.nextLine();
+      const { text, commit } = graph.drawRow();
       out.push(commit ? `${text}${id}` : text);
       if (commit) break;
     }
-    while (!graph.finished) out.push(graph.nextLine().text);
+    while (!graph.isDrawn) out.push(graph.drawRow().text);
   }
   return out.map((line) => line.trimEnd());
 }
@@ -84,10 +84,18 @@ Deno.test("`HistoryGraph` draws exactly the edges from commits to their parents"
 
 Deno.test("`HistoryGraph` says that lines were left out, and colours branch lines", () => {
   const graph = new HistoryGraph({ colors: ["<1>", "<2>"], reset: "<0>" });
-  graph.update({ id: "m", parents: ["a", "b"] });
-  assertEquals(graph.nextLine(), { text: "*   ", commit: true });
-  assertEquals(graph.nextLine().text, "<1>|<0><2>\\<0>  ");
-  graph.update({ id: "b", parents: ["r"] });
-  graph.update({ id: "a", parents: ["r"] });
-  assertEquals(graph.nextLine().text.startsWith("..."), true);
+  graph.addCommit({ id: "m", parents: ["a", "b"] });
+  assertEquals(graph.drawRow(), { text: "*   ", commit: true });
+  assertEquals(graph.drawRow().text, "<1>|<0><2>\\<0>  ");
+  graph.addCommit({ id: "b", parents: ["r"] });
+  graph.addCommit({ id: "a", parents: ["r"] });
+  assertEquals(graph.drawRow().text.startsWith("..."), true);
+});
+
+Deno.test("`HistoryGraph` answers to its deprecated names", () => {
+  const graph = new HistoryGraph();
+  graph.update({ id: "b", parents: ["a"] });
+  assertEquals([graph.finished, graph.width], [false, 2]);
+  assertEquals(graph.nextLine(), { text: "* ", commit: true });
+  assertEquals([graph.finished, graph.paddingLine()], [true, "| "]);
 });

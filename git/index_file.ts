@@ -9,7 +9,7 @@
  */
 import { readU32 } from "../_internal/bytes/big_endian.ts";
 import { type ByteString, ByteWriter, offsetVarint, toByteString, toHex } from "./_bytes.ts";
-import { readFileIfAny, stat } from "./_files.ts";
+import { directoriesAbove, readFileIfAny, stat } from "./_files.ts";
 import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_index.ts";
 import { corrupt } from "./errors.ts";
 import type { LockFile } from "./lock_file.ts";
@@ -224,7 +224,11 @@ export class GitIndex {
     ensureSafePath(entry.path, entry.mode);
     this.changed = true;
     this.invalidate(entry.path);
-    if (!options.keepDirectoryConflicts) this.#removeDirectoryConflicts(entry);
+    if (!options.keepDirectoryConflicts) {
+      for (const rival of this.#rivals(entry.path, entry.stage).reverse()) {
+        this.#entries.splice(this.search(rival.path, rival.stage), 1);
+      }
+    }
     const at = this.search(entry.path, entry.stage);
     if (at >= 0) {
       this.#entries[at] = entry;
@@ -238,7 +242,7 @@ export class GitIndex {
       let end = first + 1;
       while (end < this.#entries.length && this.#entries[end]!.path === entry.path) end++;
       if (end > first + 1) {
-        this.recordResolveUndo(entry.path);
+        this.rememberConflict(entry.path);
         this.#entries.splice(first + 1, end - first - 1);
       }
     } else if (!options.keepMerged) {
@@ -247,43 +251,39 @@ export class GitIndex {
     }
   }
 
-  #removeDirectoryConflicts(entry: IndexEntry): void {
-    const [start, end] = this.range(`${entry.path}/`);
-    for (let i = end - 1; i >= start; i--) {
-      if (this.#entries[i]!.stage === entry.stage) this.#entries.splice(i, 1);
-    }
-    for (
-      let slash = entry.path.lastIndexOf("/");
-      slash > 0;
-      slash = entry.path.lastIndexOf("/", slash - 1)
-    ) {
-      const at = this.search(entry.path.slice(0, slash), entry.stage);
-      if (at >= 0) this.#entries.splice(at, 1);
-    }
+  /** The entries that cannot be in one tree with a file at `path`, in their order. */
+  #rivals(path: ByteString, stage: number): IndexEntry[] {
+    const below = this.#entries.slice(...this.range(`${path}/`));
+    const above = directoriesAbove(path).map((folder) => this.get(folder, stage));
+    return [...above, ...below].filter((entry): entry is IndexEntry => entry?.stage === stage);
   }
 
   /** Whether adding a path would replace a file by a directory or the other way round. */
   directoryConflict(path: ByteString, stage = 0): boolean {
-    const [start, end] = this.range(`${path}/`);
-    for (let i = start; i < end; i++) if (this.#entries[i]!.stage === stage) return true;
-    for (let slash = path.lastIndexOf("/"); slash > 0; slash = path.lastIndexOf("/", slash - 1)) {
-      if (this.search(path.slice(0, slash), stage) >= 0) return true;
-    }
-    return false;
+    return this.#rivals(path, stage).length > 0;
   }
 
   /** Remembers the conflict stages of a path before they go. */
+  rememberConflict(path: ByteString): void {
+    if (this.stages(path).every(({ stage }) => stage === 0)) return;
+
+    const absent = { mode: 0, id: this.algorithm.zero };
+    const [base = absent, ours = absent, theirs = absent] = [1, 2, 3].map((stage) =>
+      this.get(path, stage)
+    );
+    this.resolveUndo.set(path, {
+      modes: [base.mode, ours.mode, theirs.mode],
+      ids: [base.id, ours.id, theirs.id],
+    });
+  }
+
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode GitIndex.rememberConflict}.
+   */
   recordResolveUndo(path: ByteString): void {
-    const zero = this.algorithm.zero;
-    const undo: ResolveUndo = { modes: [0, 0, 0], ids: [zero, zero, zero] };
-    let any = false;
-    for (const entry of this.stages(path)) {
-      if (entry.stage === 0) continue;
-      undo.modes[entry.stage - 1] = entry.mode;
-      undo.ids[entry.stage - 1] = entry.id;
-      any = true;
-    }
-    if (any) this.resolveUndo.set(path, undo);
+    this.rememberConflict(path);
   }
 
   /** Removes a path in all stages. Returns whether it was there. */
@@ -293,7 +293,7 @@ export class GitIndex {
     let end = at;
     while (end < this.#entries.length && this.#entries[end]!.path === path) end++;
     if (end === at) return false;
-    this.recordResolveUndo(path);
+    this.rememberConflict(path);
     this.#entries.splice(at, end - at);
     this.changed = true;
     this.invalidate(path);
@@ -416,15 +416,10 @@ export function parseIndex(
     }
     let path: string;
     if (index.version === 4) {
-      let byte = data[at++]!;
-      let strip = byte & 0x7f;
-      while (byte & 0x80) {
-        if (at >= end || strip > 0xffffff) {
-          throw corrupt("An entry of the index has a malformed path");
-        }
-        byte = data[at++]!;
-        strip = (strip + 1) * 128 + (byte & 0x7f);
-      }
+      // A number in base 128, whose leading digits 1 to 128 are the bytes 128 to 255.
+      let strip = 0;
+      while (at < end && data[at]! > 127) strip = (strip + data[at++]! - 127) * 128;
+      strip += data[at++]!;
       if (strip > previous.length) throw corrupt("An entry of the index has a malformed path");
       const nul = data.indexOf(0, at);
       if (nul < 0 || nul >= end) throw corrupt("index entry is truncated");

@@ -72,9 +72,8 @@ export class LockFile {
           throw new GitError(
             "locked",
             `Cannot lock '${path}': '${path}.lock' exists\n` +
-              "Another git process seems to be running in this repository, e.g. in an editor.\n" +
-              "Wait for it to end. If there is none, a crash has left the lock, and you can " +
-              "delete it.",
+              "Another git process seems to be running in this repository, e.g. a slow hook.\n" +
+              "The lock is safe to delete once no such process is left.",
           );
         }
         if (error instanceof Deno.errors.PermissionDenied) {

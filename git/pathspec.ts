@@ -16,12 +16,12 @@ interface PathSet {
 }
 
 /** A compiled pathspec. */
-interface Item extends PathSet {
+interface Selector extends PathSet {
   /** As given. */
-  readonly original: ByteString;
+  readonly typed: ByteString;
   /** Path from the top of the worktree. */
-  readonly match: ByteString;
-  readonly exclude: boolean;
+  readonly rooted: ByteString;
+  readonly subtracts: boolean;
 }
 
 /** Global switches that change how pathspecs are read. */
@@ -52,11 +52,11 @@ export interface PathspecSettings {
  * ```
  */
 export class Pathspec {
-  /** The parsed pathspecs. */
-  readonly items: readonly { readonly original: ByteString; readonly match: ByteString }[];
-  readonly #positive: Item[];
-  readonly #negative: Item[];
-  /** Which positive items have matched something. */
+  /** Each pathspec as it was typed, and its pattern from the top of the worktree. */
+  readonly selectors: readonly { readonly typed: ByteString; readonly rooted: ByteString }[];
+  readonly #positive: Selector[];
+  readonly #negative: Selector[];
+  /** Which positive selectors have matched something. */
   readonly matched: Set<ByteString> = new Set();
 
   /**
@@ -69,42 +69,51 @@ export class Pathspec {
     top: ByteString = "",
     settings: PathspecSettings = {},
   ) {
-    const items = specs.map((spec) => compile(spec, prefix, top, settings));
-    this.items = items;
-    this.#positive = items.filter((item) => !item.exclude);
-    this.#negative = items.filter((item) => item.exclude);
+    const selectors = specs.map((spec) => compile(spec, prefix, top, settings));
+    this.selectors = selectors;
+    this.#positive = selectors.filter((selector) => !selector.subtracts);
+    this.#negative = selectors.filter((selector) => selector.subtracts);
     if (this.#positive.length === 0 && this.#negative.length > 0) {
       this.#positive.push(compile(".", prefix, top, { literal: true }));
     }
   }
 
+  /**
+   * The selectors, with other names for their fields.
+   *
+   * @deprecated Use {@linkcode Pathspec.selectors}.
+   */
+  get items(): readonly { readonly original: ByteString; readonly match: ByteString }[] {
+    return this.selectors.map(({ typed, rooted }) => ({ original: typed, match: rooted }));
+  }
+
   /** Whether there is no restriction. */
   get empty(): boolean {
-    return this.items.length === 0;
+    return this.selectors.length === 0;
   }
 
   /** Whether a path is meant. `directory`: the path is a directory. */
   matches(path: ByteString, directory = false): boolean {
     if (this.#positive.length === 0) return true;
     let any = false;
-    for (const item of this.#positive) {
-      if (item.has(path, directory)) {
-        this.matched.add(item.original);
+    for (const selector of this.#positive) {
+      if (selector.has(path, directory)) {
+        this.matched.add(selector.typed);
         any = true;
       }
     }
-    return any && !this.#negative.some((item) => item.has(path, directory));
+    return any && !this.#negative.some((selector) => selector.has(path, directory));
   }
 
   /** Whether a directory can hold something that is meant (or is itself). */
   mayMatchInside(path: ByteString): boolean {
-    return this.#positive.length === 0 || this.#positive.some((item) => item.reaches(path));
+    return this.#positive.length === 0 || this.#positive.some((selector) => selector.reaches(path));
   }
 
-  /** Positive items that matched nothing so far. */
+  /** Positive selectors that matched nothing so far. */
   unmatched(): ByteString[] {
-    return this.#positive.filter((item) => !this.matched.has(item.original)).map((item) =>
-      item.original
+    return this.#positive.filter((selector) => !this.matched.has(selector.typed)).map((selector) =>
+      selector.typed
     );
   }
 }
@@ -178,25 +187,25 @@ function pathSet(pattern: ByteString, isOn: (word: keyof PathspecSettings) => bo
 }
 
 function compile(
-  original: ByteString,
+  typed: ByteString,
   prefix: ByteString,
   top: ByteString,
   settings: PathspecSettings,
-): Item {
+): Selector {
   const { words, pattern }: ReturnType<typeof splitMagic> = settings.literal
-    ? { words: [], pattern: original }
-    : splitMagic(original);
-  const match = fromTop(pattern, words.includes("top") ? "" : prefix, top);
-  const paths = pathSet(match, (word) => Boolean(settings[word]) || words.includes(word));
-  const item = { ...paths, original, match, exclude: words.includes("exclude") };
+    ? { words: [], pattern: typed }
+    : splitMagic(typed);
+  const rooted = fromTop(pattern, words.includes("top") ? "" : prefix, top);
+  const paths = pathSet(rooted, (word) => Boolean(settings[word]) || words.includes(word));
+  const selector = { ...paths, typed, rooted, subtracts: words.includes("exclude") };
 
   const required = words.find((word) => word.startsWith("attr:"))?.slice("attr:".length);
-  if (required === undefined) return item;
+  if (required === undefined) return selector;
 
   // The files of a directory may differ in their attributes, so it is never meant as a whole.
   const qualifies = attributeTest(required, settings);
   return {
-    ...item,
+    ...selector,
     has: (path, isFolder) => !isFolder && paths.has(path, false) && qualifies(path),
   };
 }

@@ -531,19 +531,16 @@ export function abbreviate(
 
 /** How long abbreviations are by default: `core.abbrev`, else by the number of objects. */
 export function defaultAbbreviation(repository: Repository): number {
-  const setting = repository.config.entry("core.abbrev")?.value?.toLowerCase();
-  if (setting !== undefined && setting !== "auto") {
-    if (setting === "no" || setting === "off" || setting === "false") {
-      return repository.algorithm.hexSize;
-    }
-    const n = repository.config.int("core.abbrev") ?? 7;
-    if (n < 4 || n > repository.algorithm.hexSize) {
-      throw new GitError("invalid", `Cannot abbreviate IDs to ${n} digits`);
-    }
-    return n;
-  }
-
+  const { algorithm: { hexSize }, config, objects } = repository;
   // By the birthday bound, each hexadecimal digit tells four times as many objects apart.
-  const count = repository.objects.packs().reduce((sum, { index }) => sum + index.count, 0);
-  return Math.max(7, count.toString(4).length);
+  const count = objects.packs().reduce((sum, { index }) => sum + index.count, 0);
+  const named = new Map([["auto", Math.max(7, count.toString(4).length)], ["false", hexSize], [
+    "no",
+    hexSize,
+  ], ["off", hexSize]]);
+
+  const setting = config.entry("core.abbrev")?.value ?? "auto";
+  const digits = named.get(setting.toLowerCase()) ?? config.int("core.abbrev")!;
+  if (digits >= 4 && digits <= hexSize) return digits;
+  throw new GitError("invalid", `Cannot abbreviate IDs to ${digits} digits`);
 }

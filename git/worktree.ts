@@ -103,33 +103,35 @@ export function stageFile(
   if (info === undefined) {
     throw new GitError("not_found", `Cannot read '${path}': the file is missing`);
   }
-  if (info.isDirectory) {
-    const head = submoduleHead(full);
-    if (head === undefined) {
-      throw new GitError("invalid", `Cannot add the repository '${path}': it has no commit`);
-    }
-    index.add({ ...makeEntry(path, MODE_GITLINK, head), stat: statDataOf(info) });
-    return;
-  }
-  // In a conflict our side says what kind of file it is, then the common base.
-  const known = index.get(path) ??
-    [2, 1].map((stage) => index.stages(path).find((entry) => entry.stage === stage)).find((entry) =>
-      entry !== undefined
-    );
-  // Where links cannot be made, a link is a file with the name of its target.
-  const plainLink = known?.mode === MODE_SYMLINK && info.isFile &&
-    !repository.config.bool("core.symlinks", true);
-  const mode = plainLink
-    ? MODE_SYMLINK
-    : worktreeMode(info, known?.mode, repository.config.bool("core.filemode", true));
+
   const { store = repository.objects, renormalize = false } = options;
-  const id = isBigFile(repository, path, info)
-    ? storeBigFile(repository.objects, full, info.size)
-    : store.write(
-      "blob",
-      readWorktreeFile(repository, path, mode, { renormalize, stores: !renormalize }),
-    );
+  const mode = info.isDirectory ? MODE_GITLINK : modeToStage(repository, info, index.stages(path));
+  const storeBlob = () =>
+    isBigFile(repository, path, info)
+      ? storeBigFile(repository.objects, full, info.size)
+      : store.write(
+        "blob",
+        readWorktreeFile(repository, path, mode, { renormalize, stores: !renormalize }),
+      );
+  const id = info.isDirectory ? submoduleHead(full) : storeBlob();
+  if (id === undefined) {
+    throw new GitError("invalid", `Cannot add the repository '${path}': it has no commit`);
+  }
   index.add({ ...makeEntry(path, mode, id), stat: statDataOf(info) });
+}
+
+/** The mode of a file. Its entries supply what the file system cannot express. */
+function modeToStage(
+  { config }: Repository,
+  info: Deno.FileInfo,
+  entries: readonly IndexEntry[],
+): number {
+  const modes = new Map<number, number>(entries.map(({ stage, mode }) => [stage, mode]));
+  // In a conflict our side says what kind of file it is, then the common base.
+  const known = modes.get(0) ?? modes.get(2) ?? modes.get(1);
+  const standsForLink = known === MODE_SYMLINK && info.isFile &&
+    !config.bool("core.symlinks", true);
+  return standsForLink ? known : worktreeMode(info, known, config.bool("core.filemode", true));
 }
 
 /** Writes one file of the worktree and records its stat data. Returns the index entry. */
@@ -214,38 +216,38 @@ export function applySparsity(
   includes: SparseFilter,
 ): void {
   const comparer = new WorktreeComparer(repository, index);
-  const dirty: ByteString[] = [], present: ByteString[] = [], wanted: IndexEntry[] = [];
-  for (const entry of index.entries) {
-    const { path } = entry;
-    if (entry.stage !== 0 || entry.skipWorktree !== includes(path)) continue;
-    if (entry.skipWorktree) {
-      entry.skipWorktree = false;
-      if (comparer.info(path) === undefined && blockingFile(repository, path) === undefined) {
-        wanted.push(entry);
-      } else present.push(path);
-    } else if (!isGitlinkMode(entry.mode) && hasLocalEdits(repository, comparer, entry)) {
-      dirty.push(path);
-    } else {
-      removeWorktreeFile(repository, path);
-      entry.skipWorktree = true;
+  const fateOf = (entry: IndexEntry) => {
+    const { path, mode, skipWorktree } = entry;
+    if (skipWorktree) {
+      return comparer.info(path) || blockingFile(repository, path) ? "occupied" : "arriving";
     }
-  }
-  prepareCheckout(repository, wanted);
-  for (const entry of wanted) {
-    Object.assign(entry, checkoutFile(repository, entry.path, entry.mode, entry.id));
-  }
-  for (
-    const [paths, what] of [[dirty, "have changes, so they stay"], [
-      present,
-      "exist already, so they are not written",
-    ]] as const
-  ) {
-    if (paths.length === 0) continue;
+    return !isGitlinkMode(mode) && hasLocalEdits(repository, comparer, entry)
+      ? "edited"
+      : "leaving";
+  };
+  const { arriving = [], edited = [], leaving = [], occupied = [] } = Object.groupBy(
+    index.entries.filter(({ path, stage, skipWorktree }) =>
+      stage === 0 && skipWorktree === includes(path)
+    ),
+    fateOf,
+  );
+
+  const warn = (entries: readonly IndexEntry[], what: string) =>
     repository.onWarning?.(
       `These paths ${what}, against the sparse patterns:\n` +
-        `\t${paths.join("\n\t")}\n` +
+        entries.map(({ path }) => `\t${path}\n`).join("") +
         "When you have dealt with them, run: git sparse-checkout reapply",
     );
+  if (edited.length > 0) warn(edited, "have changes, so they stay");
+  if (occupied.length > 0) warn(occupied, "exist already, so they are not written");
+
+  for (const { path } of leaving) removeWorktreeFile(repository, path);
+  for (const entry of [...arriving, ...leaving, ...occupied]) {
+    entry.skipWorktree = !entry.skipWorktree;
+  }
+  prepareCheckout(repository, arriving);
+  for (const entry of arriving) {
+    Object.assign(entry, checkoutFile(repository, entry.path, entry.mode, entry.id));
   }
 }
 

@@ -92,18 +92,22 @@ function real(path: ByteString): ByteString {
   }
 }
 
+/** The files that name the branch that an operation returns to, with the prefix that they omit. */
+const RETURN_ADDRESSES = {
+  "BISECT_START": "refs/heads/",
+  "rebase-apply/head-name": "",
+  "rebase-merge/head-name": "",
+};
+
 /** The worktree in which a branch is checked out, or being rebased or bisected. */
 export function checkedOutAt(
   worktrees: readonly WorktreeInfo[],
   branch: ByteString,
 ): WorktreeInfo | undefined {
-  return worktrees.find((worktree) => {
-    if (worktree.bare) return false;
-    if (worktree.branch === branch) return true;
-    for (const file of ["rebase-merge/head-name", "rebase-apply/head-name"]) {
-      if (readTextIfAny(`${worktree.gitDir}/${file}`)?.trim() === branch) return true;
-    }
-    const bisect = readTextIfAny(`${worktree.gitDir}/BISECT_START`)?.trim();
-    return bisect !== undefined && `refs/heads/${bisect}` === branch;
-  });
+  const claimsOf = (worktree: WorktreeInfo) =>
+    Object.entries(RETURN_ADDRESSES).flatMap(([file, prefix]) => {
+      const text = readTextIfAny(`${worktree.gitDir}/${file}`);
+      return text === undefined ? [] : prefix + text.trim();
+    }).concat(worktree.branch ?? []);
+  return worktrees.find((worktree) => !worktree.bare && claimsOf(worktree).includes(branch));
 }

@@ -268,7 +268,7 @@ export class CommitPrinter {
     const { mail, rawFull = false } = this.#options;
     buffer.clear();
     diff.write(cli, buffer, pairs, rawFull, {
-      indent: this.graph?.width ?? 0,
+      indent: this.graph?.marginColumns ?? 0,
       ...mail?.boundary !== undefined && { statSeparator: patchPartHeaders(mail) },
     });
     if (buffer.length > LARGE) this.#patchBuffer = new ByteWriter();
@@ -414,7 +414,7 @@ export class CommitPrinter {
       describe: (id, args) => describeText(this.#cli, id, args),
       source: this.#options.source?.(commit.id),
       columns: terminalColumns(this.#cli),
-      graphWidth: this.graph?.width ?? 0,
+      graphWidth: this.graph?.marginColumns ?? 0,
       ...(this.#settings.expandTabs === undefined ? {} : { expandTabs: this.#settings.expandTabs }),
       mark: this.#options.mark?.(commit.id) || ">",
       color: this.#colors.on,

@@ -37,7 +37,7 @@ export class LogMargin {
   /** Writes the text of a commit, which starts beside its mark, and the rest of its drawing. */
   writeEntry(text: ByteString): void {
     const rows = [];
-    while (this.#graph?.finished === false) rows.push(this.#graph.nextLine());
+    while (this.#graph?.isDrawn === false) rows.push(this.#graph.drawRow());
     if (this.#graph === undefined) {
       this.#cli.out(this.#prefix);
       this.#isLineOpen = true;
@@ -48,7 +48,7 @@ export class LogMargin {
     const ending = text.endsWith("\n") ? "\n" : "";
     const lines = text.slice(0, text.length - ending.length).split("\n");
     const markAt = Math.max(0, rows.findIndex(({ commit }) => commit));
-    while (rows.length < markAt + lines.length) rows.push(this.#graph.nextLine());
+    while (rows.length < markAt + lines.length) rows.push(this.#graph.drawRow());
 
     const block = rows.map((row, at) => this.#prefix + row.text + (lines[at - markAt] ?? ""));
     this.#cli.out(block.join("\n") + ending);
@@ -62,7 +62,7 @@ export class LogMargin {
   }
 
   #put(piece: ByteString): void {
-    const margin = this.#isLineOpen ? "" : this.#prefix + (this.#graph?.paddingLine() ?? "");
+    const margin = this.#isLineOpen ? "" : this.#prefix + (this.#graph?.drawSpacer() ?? "");
     this.#cli.out(margin + piece);
     this.#isLineOpen = !piece.endsWith("\n");
   }

@@ -39,7 +39,7 @@ export function showGraph(
       continue;
     }
     const parents = settings.walk.firstParent ? commit.parents.slice(0, 1) : commit.parents;
-    tree.graph!.update({
+    tree.graph!.addCommit({
       id: commit.id,
       parents: parents.filter((id) => drawn.has(id)),
       mark: mark(commit.id) || "*",
@@ -142,7 +142,7 @@ export function printHistory(
     showRoot: settings.showRoot ?? true,
     mark,
     ...(source === undefined ? {} : { source }),
-    ...(follow ? { follow: pathspec?.items[0]?.match ?? "" } : {}),
+    ...(follow ? { follow: pathspec?.selectors[0]?.rooted ?? "" } : {}),
   });
   // Parents are the commit's own, unless the simplified history is what is shown.
   const display = (commit: WalkedCommit): boolean =>

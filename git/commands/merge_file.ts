@@ -62,7 +62,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       : o.flag("union")
       ? "union"
       : undefined,
-    level: "zealous-alnum",
+    agreement: "text",
     ...(o.given("marker-size") ? { markerSize: Number(o.text("marker-size")) } : {}),
   });
   if (o.flag("stdout")) cli.out(result.data);

@@ -9,11 +9,11 @@ import { type GitIndex, type IndexEntry, makeEntry, unresolve } from "../index_f
 import { isObjectId } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
 import {
-  canonicalMode,
   isFileMode,
   isGitlinkMode,
   MODE_EXECUTABLE,
   MODE_FILE,
+  recordedMode,
 } from "../objects/objects.ts";
 import { unquotePath } from "../quote.ts";
 import { isSafePath } from "../safe_path.ts";
@@ -245,7 +245,7 @@ class IndexUpdate {
     const entry = parseEntry(this.#cli, CACHE_INFO, text);
     if (entry === undefined) throw new Exit(129, "error: --cacheinfo takes MODE,ID,PATH\n");
 
-    const apply = () => this.#index.add({ ...entry, mode: canonicalMode(entry.mode) });
+    const apply = () => this.#index.add({ ...entry, mode: recordedMode(entry.mode) });
     return { path: entry.path, needs: this.#needsOf(entry.path), verb: "add", apply };
   }
 

@@ -6,7 +6,7 @@
 import { type ByteString, compareByteStrings } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type ObjectStore, readTree } from "../objects/object_store.ts";
-import { isTreeMode, MODE_TREE } from "../objects/objects.ts";
+import { isTreeMode, MODE_TREE, recordedMode } from "../objects/objects.ts";
 import type {
   MergeConflict,
   MergeMessage,
@@ -15,7 +15,6 @@ import type {
   MergeTreesOptions,
   MergeTreesResult,
 } from "./merge_types.ts";
-import { canonicalMode } from "./tree_diff.ts";
 
 export type Side = "ours" | "theirs";
 export type Role = "base" | Side;
@@ -120,7 +119,7 @@ export class MergeJob {
       if (trees[role] === undefined) continue;
       for (const { name, mode, id } of readTree(this.store, trees[role].id)) {
         if (!listing.has(name)) listing.set(name, { ...NOTHING });
-        listing.get(name)![role] = { mode: canonicalMode(mode), id };
+        listing.get(name)![role] = { mode: recordedMode(mode), id };
       }
     }
     this.#listings.set(directory, listing);
@@ -152,6 +151,7 @@ export class MergeJob {
       conflicts: this.#conflicts.sort(byPath),
       messages: this.#messages.sort((a, b) => compareByteStrings(a.paths[0]!, b.paths[0]!)),
       submodules: this.submodules.sort(byPath),
+      sufficientLimit: this.sufficientLimit,
       neededRenameLimit: this.sufficientLimit,
     };
   }

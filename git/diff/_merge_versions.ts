@@ -9,7 +9,7 @@ import { readBlob } from "../objects/object_store.ts";
 import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
 import { isSameType, type MergeJob, three, type Triple } from "./_merge_job.ts";
 import { mergeSubmodule } from "./_merge_submodule.ts";
-import { contentMerger } from "./merge_content.ts";
+import { mergeContents } from "./merge_content.ts";
 import type { MergeSide } from "./merge_types.ts";
 import { DEFAULT_MARKER_SIZE } from "./merge_file.ts";
 
@@ -106,23 +106,24 @@ function settleFile(dispute: Dispute): Settlement {
   const labels = markerLabels(dispute);
   const { driver, markerSize = DEFAULT_MARKER_SIZE } =
     job.options.attributes?.(path, job.isVirtual) ?? {};
-  const merge = contentMerger(driver, {
-    lines: { ...job.options.whitespace, labels, style: job.options.style ?? "merge" },
-    preferred: job.isVirtual ? "base" : job.options.favor,
-    onUndecided: () =>
-      job.tell(
-        "CONFLICT (binary)",
-        [path],
-        `warning: ${path} is binary and cannot be merged; the version of ${labels.ours} is kept.`,
-      ),
-  });
-
-  const { data, clean } = merge({
+  const input = {
     path,
     ...three((role) => contentOf(job, path, triple[role])),
     // Markers that may end up between other markers are longer, so that they can be told apart.
     markerSize: markerSize + 2 * job.nesting + Number(isInner),
+  };
+  const { data, clean, isUndecided } = mergeContents(input, driver, {
+    lines: { ...job.options.whitespace, labels, style: job.options.style ?? "merge" },
+    preferred: job.isVirtual ? "base" : job.options.favor,
   });
+
+  if (isUndecided) {
+    job.tell(
+      "CONFLICT (binary)",
+      [path],
+      `warning: ${path} is binary and cannot be merged; the version of ${labels.ours} is kept.`,
+    );
+  }
   job.tell("Auto-merging", [path], `Auto-merging ${path}`);
   return { id: job.store.write("blob", data), hasConflicts: !clean };
 }

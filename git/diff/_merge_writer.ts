@@ -117,12 +117,26 @@ class Directory {
       triple = { ...triple, isDisputed: true };
     }
 
-    const winner = plainWinner(triple);
-    if (isOneSided) this.#keep(name, triple, keeper);
-    else if (winner !== undefined) this.#settle(name, triple, triple[winner]);
-    else if (isSameType(ours, theirs)) this.#combine(name, triple);
-    else if (this.#job.isVirtual) this.put(name, base);
+    const path = joinPath(this.#path, name);
+    const verdict = this.#verdict(path, triple);
+    if (verdict !== undefined) {
+      this.#settle(name, triple, verdict.version, verdict.isClean);
+      if (!verdict.isClean) this.#report(path, triple);
+    } else if (this.#job.isVirtual) this.put(name, base);
     else this.#separate(name, triple);
+  }
+
+  /** The one version that stands for both sides. Things of different types may have none. */
+  #verdict(path: ByteString, triple: Triple): ReturnType<typeof mergeVersions> | undefined {
+    const { base, ours, theirs } = triple;
+    if (ours === undefined || theirs === undefined) {
+      const neutral = this.#job.isVirtual ? base : undefined;
+      return { version: neutral ?? ours ?? theirs, isClean: base === undefined };
+    }
+
+    const winner = plainWinner(triple);
+    if (winner !== undefined) return { version: triple[winner], isClean: true };
+    return isSameType(ours, theirs) ? mergeVersions(this.#job, path, triple) : undefined;
   }
 
   #settle(name: ByteString, triple: Triple, version: MergeSide | undefined, isClean = true): void {
@@ -151,32 +165,22 @@ class Directory {
     return spare;
   }
 
-  /** Keeps a file that only one side has: it is new, or the other side deleted it. */
-  #keep(name: ByteString, triple: Triple, side: Side): void {
+  /** Describes a dispute over one file, from the versions that there are. */
+  #report(path: ByteString, triple: Triple): void {
     const job = this.#job;
-    const path = joinPath(this.#path, name);
-    const { base, [side]: version } = triple;
-    if (base === undefined) return this.#settle(name, triple, version);
-
-    this.#settle(name, triple, job.isVirtual ? base : version, false);
-    if (triple.isOnlyRenamed) return;
-    job.tell(
-      "CONFLICT (modify/delete)",
-      [path],
-      `CONFLICT (modify/delete): ${path} deleted in ${job.labels[OTHER[side]]} and modified in ` +
-        `${job.labels[side]}. The changed file is kept; add it or remove it.`,
-    );
-  }
-
-  #combine(name: ByteString, triple: Triple): void {
-    const path = joinPath(this.#path, name);
-    const { version, isClean } = mergeVersions(this.#job, path, triple);
-    this.#settle(name, triple, version, isClean);
-    if (isClean) return;
-
-    let kind = triple.base === undefined ? "add/add" : "content";
-    if (isGitlinkMode(triple.ours!.mode)) kind = "submodule";
-    this.#job.tell("CONFLICT (contents)", [path], `CONFLICT (${kind}): Merge conflict in ${path}`);
+    const deleter = SIDES.find((side) => triple[side] === undefined);
+    if (deleter === undefined) {
+      const fileKind = triple.base ? "content" : "add/add";
+      const kind = isGitlinkMode(triple.ours!.mode) ? "submodule" : fileKind;
+      job.tell("CONFLICT (contents)", [path], `CONFLICT (${kind}): Merge conflict in ${path}`);
+    } else if (!triple.isOnlyRenamed) {
+      job.tell(
+        "CONFLICT (modify/delete)",
+        [path],
+        `CONFLICT (modify/delete): ${path} deleted in ${job.labels[deleter]} and modified in ` +
+          `${job.labels[OTHER[deleter]]}. The changed file is kept; add it or remove it.`,
+      );
+    }
   }
 
   /** Keeps both of two things of different types. A plain file is the easier one to move aside. */

@@ -100,26 +100,20 @@ export function renameText(
   b: ByteString,
   quote: (path: ByteString) => ByteString,
 ): ByteString {
-  if (quote(a) !== a || quote(b) !== b) return `${quote(a)} => ${quote(b)}`;
-
-  const from = a.split("/");
-  const to = b.split("/");
-  let front = "";
-  while (from.length > 1 && to.length > 1 && from[0] === to[0]) {
-    front += `${from.shift()}/`;
-    to.shift();
-  }
-
+  const [from, to] = [a.split("/"), b.split("/")];
+  const isPlain = [a, b].every((path) => quote(path) === path);
+  const places = [...Array(isPlain ? Math.min(from.length, to.length) - 1 : 0).keys()];
+  const leading = places.find((at) => from[at] !== to[at]) ?? places.length;
   // Behind a directory, a side may be left empty: `src/{ => util}/a.c`.
-  const fewest = front === "" ? 1 : 0;
-  let back = "";
-  while (from.length > fewest && to.length > fewest && from.at(-1) === to.at(-1)) {
-    back = `/${from.pop()}${back}`;
-    to.pop();
-  }
+  const trailing =
+    places.find((at) => leading + at > places.length || from.at(-1 - at) !== to.at(-1 - at)) ??
+      places.length;
 
-  const change = `${from.join("/")} => ${to.join("/")}`;
-  return front === "" && back === "" ? change : `${front}{${change}}${back}`;
+  const change = [from, to].map((parts) =>
+    quote(parts.slice(leading, parts.length - trailing).join("/"))
+  ).join(" => ");
+  const shown = from.toSpliced(leading, from.length - leading - trailing, `{${change}}`);
+  return shown.length === 1 ? change : shown.join("/");
 }
 
 /** A directory with changes in it or below it. */

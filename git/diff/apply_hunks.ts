@@ -115,21 +115,25 @@ function* attemptsFor(hunk: PatchHunk, options: ApplyOptions): Generator<Attempt
     text: line.slice(1) + (i === lastOld || i === lastNew ? "" : "\n"),
   }));
   const isChange = ({ sign }: HunkLine) => sign !== " ";
-  const leading = Math.max(0, lines.findIndex(isChange));
-  const trailing = lines.length - 1 - lines.findLastIndex(isChange);
+  const first = Math.max(0, lines.findIndex(isChange));
+  const last = lines.findLastIndex(isChange);
+  const distances = lines.map((_, at) => Math.max(0, first - at, at - last));
+  const within = (radius: number): Attempt => ({
+    lines: lines.filter((_, at) => distances[at]! <= radius),
+    dropped: Math.max(0, first - radius),
+    atStart: false,
+    atEnd: false,
+  });
 
   // Only the edge of the file can have cut a hunk's context short.
-  const isAnchored = options.anchored === true && !options.unidiffZero;
-  const atStart = isAnchored && hunk.oldStart <= 1;
-  yield { lines, dropped: 0, atStart, atEnd: isAnchored && trailing === 0 };
+  const edges = { atStart: hunk.oldStart <= 1, atEnd: last === lines.length - 1 };
+  yield { ...within(Infinity), ...options.anchored && !options.unidiffZero ? edges : {} };
 
-  const most = Math.max(leading, trailing);
-  const least = Math.max(0, options.context ?? most);
-  for (let context = most; least < most && context >= least; context--) {
-    const dropped = Math.max(0, leading - context);
-    const end = lines.length - Math.max(0, trailing - context);
-    yield { lines: lines.slice(dropped, end), dropped, atStart: false, atEnd: false };
-  }
+  const radii = [...new Set([0, ...distances])].filter((radius) =>
+    radius >= (options.context ?? Infinity)
+  );
+  if (radii.length < 2) return;
+  for (const radius of radii.sort((a, b) => b - a)) yield within(radius);
 }
 
 /** The lines of a file, and what the hunks so far do to them. */

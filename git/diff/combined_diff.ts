@@ -196,33 +196,27 @@ function chooseStretches(
   dense: boolean,
   context: number,
 ): Stretch[] {
-  // Changes within each other's context are judged together.
-  const clusters: Stretch[] = [];
-  for (const [i, row] of rows.entries()) {
-    if (row.differing.length === 0) continue;
-    const last = clusters.at(-1);
-    if (last !== undefined && i - last.end < Math.max(1, context)) last.end = i + 1;
-    else clusters.push({ start: i, end: i + 1 });
-  }
+  const changed = [...rows.keys()].filter((at) => rows[at]!.differing.length > 0);
+  // The merge just took one side if all changes are against the same parents, and not against all.
+  const isOwnWork = (group: readonly number[]) =>
+    new Set(group.map((at) => rows[at]!.differing.join())).size > 1 ||
+    rows[group[0]!]!.differing.length >= parentCount;
+  const shown = dense
+    ? groupsWithin(Math.max(1, context), changed).filter(isOwnWork).flat()
+    : changed;
 
-  const stretches: Stretch[] = [];
-  for (const cluster of clusters) {
-    if (dense && takesOneSide(rows.slice(cluster.start, cluster.end), parentCount)) continue;
-    const start = Math.max(0, cluster.start - context);
-    const end = Math.min(rows.length, cluster.end + context);
-    const last = stretches.at(-1);
-    if (last !== undefined && start <= last.end) last.end = end;
-    else stretches.push({ start, end });
-  }
-  return stretches;
+  return groupsWithin(2 * context + 1, shown).map((group) => ({
+    start: Math.max(0, group[0]! - context),
+    end: Math.min(rows.length, group.at(-1)! + 1 + context),
+  }));
 }
 
-/** Whether some parents equal the result in these rows, and all others equal each other. */
-function takesOneSide(rows: readonly Row[], parentCount: number): boolean {
-  const { differing } = rows[0]!;
-  const same = differing.join();
-  return differing.length < parentCount &&
-    rows.every((row) => row.differing.length === 0 || row.differing.join() === same);
+/** Cuts ascending numbers into groups, wherever two are more than `distance` apart. */
+function groupsWithin(distance: number, numbers: readonly number[]): number[][] {
+  const cuts = [...numbers.keys()].filter((at) =>
+    at === 0 || numbers[at]! - numbers[at - 1]! > distance
+  );
+  return cuts.map((cut, at) => numbers.slice(cut, cuts[at + 1]));
 }
 
 function formatHunks(

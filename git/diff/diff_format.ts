@@ -654,25 +654,20 @@ export function formatStat(stats: FileStat[], options: DiffFormatOptions): ByteS
 
 /** The line that sums statistics up. */
 export function formatShortStat(stats: FileStat[]): ByteString {
-  let added = 0, deleted = 0, files = 0;
-  for (const stat of stats) {
-    if (stat.unmerged) continue;
-    files++;
-    if (stat.binary) continue;
-    added += stat.added;
-    deleted += stat.deleted;
-  }
-  if (stats.length === 0) return "";
-  return summaryLine(files, added, deleted);
-}
+  const files = stats.filter(({ unmerged }) => !unmerged);
+  const sum = (key: "added" | "deleted") =>
+    files.reduce((lines, file) => file.binary ? lines : lines + file[key], 0);
+  const totals = [
+    { count: files.length, noun: "file", suffix: " changed" },
+    { count: sum("added"), noun: "insertion", suffix: "(+)" },
+    { count: sum("deleted"), noun: "deletion", suffix: "(-)" },
+  ];
 
-/** ` 1 file changed, 2 insertions(+), 3 deletions(-)` */
-export function summaryLine(files: number, added: number, deleted: number): ByteString {
-  if (files === 0) return " 0 files changed\n";
-  let out = ` ${files} file${files === 1 ? "" : "s"} changed`;
-  if (added > 0 || deleted === 0) out += `, ${added} insertion${added === 1 ? "" : "s"}(+)`;
-  if (deleted > 0 || added === 0) out += `, ${deleted} deletion${deleted === 1 ? "" : "s"}(-)`;
-  return `${out}\n`;
+  // Zeros are spelled out only for files that changed without any of their lines.
+  const positive = totals.filter(({ count }) => count > 0);
+  const phrases = (positive.length === 1 ? totals : positive)
+    .map(({ count, noun, suffix }) => `${count} ${noun}${count === 1 ? "" : "s"}${suffix}`);
+  return stats.length === 0 ? "" : ` ${phrases.join(", ") || "0 files changed"}\n`;
 }
 
 /** `--numstat` */

@@ -39,39 +39,26 @@ interface Policy {
   readonly lines: MergeFileOptions;
   /** The winner of a conflict. `base` can only win a whole file, and `union` only lines. */
   readonly preferred: "base" | "ours" | "theirs" | "union" | undefined;
-  /** Called when a whole file has no winner, and stays as we have it. */
-  onUndecided(): void;
 }
 
-function byWholeFile({ preferred = "union", onUndecided }: Policy): MergeDriver {
-  if (preferred !== "union") return (input) => ({ data: input[preferred], clean: true });
-  return ({ ours }) => {
-    onUndecided();
-    return { data: ours, clean: false };
-  };
-}
+/** Merges contents as a value of the `merge` attribute says. An undecided file stays as we have it. */
+export function mergeContents(
+  input: MergeDriverInput,
+  driver: MergeAttributes["driver"],
+  policy: Policy,
+): ReturnType<MergeDriver> & { isUndecided?: boolean } {
+  if (typeof driver === "function") return driver(input);
 
-function byLines({ lines, preferred }: Policy, fallback: MergeDriver): MergeDriver {
-  const favor = preferred === "base" ? undefined : preferred;
-  return (input) => {
-    const { base, ours, theirs, markerSize } = input;
-    if ([base, ours, theirs].some((data) => looksBinary(data))) return fallback(input);
-
-    const { data, conflicts } = mergeFile(base, ours, theirs, {
-      ...lines,
-      algorithm: "histogram",
-      favor,
-      markerSize,
-    });
+  const { base, ours, theirs, markerSize } = input;
+  const hasLines = driver !== "binary" && ![base, ours, theirs].some((data) => looksBinary(data));
+  const preferred = hasLines && driver === "union" ? driver : policy.preferred;
+  if (hasLines) {
+    const favor = preferred === "base" ? undefined : preferred;
+    const rules = { ...policy.lines, algorithm: "histogram", favor, markerSize } as const;
+    const { data, conflicts } = mergeFile(base, ours, theirs, rules);
     return { data, clean: conflicts === 0 };
-  };
-}
+  }
 
-/** Returns the function that a value of the `merge` attribute stands for. */
-export function contentMerger(driver: MergeAttributes["driver"], policy: Policy): MergeDriver {
-  if (typeof driver === "function") return driver;
-
-  const whole = byWholeFile(policy);
-  if (driver === "binary") return whole;
-  return byLines(driver === "union" ? { ...policy, preferred: driver } : policy, whole);
+  const isUndecided = preferred === undefined || preferred === "union";
+  return { data: isUndecided ? ours : input[preferred], clean: !isUndecided, isUndecided };
 }

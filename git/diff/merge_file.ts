@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, toByteString } from "../_bytes.ts";
+import { type ByteString, concatBytes, fromByteString, toByteString } from "../_bytes.ts";
 import { widenDoubtfulChanges } from "./_merge_doubts.ts";
 import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";
 import { bytesOfLines, Lines } from "./lines.ts";
@@ -24,10 +24,16 @@ export interface MergeFileOptions extends LineDiffOptions {
   /** Marker length. Default 7. */
   markerSize?: number;
   /**
-   * How far conflicts are narrowed. With `minimal`, even the same change on both sides conflicts;
-   * with `eager` it does not. `zealous`, the default, also takes the lines that both sides share
-   * out of a conflict, if they are at its ends or more than three in a row. `zealous-alnum` leaves
-   * such a row in if it has no letter or digit.
+   * The agreement between the sides that is kept out of conflicts. With `none`, even the same change
+   * on both sides conflicts; with `changes` it does not. `lines`, the default, also takes shared
+   * lines out of a conflict, if they are at its ends or more than three in a row. `text` leaves such
+   * a row in if it has no letter or digit.
+   */
+  agreement?: "none" | "changes" | "lines" | "text";
+  /**
+   * Other names for the values of `agreement`, in the same order.
+   *
+   * @deprecated Use {@linkcode MergeFileOptions.agreement}.
    */
   level?: "minimal" | "eager" | "zealous" | "zealous-alnum";
 }
@@ -58,6 +64,12 @@ interface Chunk extends Readonly<Record<Version, Range>> {
 export const DEFAULT_MARKER_SIZE = 7;
 /** Two conflicts this close are shown as one, which takes no more lines than the markers would. */
 const MAX_LINES_INSIDE = 3;
+const AGREEMENT_OF_LEVEL = {
+  "eager": "changes",
+  "minimal": "none",
+  "zealous": "lines",
+  "zealous-alnum": "text",
+} as const;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
@@ -81,8 +93,9 @@ export function mergeFile(
   options: MergeFileOptions = {},
 ): MergeFileResult {
   const texts = { base: new Lines(base), ours: new Lines(ours), theirs: new Lines(theirs) };
+  const { level, agreement = level ? AGREEMENT_OF_LEVEL[level] : "lines" } = options;
   // Indentation differs between the sides, and could put the same change at two places.
-  const rules = { ...options, indentHeuristic: false };
+  const rules = { ...options, agreement, indentHeuristic: false };
 
   const sideOf = (lines: Lines) => ({
     lines,
@@ -93,7 +106,7 @@ export function mergeFile(
   if (ourChanges.length === 0 && theirChanges.length > 0) return { data: theirs, conflicts: 0 };
 
   const coarse = changedChunks(ourChanges, theirChanges);
-  const chunks = options.level === "minimal" ? coarse : redraw(coarse, texts, rules);
+  const chunks = agreement === "none" ? coarse : redraw(coarse, texts, rules);
 
   const conflicts = options.favor ? 0 : chunks.filter(({ winner }) => winner === "conflict").length;
   return { data: render(chunks, texts, options), conflicts };
@@ -205,13 +218,13 @@ function framesAtGaps(ours: Lines, substance: RegExp | undefined): Framing {
   };
 }
 
-function framingOf({ style = "merge", level }: MergeFileOptions, ours: Lines): Framing {
+function framingOf({ style = "merge", agreement }: MergeFileOptions, ours: Lines): Framing {
   const byStyle = {
     diff3: WHOLE_CHUNKS,
-    merge: framesAtGaps(ours, level === "zealous-alnum" ? /[A-Za-z0-9]/ : undefined),
+    merge: framesAtGaps(ours, agreement === "text" ? /[A-Za-z0-9]/ : undefined),
     zdiff3: { ...WHOLE_CHUNKS, frame: spanning },
   };
-  return level === "eager" ? WHOLE_CHUNKS : byStyle[style];
+  return agreement === "changes" ? WHOLE_CHUNKS : byStyle[style];
 }
 
 function spanning(first: Chunk, last: Chunk): Chunk {
@@ -239,53 +252,55 @@ function redraw(chunks: readonly Chunk[], texts: Texts, options: MergeFileOption
   });
 }
 
-/** Writes our text, with the chunks that we do not win replaced. */
+/** Joins what the chunks become with the stable lines around them, as we spell those. */
 function render(chunks: readonly Chunk[], texts: Texts, options: MergeFileOptions): Uint8Array {
-  const out = new ByteWriter();
-  let line = 0;
-
-  for (const chunk of chunks) {
-    const winner = chunk.winner === "conflict" ? options.favor : chunk.winner;
-    if (winner === "ours") continue;
-
-    out.append(bytesOfLines(texts.ours, line, chunk.ours.start));
-    if (winner === "theirs") out.append(bytesOf(texts.theirs, chunk.theirs));
-    else writeBothSides(out, chunk, texts, options);
-    line = chunk.ours.end;
-  }
-
-  out.append(bytesOfLines(texts.ours, line, texts.ours.count));
-  return out.view();
+  const stableAbove = (at: number) =>
+    bytesOf(texts.ours, {
+      start: chunks[at - 1]?.ours.end ?? 0,
+      end: chunks[at]?.ours.start ?? texts.ours.count,
+    });
+  const pieces = chunks.flatMap((
+    chunk,
+    at,
+  ) => [stableAbove(at), ...piecesOf(chunk, texts, options)]);
+  return concatBytes([...pieces, stableAbove(chunks.length)]);
 }
 
-function writeBothSides(out: ByteWriter, chunk: Chunk, texts: Texts, options: MergeFileOptions) {
-  const { labels, style = "merge", markerSize = DEFAULT_MARKER_SIZE } = options;
-  const lineEnd = lineEndAt(chunk, texts);
-  const wholeLines = (version: Version): void => {
-    const data = bytesOf(texts[version], chunk[version]);
-    out.append(data);
-    if (data.length > 0 && data.at(-1) !== LINE_FEED) out.text(lineEnd);
-  };
-  const marker = (sign: string, label?: ByteString): void => {
-    out.text(sign.repeat(markerSize > 0 ? markerSize : DEFAULT_MARKER_SIZE));
-    out.text(label === undefined ? lineEnd : ` ${label}${lineEnd}`);
-  };
+/** A version's lines, or a marker with the label of a version. */
+type Part = Version | readonly [sign: string, label?: Version];
 
-  if (options.favor === "union") {
-    wholeLines("ours");
-    out.append(bytesOf(texts.theirs, chunk.theirs));
-    return;
-  }
+const WITH_BASE: readonly Part[] = [["<", "ours"], "ours", ["|", "base"], "base", ["="], "theirs", [
+  ">",
+  "theirs",
+]];
+/** The parts that a chunk becomes, by its winner or else by the style. */
+const LAYOUTS = {
+  diff3: WITH_BASE,
+  merge: [["<", "ours"], "ours", ["="], "theirs", [">", "theirs"]],
+  ours: ["ours"],
+  theirs: ["theirs"],
+  union: ["ours", "theirs"],
+  zdiff3: WITH_BASE,
+} as const;
 
-  marker("<", labels?.ours);
-  wholeLines("ours");
-  if (style !== "merge") {
-    marker("|", labels?.base);
-    wholeLines("base");
-  }
-  marker("=");
-  wholeLines("theirs");
-  marker(">", labels?.theirs);
+function piecesOf(chunk: Chunk, texts: Texts, options: MergeFileOptions): Uint8Array[] {
+  const { favor, labels, style = "merge", markerSize = 0 } = options;
+  const layout: readonly Part[] =
+    LAYOUTS[chunk.winner === "conflict" ? favor ?? style : chunk.winner];
+  const lineEnd = fromByteString(lineEndAt(chunk, texts));
+
+  return layout.flatMap((part, at) => {
+    if (typeof part === "string") {
+      const data = bytesOf(texts[part], chunk[part]);
+      const runsIntoNext = at + 1 < layout.length && (data.at(-1) ?? LINE_FEED) !== LINE_FEED;
+      return runsIntoNext ? [data, lineEnd] : [data];
+    }
+
+    const [sign, version] = part;
+    const marker = sign.repeat(markerSize > 0 ? markerSize : DEFAULT_MARKER_SIZE);
+    const label = version && labels?.[version];
+    return [fromByteString(label === undefined ? marker : `${marker} ${label}`), lineEnd];
+  });
 }
 
 /** CRLF if each text that has a whole line ends its lines so where the chunk starts. */

@@ -125,5 +125,11 @@ export interface MergeTreesResult {
   /** Submodules that were not merged. */
   readonly submodules: readonly MergeSubmodule[];
   /** The `renameLimit` with which all renames would have been looked for, if it was too low. */
+  readonly sufficientLimit?: number | undefined;
+  /**
+   * An alias.
+   *
+   * @deprecated Use {@linkcode MergeTreesResult.sufficientLimit}.
+   */
   readonly neededRenameLimit: number | undefined;
 }

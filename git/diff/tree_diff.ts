@@ -14,6 +14,7 @@ import {
   isFileMode,
   isGitlinkMode,
   isTreeMode,
+  recordedMode,
   type TreeEntry,
 } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
@@ -78,20 +79,6 @@ export function makePair(oldFile: DiffFile, newFile: DiffFile): DiffPair {
   return { old: oldFile, new: newFile, status, score: 0 };
 }
 
-/** The mode that counts: of files only whether they can be run, as trees of old have others. */
-export function canonicalMode(mode: number): number {
-  switch (mode & 0o170000) {
-    case 0o100000:
-      return (mode & 0o100) !== 0 ? 0o100755 : 0o100644;
-    case 0o120000:
-      return 0o120000;
-    case 0o040000:
-      return 0o040000;
-    default:
-      return 0o160000;
-  }
-}
-
 /** An entry with the offset behind it. */
 interface ParsedEntry extends TreeEntry {
   readonly end: number;
@@ -117,7 +104,7 @@ function parseEntry(data: Uint8Array, start: number, rawSize: number): ParsedEnt
   if (at === nameStart) throw corrupt("A tree has an entry without a name");
   const end = at + 1 + rawSize;
   return {
-    mode: canonicalMode(mode),
+    mode: recordedMode(mode),
     name: toByteString(data, nameStart, at),
     id: toHex(data, at + 1, end),
     end,

@@ -7,37 +7,21 @@ import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
 import type { PosixRegex } from "../posix_regex.ts";
 import { diffLines } from "./line_diff.ts";
 
-/** The place of a word, or of several, in a text. */
-interface Span {
-  readonly start: number;
-  readonly end: number;
-}
+/**
+ * Cuts a text into gaps, at the even places, and words between them. A word is a match of the
+ * expression, or else a run without whitespace.
+ */
+function piecesOf(text: ByteString, expression: PosixRegex | undefined): ByteString[] {
+  if (expression === undefined) return text.split(/([^\t\n\r ]+)/);
 
-/** The words of a text: the matches of an expression, or else the runs without whitespace. */
-function* wordsOf(text: ByteString, expression: PosixRegex | undefined): Generator<Span> {
-  if (expression === undefined) {
-    for (const { 0: word, index } of text.matchAll(/[^\t\n\r ]+/g)) {
-      yield { start: index, end: index + word.length };
-    }
-    return;
-  }
-
-  for (let from = 0; from < text.length;) {
-    const match = expression.exec(text, from);
-    if (match === undefined) return;
-
+  const cuts = [0];
+  for (let from = 0, match; from < text.length && (match = expression.exec(text, from));) {
     // git-diff: a match that contains a line feed is cut there.
-    const { start } = match;
-    const end = start + text.slice(start, match.end).split("\n", 1)[0]!.length;
-    if (end > start) yield { start, end };
-    from = Math.max(end, start + 1);
+    const length = text.slice(match.start, match.end).search(/\n|$/);
+    if (length > 0) cuts.push(match.start, match.start + length);
+    from = match.start + Math.max(1, length);
   }
-}
-
-/** The span of `count` words from the word `first` on. No words are the point behind the previous. */
-function spanOf(words: readonly Span[], first: number, count: number): Span {
-  const end = words[first + count - 1]?.end ?? 0;
-  return { start: count === 0 ? end : words[first]!.start, end };
+  return cuts.map((cut, at) => text.slice(cut, cuts[at + 1]));
 }
 
 /** Words that are in both texts, or only in the old or the new one. */
@@ -46,46 +30,25 @@ interface Run {
   readonly text: ByteString;
 }
 
-/** The places of the new text that differ, each with the old text that stood there. */
-function replacements(
-  before: ByteString,
-  after: ByteString,
-  expression: PosixRegex | undefined,
-): (Span & { was: ByteString })[] {
-  const [old, now] = [before, after].map((text) => {
-    const words = [...wordsOf(text, expression)];
-    return {
-      words,
-      list: fromByteString(joinLines(words.map(({ start, end }) => text.slice(start, end)))),
-    };
-  });
-
-  return diffLines(old!.list, now!.list, { indentHeuristic: false }).map((change) => {
-    const { start, end } = spanOf(old!.words, change.oldStart, change.oldCount);
-    return {
-      ...spanOf(now!.words, change.newStart, change.newCount),
-      was: before.slice(start, end),
-    };
-  });
-}
-
 /** Compares two texts by words. The runs are the new text, cut up, with the removed words put in. */
 export function diffWords(
   before: ByteString,
   after: ByteString,
   expression: PosixRegex | undefined,
 ): Run[] {
-  // Whitespace is taken from the new text, so without one the old lines would lose their ends.
-  const places = after === ""
-    ? [{ start: 0, end: 0, was: before }]
-    : replacements(before, after, expression);
-  const cuts = [0, ...places.flatMap(({ start, end }) => [start, end])];
+  // Gaps are taken from the new text. Without one, the old text is one word, and keeps its own.
+  const old = after === "" ? ["", before, ""] : piecesOf(before, expression);
+  const now = piecesOf(after, expression);
+  const wordList = (pieces: ByteString[]) =>
+    fromByteString(joinLines(pieces.filter((_, at) => at % 2 === 1)));
+  const changes = diffLines(wordList(old), wordList(now), { indentHeuristic: false });
 
-  return cuts.map((cut, i) => after.slice(cut, cuts[i + 1]))
-    .flatMap((text, i): Run[] =>
-      i % 2 === 0
-        ? [{ kind: "context", text }]
-        : [{ kind: "old", text: places[i >> 1]!.was }, { kind: "new", text }]
-    )
-    .filter(({ text }) => text !== "");
+  // Runs are cut off the end, so the places of the earlier words stay valid.
+  const run = (kind: Run["kind"], pieces: ByteString[]): Run => ({ kind, text: pieces.join("") });
+  const backwards = changes.toReversed().flatMap(({ oldStart, oldCount, newStart, newCount }) => [
+    run("context", now.splice(2 * (newStart + newCount))),
+    run("new", now.splice(2 * newStart + 1)),
+    run("old", old.slice(2 * oldStart + 1, 2 * (oldStart + oldCount))),
+  ]);
+  return [run("context", now), ...backwards.reverse()].filter(({ text }) => text !== "");
 }

@@ -69,11 +69,11 @@ export function isFileMode(mode: number): boolean {
   return (mode & 0o170000) === 0o100000;
 }
 /** The mode Git would record for a mode found in a tree or on disk. */
-export function canonicalMode(mode: number): number {
-  if (isFileMode(mode)) return mode & 0o100 ? MODE_EXECUTABLE : MODE_FILE;
-  if (isLinkMode(mode)) return MODE_SYMLINK;
-  if (isTreeMode(mode)) return MODE_TREE;
-  return MODE_GITLINK;
+export function recordedMode(mode: number): number {
+  const type = mode & 0o170000;
+  if (type === MODE_TREE || type === MODE_SYMLINK) return type;
+  if (!isFileMode(type)) return MODE_GITLINK;
+  return mode & 0o100 ? MODE_EXECUTABLE : MODE_FILE;
 }
 
 /** One entry of a tree. */

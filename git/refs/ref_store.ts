@@ -498,38 +498,42 @@ export class FileRefStore {
 
   /** Moves loose refs into `packed-refs`: those already packed and tags, or all. */
   pack(options: { all?: boolean; prune?: boolean } = {}): void {
-    const pruned: { name: ByteString; id: ObjectId }[] = [];
-    this.rewritePacked((map) => {
-      for (const entry of this.list()) {
-        if (entry.broken || entry.symbolic !== undefined || isPrivateRef(entry.name)) continue;
-        if (!options.all && !entry.name.startsWith("refs/tags/") && !map.has(entry.name)) continue;
-        if (this.options.hasObject !== undefined && !this.options.hasObject(entry.id)) continue;
-        const loose = lstat(this.path(entry.name));
-        if (loose === undefined) continue;
-        const peeled = this.options.peel?.(entry.id);
-        map.set(
-          entry.name,
-          peeled !== undefined && peeled !== entry.id ? { id: entry.id, peeled } : { id: entry.id },
-        );
-        pruned.push({ name: entry.name, id: entry.id });
+    const { hasObject = () => true, peel } = this.options;
+    let moved: RefEntry[] = [];
+    this.rewritePacked((packed) => {
+      const isChosen = (name: ByteString) =>
+        options.all || packed.has(name) || name.startsWith("refs/tags/");
+      moved = this.list()
+        .filter(({ name }) => isChosen(name) && !isPrivateRef(name) && lstat(this.path(name)))
+        .filter(({ id, symbolic, broken }) => symbolic === undefined && !broken && hasObject(id));
+      for (const { name, id } of moved) {
+        const peeled = peel?.(id) ?? id;
+        packed.set(name, peeled === id ? { id } : { id, peeled });
       }
       return true;
     });
+
     if (options.prune === false) return;
-    for (const { name, id } of pruned) {
-      let lock: LockFile;
-      try {
-        lock = LockFile.take(this.path(name));
-      } catch {
-        continue;
-      }
-      const text = readTextIfAny(this.path(name));
-      if (text?.trim() === id) {
-        removeFile(this.path(name));
-        lock.rollback();
-        this.#removeEmptyAbove(this.path(name), name);
-      } else lock.rollback();
+    for (const ref of moved) {
+      if (this.#dropDuplicate(ref)) this.#removeEmptyAbove(this.path(ref.name), ref.name);
     }
+  }
+
+  /** Removes a loose file that only repeats the packed value, unless it cannot be locked. */
+  #dropDuplicate({ name, id }: RefEntry): boolean {
+    const path = this.path(name);
+    const tryLock = () => {
+      try {
+        return LockFile.take(path);
+      } catch {
+        return undefined;
+      }
+    };
+
+    using lock = tryLock();
+    const isDuplicate = lock !== undefined && readTextIfAny(path)?.trim() === id;
+    if (isDuplicate) removeFile(path);
+    return isDuplicate;
   }
 
   /** Removes directories that a deleted loose ref left empty. */

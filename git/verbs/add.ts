@@ -46,7 +46,7 @@ function namedPaths(
   { repo }: Context,
   spec: Pathspec,
 ): { typed: ByteString; path: ByteString; info: Deno.FileInfo | undefined }[] {
-  return spec.items.map((item) => ({ typed: item.original, path: item.match.replace(/\/$/, "") }))
+  return spec.selectors.map(({ typed, rooted }) => ({ typed, path: rooted.replace(/\/$/, "") }))
     .filter(({ typed, path }) => path !== "" && !/^:([!^]|\(.*exclude)/.test(typed))
     .map((named) => ({ ...named, info: lstat(repo.worktreePath(named.path)) }));
 }

@@ -237,9 +237,9 @@ function showLog(place: Place, start: ObjectId): Record<string, unknown> {
   const names = refNames(repository);
   const log: Record<string, unknown>[] = [];
   for (const { id, parents } of commits) {
-    graph.update({ id, parents });
+    graph.addCommit({ id, parents });
     for (;;) {
-      const line = graph.nextLine();
+      const line = graph.drawRow();
       if (!line.commit) {
         log.push({ graph: line.text });
         continue;
@@ -256,7 +256,7 @@ function showLog(place: Place, start: ObjectId): Record<string, unknown> {
       });
       break;
     }
-    while (!graph.finished) log.push({ graph: graph.nextLine().text });
+    while (!graph.isDrawn) log.push({ graph: graph.drawRow().text });
   }
   const next = more
     ? linkTo({ repo: name, view: "log", rev, path, skip: String(skip + COMMITS_A_PAGE) })

@@ -25,7 +25,7 @@ import {
 import { type GitIndex, type IndexEntry, makeEntry, statDataOf } from "../../index_file.ts";
 import type { LockFile } from "../../lock_file.ts";
 import { readBlob } from "../../objects/object_store.ts";
-import { canonicalMode, isGitlinkMode, MODE_SYMLINK } from "../../objects/objects.ts";
+import { isGitlinkMode, MODE_SYMLINK, recordedMode } from "../../objects/objects.ts";
 import type { Repository } from "../../repository.ts";
 import { ensureSafePath } from "../../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer } from "../../status.ts";
@@ -114,7 +114,7 @@ export class Disk implements Files {
     const info = this.info(path);
     if (info === undefined || info.isDirectory) return { isFolder: info !== undefined };
 
-    const mode = info.isSymlink ? MODE_SYMLINK : canonicalMode(0o100000 | (info.mode ?? 0o644));
+    const mode = info.isSymlink ? MODE_SYMLINK : recordedMode(0o100000 | (info.mode ?? 0o644));
     const read = () => this.#read(path, mode);
     return {
       takenIn: "working directory",

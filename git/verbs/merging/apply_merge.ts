@@ -51,10 +51,10 @@ export function showMerge(context: Context, result: MergeTreesResult): void {
 
 /** Warns if a merge had too many files to look for renames among them. */
 export function warnOfRenameLimit(context: Context, result: MergeTreesResult): void {
-  if (result.neededRenameLimit !== undefined) {
+  if (result.sufficientLimit !== undefined) {
     context.err(
       "warning: Only exact renames were found, since so many files changed\n" +
-        `warning: To find the others, set merge.renameLimit to ${result.neededRenameLimit} or ` +
+        `warning: To find the others, set merge.renameLimit to ${result.sufficientLimit} or ` +
         "more and merge again\n",
     );
   }
