@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, trimSpace } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
@@ -64,7 +64,7 @@ const SWITCHES = [
   ["signoff", "signoff"],
   ["record-origin", "citesSource"],
   ["allow-ff", "allowFastForward"],
-  ["commit-use-reference", "reference"],
+  ["reference", "reference"],
 ] as const;
 
 /** The file that names the commit at which an action has stopped. */
@@ -250,7 +250,8 @@ class Picker {
       const match = /^\t([a-z-]+) = (.*)$/.exec(line);
       if (match === null) continue;
       const [, name, value] = match as unknown as [string, string, string];
-      const known = SWITCHES.find(([one]) => one === name);
+      // Files of earlier releases have a prefix before `reference`.
+      const known = SWITCHES.find(([ending]) => name.endsWith(ending));
       if (known !== undefined) settings[known[1]] = value === "true";
       else if (name === "edit") settings.edit = value === "true";
       else if (name === "gpg-sign") settings.signing = value || true;
@@ -376,9 +377,12 @@ class Picker {
     const text = this.#message(id, change.parent);
     const message = settings.signoff ? addSignoff(context, text) : text;
     const halt = this.#haltOf(change, onto, result);
-    return halt === undefined
-      ? this.#commit(id, message, result.tree, head, onto)
-      : this.#handOver(halt, id, message, result);
+    if (halt !== undefined) return this.#handOver(halt, id, message, result);
+
+    const { edit = this.action === "revert" && currentProcess().isTerminal("stdin") } = settings;
+    return edit
+      ? this.#commitEdited(id, message, result.tree === onto)
+      : this.#commit(id, message, result.tree, head);
   }
 
   /** The tree that a change is applied to. Only `--no-commit` builds on staged changes. */
@@ -416,25 +420,35 @@ class Picker {
   /** Leaves an applied change for the user to commit; returns the exit code. */
   #handOver(halt: Halt, id: ObjectId, message: ByteString, result: MergeTreesResult): number {
     const { context, settings, action } = this;
-    const note = result.clean ? "" : conflictNote(context, result, settings.cleanup);
-    this.#write("MERGE_MSG", message + note);
-    // A script that brings its own help also makes the commit in its own way.
     const help = result.clean ? undefined : context.env.get("GIT_CHERRY_PICK_HELP");
-    const isScripted = help !== undefined && action === "cherry-pick";
-    if (MARKED_AT[halt].includes(action) && !isScripted) this.#write(MARKERS[action], `${id}\n`);
-
-    if (halt === "uncommitted") return 0;
-    // The commit is refused, with the status and the user's choices.
-    if (halt === "empty") return makeCommit(context, { edit: false });
+    // A script that brings its own help also makes the commit in its own way.
+    const marked = MARKED_AT[help === undefined ? halt : "uncommittedConflict"];
+    if (result.clean) {
+      this.#leaveDraft(id, message, marked);
+      // An empty commit is refused, with the status and the user's choices.
+      return halt === "empty" ? makeCommit(context, { edit: false }) : 0;
+    }
 
     const subject = firstLineOf(readCommit(context.repo.objects, id).message);
-    const verb = action === "revert" ? "revert" : "apply";
-    context.err(`error: Cannot ${verb} ${context.abbrev(id)} ${subject}\n`);
-    for (const line of help?.split("\n") ?? conflictHelp(action, halt)) {
-      context.err(`${`hint: ${line}`.trimEnd()}\n`);
-    }
+    const hints = (help?.split("\n") ?? conflictHelp(action, halt)).map((line) =>
+      `hint: ${line}`.trimEnd()
+    );
+    this.#leaveDraft(id, message + conflictNote(context, result, settings.cleanup), marked);
+    context.error(
+      [`The ${action} of ${context.abbrev(id)} (${subject}) has conflicts`, ...hints].join("\n"),
+    );
     rerere(context, settings.stagesResolutions);
     return 1;
+  }
+
+  /** Writes the files from which `git commit` takes its message, and its author. */
+  #leaveDraft(
+    id: ObjectId,
+    message: ByteString,
+    marked: readonly PickAction[] = ["cherry-pick"],
+  ): void {
+    this.#write("MERGE_MSG", message);
+    if (marked.includes(this.action)) this.#write(MARKERS[this.action], `${id}\n`);
   }
 
   #mayBeEmpty(originally: boolean): boolean {
@@ -472,54 +486,50 @@ class Picker {
     repo.refs.update({ name: "HEAD", newId: id, message: `${action}: fast-forward` });
   }
 
-  #commit(
-    id: ObjectId,
-    message: ByteString,
-    tree: ObjectId,
-    head: ObjectId | undefined,
-    headTree: ObjectId,
-  ): number {
+  #commitEdited(id: ObjectId, message: ByteString, allowEmpty: boolean): number {
+    const { allowEmptyMessage, cleanup, signing: gpgSign } = this.settings;
+    this.#leaveDraft(id, message);
+    return makeCommit(this.context, {
+      allowEmpty,
+      allowEmptyMessage,
+      cleanup,
+      edit: true,
+      gpgSign,
+      reflogAction: this.action,
+    });
+  }
+
+  /** Commits a copy of the original, with those fields replaced that do not carry over. */
+  #commit(id: ObjectId, draft: ByteString, tree: ObjectId, head: ObjectId | undefined): number {
     const { context, settings, action } = this;
-    const { repo } = context;
-    const revert = action === "revert";
-    const edit = settings.edit ?? (revert && currentProcess().isTerminal("stdin"));
-    const cleanup = settings.cleanup ?? context.config.get("commit.cleanup");
-    if (edit) {
-      this.#write("MERGE_MSG", message);
-      if (!revert) this.#write("CHERRY_PICK_HEAD", `${id}\n`);
-      return makeCommit(context, {
-        edit,
-        reflogAction: action,
-        gpgSign: settings.signing,
-        cleanup: settings.cleanup,
-        allowEmptyMessage: settings.allowEmptyMessage,
-        allowEmpty: tree === headTree,
-      });
-    }
-    message = prepareMessage(context, message);
-    const text = cleanup === undefined || cleanup === "default"
-      ? message
-      : cleanupMessage(message, cleanup, "#");
-    if (cleanupMessage(text, "whitespace", "#") === "" && !settings.allowEmptyMessage) {
-      this.#write("MERGE_MSG", text);
-      if (!revert) this.#write("CHERRY_PICK_HEAD", `${id}\n`);
+    const { author, extra } = action === "revert"
+      ? { author: context.ident("author"), extra: [] }
+      : readCommit(context.repo.objects, id);
+    const { cleanup = context.config.get("commit.cleanup") ?? "default" } = settings;
+    const copy = {
+      author,
+      committer: context.ident("committer"),
+      extra: extra.filter(([key]) => key === "encoding"),
+      message: cleanupMessage(
+        prepareMessage(context, draft),
+        cleanup === "default" ? "verbatim" : cleanup,
+        "#",
+      ),
+      parents: head === undefined ? [] : [head],
+      tree,
+    };
+    if (trimSpace(copy.message) === "" && !settings.allowEmptyMessage) {
+      this.#leaveDraft(id, copy.message);
       context.err("Aborting commit due to empty commit message.\n");
       return 1;
     }
-    const author = revert ? context.ident("author") : readCommit(repo.objects, id).author;
-    const committer = context.ident("committer");
-    const encoding = revert
-      ? []
-      : readCommit(repo.objects, id).extra.filter(([key]) => key === "encoding");
-    const parents = head === undefined ? [] : [head];
-    const made = recordCommit(context, {
-      tree,
-      parents,
-      author,
-      committer,
-      extra: encoding,
-      message: text,
-    }, { head, action, signing: settings.signing, picked: true });
+
+    const made = recordCommit(context, copy, {
+      head,
+      action,
+      signing: settings.signing,
+      picked: true,
+    });
     context.runHook("post-commit");
     reportNewCommit(context, made, { isFirst: head === undefined, showsDate: true });
     return 0;

@@ -3,25 +3,19 @@
  *
  * @module
  */
-import { type ByteString, encodeText, fromByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, encodeText, trimSpace } from "../_bytes.ts";
 import {
   absolutePath,
   isAbsolute,
-  isDirectory,
-  listDirectory,
-  lstat,
   makeDirectories,
   nativePath,
-  readTextIfAny,
   removeFile,
-  removeTree,
   stat,
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { canonicalKey, type Config, editConfig, updateConfigFile } from "../config.ts";
 import { approximateDate } from "../date.ts";
 import { GitError } from "../errors.ts";
-import { listedAlternates } from "../objects/file_object_store.ts";
 import { hashAlgorithm, type ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
@@ -29,11 +23,13 @@ import { parseRefspec, prettyRef, refPrefixes } from "../refspec.ts";
 import { initRepository, LOCAL_VARIABLES, type Repository } from "../repository.ts";
 import { loadConfig } from "../config_files.ts";
 import { isBundle } from "../transport/bundle.ts";
-import { FetchSession, FULL_DEPTH, isConnected, type RemoteRef } from "../transport/fetch_pack.ts";
+import { FetchSession, FULL_DEPTH, isConnected } from "../transport/fetch_pack.ts";
 import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
-import { type ClonePlan, type CloneShape, planClone } from "./_clone_plan.ts";
+import { type ClonePlan, type CloneShape, planClone } from "./cloning/plan.ts";
+import { claimSite, type Site } from "./cloning/site.ts";
+import { stock, type Supply, type Use, wholeStoreAt } from "./cloning/supply.ts";
 import { connect, type Exchange, protocolVersion, remoteMessages } from "./connect.ts";
 import { recordUpstream } from "./create_branch.ts";
 import { registerPartialClone } from "./fetching/download.ts";
@@ -117,19 +113,10 @@ function outsideConfig(
 interface Source {
   /** The address to record. */
   readonly url: ByteString;
-  /** Its Git directory, if the objects are taken from there instead of being fetched. */
-  readonly folder: ByteString | undefined;
-  /** Set if it is known to be shallow before it is asked. */
-  readonly isShallow?: boolean;
-}
-
-/** The absolute paths of a new clone. */
-interface Destination {
-  /** The folder that was named. */
-  readonly folder: ByteString;
-  /** A working tree elsewhere, which makes `folder` the Git directory. */
-  readonly workTree: ByteString | undefined;
-  readonly separateGitDir: ByteString | undefined;
+  /** Whether it is a folder that may be read directly. */
+  readonly isNear: boolean;
+  /** Its object directory, if the objects are taken from there instead of being fetched. */
+  readonly store: ByteString | undefined;
 }
 
 /** A clone whose options have been checked. */
@@ -141,46 +128,83 @@ interface CloneJob {
   readonly config: Config;
   readonly shape: CloneShape;
   readonly source: Source;
-  readonly destination: Destination;
+  readonly site: Site;
+}
+
+/** Checks the options, and takes the places on disk. */
+function openJob(
+  context: Context,
+  name: ByteString,
+  into: ByteString | undefined,
+  options: CloneRequest,
+): CloneJob {
+  const settings = (options.config ?? []).map(parseSetting);
+  const config = outsideConfig(context, settings);
+  reportUnreadSettings(context, "clone", config);
+
+  const shape = readShape(context, config, options);
+  const source = describeSource(config, name, options);
+  const bare = shape.kind !== "normal";
+  const folder = into ?? cloneDirectory(name, bare);
+  const { quiet, separateGitDir, workTree } = options;
+  const site = claimSite({ folder, separateGitDir, workTree: bare ? undefined : workTree });
+
+  if (!quiet) context.err(`Cloning into ${bare ? "bare repository " : ""}'${folder}'...\n`);
+  return { options, settings, config, shape, source, site };
 }
 
 /**
  * Copies a repository without checking out, and makes it that of the context. A failure leaves
- * nothing behind. `populated` says whether any history came.
+ * nothing behind. Returns the name of the remote.
  */
 export async function copyRepository(
   context: Context,
   name: ByteString,
   into: ByteString | undefined,
   options: CloneRequest,
-): Promise<{ origin: ByteString; populated: boolean }> {
-  const settings = (options.config ?? []).map(parseSetting);
-  const config = outsideConfig(context, settings);
-  reportUnreadSettings(context, "clone", config);
-
-  const shape = readShape(context, config, options);
-  const source = locateSource(context, config, name, options);
-  const bare = shape.kind !== "normal";
-  const directory = into ?? cloneDirectory(name, bare);
-  const destination = checkDestination(directory, bare, options);
-  const job = { options, settings, config, shape, source, destination };
-
-  const undo = rememberVacancy(destination);
+): Promise<ByteString> {
+  const job = openJob(context, name, into, options);
   try {
-    createFolder(directory);
-    if (!options.quiet) {
-      context.err(`Cloning into ${bare ? "bare repository " : ""}'${directory}'...\n`);
-    }
-    if (source.isShallow) refuseShallow(config, options);
-    const populated = await withSession(context, job, (session) => build(context, job, session));
+    const supplies = suppliesOf(context, job);
+    const plan = await withSession(
+      context,
+      job,
+      (session) => build(context, job, supplies, session),
+    );
     if (options.dissociate) await dissociate(context);
+
     context.reopen();
-    return { origin: shape.origin, populated };
+    for (const remark of shortfalls(job, plan, context.repo.head())) context.warn(remark);
+    if (job.source.store && !options.quiet) context.err("done.\n");
+    return job.shape.origin;
   } catch (error) {
     context.repositoryIfAny()?.close();
-    undo();
+    job.site.vacate();
     throw error;
   }
+}
+
+function wantsFiles({ bare, mirror, noCheckout }: CloneRequest): boolean {
+  return !(bare || mirror || noCheckout);
+}
+
+/** The ways in which a finished clone is not what the user may expect. */
+function shortfalls(
+  { options, source }: CloneJob,
+  { tips }: ClonePlan,
+  head: ObjectId | undefined,
+): string[] {
+  const limits = historyLimits(options).concat(options.filter === undefined ? [] : "filter");
+  const remarks = {
+    "No files were checked out, because the remote's default branch does not exist":
+      tips.length > 0 && !head && wantsFiles(options),
+    "The repository has no commits yet, so the clone is empty": tips.length === 0,
+    "--local has no effect unless the source is a folder with its whole history": options.local &&
+      !source.store,
+    [`The folder was copied whole; for --${limits.join(" and --")}, give it as a file:// URL`]:
+      limits.length > 0 && source.store,
+  };
+  return Object.entries(remarks).flatMap(([text, applies]) => applies ? text : []);
 }
 
 /** Splits `key=value`. A key alone has no value. */
@@ -212,8 +236,13 @@ function readShape(context: Context, config: Config, options: CloneRequest): Clo
     die(`'${origin}' is not allowed as the name of a remote`);
   }
 
+  const kind = options.mirror ? "mirror" : options.bare ? "bare" : "normal";
+  if (kind !== "normal" && options.separateGitDir !== undefined) {
+    die(`Cannot combine --${kind} with --separate-git-dir`);
+  }
+
   return {
-    kind: options.mirror ? "mirror" : options.bare ? "bare" : "normal",
+    kind,
     origin,
     branch: options.branch,
     fallbackBranch: `refs/heads/${defaultBranchOf(context, config) ?? "master"}`,
@@ -229,89 +258,42 @@ function refuseShallow(config: Config, { rejectShallow }: CloneRequest): void {
   }
 }
 
-function locateSource(
-  context: Context,
-  config: Config,
-  name: ByteString,
-  options: CloneRequest,
-): Source {
-  const gitDir = localPath(name);
-  const path = gitDir !== undefined ? name : [name, `${name}.bundle`].find(isBundle);
-  if (path === undefined && !name.includes(":") && rewriteUrl(config, name) === undefined) {
+/** Takes the first reading of a name that fits. */
+function describeSource(config: Config, name: ByteString, { local = true }: CloneRequest): Source {
+  const path = isAbsolute(name) ? name : `${encodeText(currentProcess().cwd())}/${name}`;
+  const isFolder = !/^-|:\/\//.test(name) &&
+    findServedRepository(isAbsolute(name) ? name : absolutePath(name)) !== undefined;
+  const readings: [url: ByteString, fits: () => boolean][] = [
+    [path, () => isFolder || isBundle(name)],
+    [`${path}.bundle`, () => isBundle(`${name}.bundle`)],
+    [name, () => name.includes(":") || rewriteUrl(config, name) !== undefined],
+  ];
+
+  const [url] = readings.find(([, fits]) => fits()) ??
     refuse("not_found", `repository '${name}' does not exist`);
-  }
-  const isRelative = path !== undefined && !isAbsolute(path);
-  const url = isRelative ? `${encodeText(currentProcess().cwd())}/${path}` : path ?? name;
-
-  if (gitDir === undefined || options.local === false) {
-    if (options.local) context.warn("--local has no effect on this kind of source");
-    return { url, folder: undefined };
-  }
-
-  const folder = commonOf(localPath(url) ?? gitDir);
-  if (stat(`${folder}/shallow`) === undefined) return { url, folder };
-
-  if (options.local) {
-    context.warn("Fetching instead of copying files, because the source is shallow");
-  }
-  return { url, folder: undefined, isShallow: true };
+  const isNear = isFolder && local;
+  return { url, isNear, store: isNear ? wholeStoreAt(url) : undefined };
 }
 
-function isOccupied(path: ByteString): boolean {
-  return lstat(path) !== undefined && !(isDirectory(path) && listDirectory(path).length === 0);
-}
+/** Lists every object directory on this machine that the clone draws on. */
+function suppliesOf(context: Context, { config, options, source }: CloneJob): Supply[] {
+  const { noHardlinks, reference = [], referenceIfAble = [], shared } = options;
+  if (source.isNear && !source.store) refuseShallow(config, options);
 
-function checkDestination(
-  directory: ByteString,
-  bare: boolean,
-  options: CloneRequest,
-): Destination {
-  const { separateGitDir } = options;
-  const workTree = bare ? undefined : options.workTree;
-  if (bare && separateGitDir !== undefined) die("Cannot combine --bare with --separate-git-dir");
+  const stores = new Map(
+    [...reference, ...referenceIfAble].map((name) => [name, wholeStoreAt(absolutePath(name))]),
+  );
+  const unusable = [...stores.keys()].filter((name) => !stores.get(name));
+  const complaint = `Cannot borrow objects from '${
+    unusable.join("', '")
+  }': only a repository with its whole history can lend them`;
+  if (unusable.some((name) => reference.includes(name))) die(complaint);
+  if (unusable.length > 0) context.err(`info: ${complaint}\n`);
 
-  const folder = absolutePath(directory);
-  if (isOccupied(folder)) {
-    refuse("exists", `Cannot clone into '${directory}': it already exists and is not empty`);
-  }
-  if (separateGitDir !== undefined && isOccupied(separateGitDir)) {
-    die(`Cannot put the repository at '${separateGitDir}': it already exists and is not empty`);
-  }
-  if (workTree !== undefined && lstat(workTree) !== undefined) {
-    die(`Cannot put the working tree at '${workTree}': it already exists`);
-  }
-
-  return {
-    folder,
-    workTree: workTree && absolutePath(workTree),
-    separateGitDir: separateGitDir && absolutePath(separateGitDir),
-  };
-}
-
-/** Returns a function that makes each path of a destination missing or empty again. */
-function rememberVacancy({ folder, workTree, separateGitDir }: Destination): () => void {
-  const paths = [folder, workTree, separateGitDir].filter((path) => path !== undefined);
-  const existing = new Set(paths.filter(isDirectory));
-
-  return () => {
-    for (const path of paths.filter(isDirectory)) {
-      if (!existing.has(path)) removeTree(path);
-      else for (const { name } of listDirectory(path)) removeTree(`${path}/${name}`);
-    }
-  };
-}
-
-function createFolder(directory: ByteString): void {
-  try {
-    makeDirectories(directory);
-  } catch (error) {
-    const isDenied = error instanceof Deno.errors.PermissionDenied;
-    die(
-      `could not create work tree dir '${directory}': ${
-        isDenied ? "Permission denied" : (error as Error).message
-      }`,
-    );
-  }
+  const supply = (directory: ByteString | undefined, use: Use) =>
+    directory ? [{ directory, use }] : [];
+  return [...stores.values()].flatMap((store) => supply(store, "borrow"))
+    .concat(supply(source.store, shared ? "borrow" : noHardlinks ? "copy" : "link"));
 }
 
 /** Clones an address, by default into a directory of its name; returns the exit code. */
@@ -321,18 +303,12 @@ export async function cloneAndCheckOut(
   directory: ByteString | undefined,
   options: CloneRequest,
 ): Promise<number> {
-  const { origin, populated } = await copyRepository(context, url, directory, options);
+  const origin = await copyRepository(context, url, directory, options);
+  const { repo } = context;
+  const head = wantsFiles(options) && repo.head();
+  if (!head) return 0;
+
   // From here on a failure leaves the repository in place.
-  if (options.bare || options.mirror) return 0;
-  if (!populated || options.noCheckout) return 0;
-
-  const repo = context.reopen();
-  const head = repo.head();
-  if (head === undefined) {
-    context.warn("No files were checked out, because the remote's default branch does not exist");
-    return 0;
-  }
-
   await writeFiles(context, origin, head);
   const isAccepted = context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) === 0;
   const code = isAccepted ? await cloneSubmodules(context, options) : 1;
@@ -354,12 +330,6 @@ async function cloneSubmodules(context: Context, options: CloneRequest): Promise
     singleBranch: options.singleBranch,
   });
   return (await nested(context, ["submodule", "update", ...inherited])).code;
-}
-
-/** The Git directory that a plain path leads to. */
-function localPath(name: ByteString): ByteString | undefined {
-  if (name.startsWith("-") || name.includes("://")) return undefined;
-  return findServedRepository(isAbsolute(name) ? name : absolutePath(name));
 }
 
 function settingsWriter(
@@ -399,71 +369,73 @@ async function withSession<T>(
   }
 }
 
-/** Plans the clone and carries the plan out. Returns whether any history came. */
-async function build(context: Context, job: CloneJob, session: FetchSession): Promise<boolean> {
+/** Plans the clone and carries the plan out: all settings, then all objects, then all refs. */
+async function build(
+  context: Context,
+  job: CloneJob,
+  supplies: readonly Supply[],
+  session: FetchSession,
+): Promise<ClonePlan> {
   const { shape, source, options } = job;
   const prefixes = shape.kind === "mirror" ? ["refs/"] : ["refs/heads/", "refs/tags/"];
   const plan = planClone(
     shape,
     await session.listRefs(["HEAD", ...prefixes, ...refPrefixes(shape.refspecs)]),
   );
-  const tips = [...new Set([...plan.refs.values(), plan.start.id ?? []].flat())];
-  if (tips.length === 0) context.warn("The repository has no commits yet, so the clone is empty");
 
   createRepository(context, job, session.objectFormat);
   writeSettings(context, job, plan);
-  addReferences(context, options);
   context.reopen();
-
-  if (source.folder !== undefined) takeObjects(context, source.folder, options);
-  else if (tips.length > 0) await fetchObjects(context, job, session, tips);
-
   if (options.sparse && !await succeeds(context, ["sparse-checkout", "set"])) {
     throw new Exit(1, "error: Cannot make the checkout sparse\n");
   }
+  if (plan.branch !== undefined) {
+    context.reopen().refs.setSymbolic("HEAD", plan.branch);
+    if (shape.kind === "normal") {
+      recordUpstream(context, prettyRef(plan.branch), shape.origin, [plan.branch], true);
+    }
+  }
 
-  const repo = context.reopen();
-  const tags = [...plan.incidentalTags].filter(([, id]) => repo.objects.hasLocally(id));
+  stock(context.repo.objects.directory, supplies);
+  context.reopen();
+  if (source.store === undefined) await fetchObjects(context, job, session, plan.tips);
+
+  publish(context.reopen(), job, plan);
+  return plan;
+}
+
+/** Writes the refs of a plan, but none unless all of them are sound. */
+function publish(repo: Repository, { options, shape, source }: CloneJob, plan: ClonePlan): void {
+  const { objects, refs } = repo;
+  const arrived = plan.loose.filter(([, id]) => objects.hasLocally(id));
   // A folder's history is trusted to be whole, which keeps a local clone from reading all of it.
-  const promised = source.folder !== undefined || options.filter !== undefined;
-  if (!isConnected(repo, [...tips, ...tags.map(([, id]) => id)], { promised })) {
+  const promised = source.store !== undefined || options.filter !== undefined;
+  if (!isConnected(repo, [...plan.tips, ...arrived.map(([, id]) => id)], { promised })) {
     refuse("protocol", "The remote's history is incomplete");
   }
 
-  writeRefs(context, job, plan, tags);
-  return tips.length > 0;
-}
-
-/** Writes the refs of the plan, those of its incidental tags whose objects came, and `HEAD`. */
-function writeRefs(
-  context: Context,
-  { shape, source }: CloneJob,
-  plan: ClonePlan,
-  tags: readonly [name: ByteString, id: ObjectId][],
-): void {
-  const { refs } = context.repo;
   const message = `clone: from ${anonymousUrl(source.url)}`;
+  const updates = arrived.map(([name, id]) => {
+    const detaches = name === "HEAD" && plan.branch === undefined;
+    const newId = (detaches ? peelTo(objects, id, "commit") : id) ??
+      die(`Cannot check out '${shape.branch ?? name}': it is not a commit`);
+    return { name, newId, message, noDeref: detaches, skipReflog: name !== "HEAD" };
+  });
 
-  // Many refs at once go into `packed-refs`, as a fresh repository has no others.
-  if (plan.refs.size > 0) {
-    refs.rewritePacked((packed) => {
-      for (const [name, id] of plan.refs) packed.set(name, { id });
-      return true;
-    });
-  }
-  for (const [name, newId] of tags) {
-    if (!plan.refs.has(name)) refs.update({ name, newId, skipReflog: true });
-  }
-
+  refs.rewritePacked((packed) => {
+    for (const [name, id] of plan.packed) packed.set(name, { id });
+    return packed.size > 0;
+  });
+  for (const update of updates) refs.update(update);
+  // The reflog of a symbolic ref starts with the value of its target, so it comes last.
   if (plan.remoteHead !== undefined) {
     refs.setSymbolic(`refs/remotes/${shape.origin}/HEAD`, plan.remoteHead, message);
   }
-  placeHead(context, shape, plan.start, message);
 }
 
 /** Makes an empty repository, and gives it to the context. */
 function createRepository(context: Context, job: CloneJob, hashName: string): void {
-  const { options, config, shape, destination: { folder, workTree, separateGitDir } } = job;
+  const { options, config, shape, site: { folder, workTree, separateGitDir } } = job;
   const algorithm = hashAlgorithm(hashName) ??
     refuse("protocol", `The remote's hash '${hashName}' is unknown`);
 
@@ -501,19 +473,6 @@ function writeSettings(context: Context, job: CloneJob, { refspec }: ClonePlan):
   if (context.repo.algorithm.name !== "sha1") restateObjectFormat(context.repo);
 }
 
-/** Shares, links or copies the objects of a repository on this machine. */
-function takeObjects(context: Context, gitDir: ByteString, options: CloneRequest): void {
-  const ignored = [...historyLimits(options), ...options.filter === undefined ? [] : ["filter"]];
-  for (const option of ignored) {
-    context.warn(`--${option} has no effect when a folder is copied; give it as a file:// URL`);
-  }
-
-  const objects = `${gitDir}/objects`;
-  if (options.shared) appendAlternate(context.repo, objects);
-  else copyObjects(objects, context.repo.objects.directory, !options.noHardlinks);
-  if (!options.quiet) context.err("done.\n");
-}
-
 async function fetchObjects(
   context: Context,
   { options, config, shape }: CloneJob,
@@ -547,28 +506,6 @@ async function fetchObjects(
   if (offeredRoots.length + session.remoteShallow.length > 0) refuseShallow(config, options);
 }
 
-/** Puts `HEAD` on a branch named like the remote's, or detaches it if `start` is not a branch. */
-function placeHead(
-  context: Context,
-  { kind, origin }: CloneShape,
-  { name, id }: RemoteRef,
-  message: ByteString,
-): void {
-  const { refs, objects } = context.repo;
-  if (!name.startsWith("refs/heads/")) {
-    const newId = peelTo(objects, id!, "commit") ??
-      die(`Cannot check out '${prettyRef(name)}': it is not a commit`);
-    refs.update({ name: "HEAD", newId, noDeref: true, message });
-    return;
-  }
-
-  refs.setSymbolic("HEAD", name);
-  if (kind !== "normal") return;
-
-  if (id !== undefined) refs.update({ name: "HEAD", newId: id, message });
-  recordUpstream(context, prettyRef(name), origin, [name], true);
-}
-
 /** Copies the objects that are borrowed from other repositories, and stops borrowing. */
 async function dissociate(context: Context): Promise<void> {
   const alternates = `${context.repo.objects.directory}/info/alternates`;
@@ -586,99 +523,10 @@ function restateObjectFormat({ paths, algorithm }: Repository): void {
   updateConfigFile(file, (text) => put(put(text), algorithm.name));
 }
 
-/** The folder that all worktrees of a Git directory share. */
-function commonOf(gitDir: ByteString): ByteString {
-  const text = readTextIfAny(`${gitDir}/commondir`);
-  return text === undefined ? gitDir : absolutePath(`${gitDir}/${text.trim()}`);
-}
-
 /** The environment without what names a repository. */
 function withoutRepository(context: Context): Context["env"] {
   const hidden = ["GIT_OBJECT_DIRECTORY", "GIT_INDEX_FILE", "GIT_COMMON_DIR"];
   return { get: (name) => hidden.includes(name) ? undefined : context.env.get(name) };
-}
-
-function appendLine(file: ByteString, line: ByteString): void {
-  Deno.writeFileSync(nativePath(file), fromByteString(`${line}\n`), { append: true });
-}
-
-function appendAlternate(repo: Repository, directory: ByteString): void {
-  makeDirectories(`${repo.objects.directory}/info`);
-  appendLine(`${repo.objects.directory}/info/alternates`, directory);
-}
-
-/** Borrows the objects of the repositories that `--reference` and `--reference-if-able` name. */
-function addReferences(context: Context, options: CloneRequest): void {
-  for (const name of options.reference ?? []) {
-    const problem = borrowObjects(context.repo, name);
-    if (problem !== undefined) die(problem);
-  }
-
-  for (const name of options.referenceIfAble ?? []) {
-    const problem = borrowObjects(context.repo, name);
-    if (problem !== undefined) context.err(`info: Cloning without '${name}'. ${problem}\n`);
-  }
-}
-
-/** Makes another repository an alternate, or returns the reason why it cannot be one. */
-function borrowObjects(repo: Repository, name: ByteString): ByteString | undefined {
-  const gitDir = findServedRepository(absolutePath(name));
-  if (gitDir === undefined) {
-    return `Cannot borrow objects from '${name}': there is no repository in that folder`;
-  }
-
-  const common = commonOf(gitDir);
-  if (stat(`${common}/shallow`) !== undefined) {
-    return `Cannot borrow objects from '${name}': it is shallow`;
-  }
-
-  appendAlternate(repo, `${common}/objects`);
-  return undefined;
-}
-
-/** The paths below a directory by kind, each with a leading slash. Parents come first. */
-function inventory(root: ByteString): Record<"folders" | "files" | "links", ByteString[]> {
-  const found = { folders: [""], files: [] as ByteString[], links: [] as ByteString[] };
-  for (const folder of found.folders) {
-    for (const { name, isDirectory, isSymlink } of listDirectory(root + folder)) {
-      const path = `${folder}/${name}`;
-      if (!path.startsWith("/.")) {
-        found[isSymlink ? "links" : isDirectory ? "folders" : "files"].push(path);
-      }
-    }
-  }
-  return found;
-}
-
-/** Temporary files, and the list whose relative paths would be wrong elsewhere. */
-const NOT_COPIED = /\.lock$|\/tmp_[^/]*$|^\/info\/alternates$/;
-
-/** Gives an object directory all that another has or borrows. */
-function copyObjects(from: ByteString, to: ByteString, mayLink: boolean): void {
-  const { folders, files, links: [link] } = inventory(from);
-  if (link) {
-    die(`Cannot copy the repository: '${link.slice(1)}' is a symbolic link; pass --no-local`);
-  }
-  const lenders = listedAlternates(from).map((path) =>
-    isAbsolute(path) ? path : absolutePath(`${from}/${path}`)
-  );
-
-  for (const folder of folders) makeDirectories(to + folder);
-  for (const file of files) if (!NOT_COPIED.test(file)) linkOrCopy(from + file, to + file, mayLink);
-  for (const lender of lenders) appendLine(`${to}/info/alternates`, lender);
-}
-
-function linkOrCopy(source: ByteString, target: ByteString, mayLink: boolean): void {
-  if (mayLink) {
-    try {
-      Deno.linkSync(nativePath(source), nativePath(target));
-      return;
-    } catch (error) {
-      if (error instanceof Deno.errors.AlreadyExists) return;
-      // The target is on another file system, or on one without links.
-    }
-  }
-  Deno.copyFileSync(nativePath(source), nativePath(target));
 }
 
 /** Fills the working tree, and makes it the current directory. */

@@ -6,9 +6,15 @@
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import { formatIndex, GitIndex, makeEntry, readIndex, unmergedPaths } from "../index_file.ts";
+import {
+  formatIndex,
+  GitIndex,
+  type IndexEntry,
+  makeEntry,
+  readIndex,
+  unmergedPaths,
+} from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { collapseSparseIndex, expandSparseIndex } from "../sparse_checkout.ts";
 import { distrustRecentEntries, flattenTree, writeIndexTree } from "../status.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
@@ -44,26 +50,51 @@ type Selector = (context: Context, index: GitIndex, paths: ByteString[]) => GitI
 const SELECTORS: Record<Selection, Selector> = {
   staged: (_, index) => index,
   only(context, index, paths) {
-    const chosen = choosePaths(context, index, paths, true);
-    for (const path of chosen) stage(context, index, path);
-    return onHead(context, index, new Set(chosen));
+    const { repo } = context;
+    const base = [...flattenTree(repo, headTree(context))].map(([path, { mode, id }]) => {
+      // An entry of the index also has the file's stat data.
+      const known = index.get(path);
+      return known?.id === id && known.mode === mode ? known : makeEntry(path, mode, id);
+    });
+    const spec = makePathspec(context, paths);
+    const isNamed = ({ path }: IndexEntry) => paths.length > 0 && spec.matches(path);
+    const named = new Set(index.entries.concat(base).filter(isNamed).map(({ path }) => path));
+    refuseUnmatched(spec);
+
+    const inView = [...named].filter((path) => !index.get(path)?.skipWorktree);
+    const onDisk = new Set(inView.filter((path) => lstat(repo.worktreePath(path))));
+    record(context, index, inView.filter((path) => !onDisk.has(path)), onDisk);
+
+    const committed = new GitIndex(repo.algorithm);
+    committed.replaceAll([
+      ...base.filter(({ path }) => !named.has(path)),
+      ...[...named].flatMap((path) => index.get(path) ?? []),
+    ].map((entry) => ({ ...entry })));
+    return committed;
   },
   added(context, index, paths) {
-    // This refuses a path that matches nothing.
-    choosePaths(context, index, paths, false);
+    const spec = makePathspec(context, paths);
+    // A pathspec is also in order if its files are unchanged.
+    if (paths.length > 0) index.entries.forEach(({ path }) => spec.matches(path));
+    refuseUnmatched(spec);
 
     const inside = sparseLimit(context, index);
-    const { changed, removed } = findUnstaged(
-      context.repo,
-      index,
-      makePathspec(context, paths),
-      "tracked",
-    );
-    for (const path of removed.filter(inside)) index.remove(path);
-    for (const path of changed.filter(inside)) addPath(context, index, path);
+    const { changed, removed } = findUnstaged(context.repo, index, spec, "tracked");
+    record(context, index, removed.filter(inside), changed.filter(inside));
     return index;
   },
 };
+
+/** Stages changes. Deletions come first, since they may make room for a file or a folder. */
+function record(
+  context: Context,
+  index: GitIndex,
+  removed: Iterable<ByteString>,
+  changed: Iterable<ByteString>,
+): void {
+  for (const path of removed) index.remove(path);
+  for (const path of changed) addPath(context, index, path);
+}
 
 /** The lock on the index for the time of a commit, and the files in which hooks see its content. */
 export class CommitIndex {
@@ -91,7 +122,7 @@ export class CommitIndex {
     write(context, remaining, this.#lock!);
     if (committed === remaining) return;
 
-    this.#scratch = LockFile.take(context.gitPath(`next-index-${Deno.pid}`));
+    this.#scratch = LockFile.take(context.gitPath(`partial-commit-${Deno.pid}`));
     write(context, committed, this.#scratch);
   }
 
@@ -123,47 +154,6 @@ function write(context: Context, index: GitIndex, lock: LockFile): void {
   lock.close(context.repo.fsync);
 }
 
-function stage(context: Context, index: GitIndex, path: ByteString): void {
-  if (index.get(path)?.skipWorktree) return;
-  if (lstat(context.repo.worktreePath(path)) === undefined) index.remove(path);
-  else addPath(context, index, path);
-}
-
-function choosePaths(
-  context: Context,
-  index: GitIndex,
-  paths: ByteString[],
-  withHead: boolean,
-): ByteString[] {
-  if (paths.length === 0) return [];
-
-  const spec = makePathspec(context, paths);
-  const committed = withHead ? flattenTree(context.repo, headTree(context)).keys() : [];
-  const known = new Set([...index.entries.map(({ path }) => path), ...committed]);
-  const chosen = [...known].filter((path) => spec.matches(path));
-  refuseUnmatched(spec);
-  return chosen;
-}
-
-/** HEAD with the chosen paths as they are in the index. */
-function onHead(context: Context, index: GitIndex, chosen: Set<ByteString>): GitIndex {
-  const { repo } = context;
-  const entries = [...flattenTree(repo, headTree(context))].filter(([path]) => !chosen.has(path))
-    .map(([path, { mode, id }]) => {
-      const known = index.get(path);
-      return known !== undefined && known.id === id && known.mode === mode
-        ? { ...known }
-        : makeEntry(path, mode, id as ObjectId);
-    });
-  for (const path of chosen) {
-    const entry = index.get(path);
-    if (entry !== undefined) entries.push({ ...entry });
-  }
-  const out = new GitIndex(repo.algorithm);
-  out.replaceAll(entries);
-  return out;
-}
-
 /** Fails when the index has conflicts. */
 export function refuseUnresolved(context: Context, index: GitIndex): void {
   if (!index.unmerged) return;
@@ -172,8 +162,8 @@ export function refuseUnresolved(context: Context, index: GitIndex): void {
   context.out(open.map((path) => `U\t${path}\n`).join(""));
   throw new Exit(
     128,
-    "error: A commit is not possible because you have unmerged files\n" +
-      "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n" +
+    "error: Recording these changes is not possible because you have unmerged files\n" +
+      "hint: 'git status' shows what each of the files marked U still needs.\n" +
       "fatal: Exiting because of an unresolved conflict\n",
     new GitError("conflict", `'${open[0]}' is not resolved yet`),
   );

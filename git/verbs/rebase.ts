@@ -209,42 +209,12 @@ function settingsOf({ config }: Context, plan: Plan, options: RebaseOptions): Se
   };
 }
 
-/** The first move of a rebase, and what follows it. */
-interface Opening {
-  /** The place that `HEAD` goes to, if it moves. `oldTip` is for `ORIG_HEAD`. */
-  readonly move?: {
-    id: ObjectId;
-    log: ByteString;
-    branch?: ByteString | undefined;
-    oldTip?: ObjectId;
-  };
-  /** Returns the exit code. */
-  proceed(): number;
-}
-
-/** The opening of a rebase that would change no commit. */
-function idleOpening(
-  folder: RebaseFolder,
-  { tip, tipName, branch }: Plan,
-  options: RebaseOptions,
-): Opening {
-  const report = branch === undefined
-    ? "There is nothing to rebase.\n"
-    : `Current branch ${branch.replace(/^refs\/heads\//, "")} is up to date.\n`;
-
-  return {
-    ...tipName && { move: { id: tip, branch, log: `${folder.action()}: checkout ${tipName}` } },
-    proceed() {
-      if (!options.quiet) folder.context.out(report);
-      removeFile(folder.context.gitPath("REBASE_HEAD"));
-      folder.remove();
-      return 0;
-    },
-  };
-}
-
 /** Stores a list, with the picks that need not be made again as done; returns where they end. */
 function storeList(folder: RebaseFolder, steps: readonly Step[], onto: ObjectId): ObjectId {
+  if (steps.length === 0) {
+    throw new Exit(1, "error: The list has no steps, so the rebase is cancelled\n");
+  }
+
   const { objects } = folder.context.repo;
   const active = steps.filter((step) => !isIdle(step));
   const firstNew = folder.setting("remakesAll")
@@ -264,81 +234,93 @@ function storeList(folder: RebaseFolder, steps: readonly Step[], onto: ObjectId)
   return done.findLast((step) => !isIdle(step))?.id ?? onto;
 }
 
-/** Has the hook and the user agree to a list. `undefined` if the user has to correct it. */
-function agreeOnList(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Step[] | undefined {
+/** The commit at which a rebase begins, and what is left to do from there. */
+interface Start {
+  readonly id: ObjectId;
+  readonly rest: "nothing" | "steps" | "correction";
+}
+
+/** Whether the rebase would change no commit, and has no other work. */
+function isNeedless(context: Context, plan: Plan, options: RebaseOptions): boolean {
+  const { autosquash = context.config.bool("rebase.autosquash"), exec, interactive } = options;
+  return !(autosquash || exec?.length || interactive || remakesAll(options)) &&
+    isInPlace(context, plan);
+}
+
+/** Fills the folder with the settings and a list that the hook and the user have approved. */
+function schedule(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Start {
   const { context } = folder;
-  const operands = [plan.upstream?.name ?? "--root", plan.tipName ?? []].flat();
+  const { branch, onto, tipName, upstream } = plan;
+  const settings = settingsOf(context, plan, options);
+  const picks = planSteps(context, plan, options);
+
+  const operands = [upstream?.name ?? "--root", tipName ?? []].flat();
   if (!options.noVerify && context.runHook("pre-rebase", operands) !== 0) {
     die("The hook pre-rebase stopped the rebase");
   }
 
-  const steps = outline(context, planSteps(context, plan, options), plan.branch, options);
-  folder.create(settingsOf(context, plan, options));
-  return options.interactive ? editList(folder, presentList(context, plan, steps)) : steps;
+  // The outline names other branches, which the hook may have changed.
+  const draft = outline(context, picks, branch, options);
+  folder.create(settings);
+  const steps = options.interactive ? editList(folder, presentList(context, plan, draft)) : draft;
+  return steps
+    ? { id: storeList(folder, steps, onto.id), rest: "steps" }
+    : { id: onto.id, rest: "correction" };
 }
 
-/** The opening of a rebase that has a list to run. */
-function workingOpening(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Opening {
+/** Runs `work` on a working tree without changes. After a failure, it is as if no rebase had begun. */
+function withCleanFiles<T>(folder: RebaseFolder, { autostash }: RebaseOptions, work: () => T): T {
   const { context } = folder;
-  if (context.repo.head() === undefined) throw new Exit(1, "error: HEAD points to no commit\n");
-  const steps = agreeOnList(folder, plan, options);
-  if (steps?.length === 0) {
-    throw new Exit(1, "error: The list has no steps, so the rebase is cancelled\n");
-  }
-
-  const move = {
-    id: plan.onto.id,
-    log: `${folder.action("start")}: checkout ${plan.onto.name}`,
-    oldTip: plan.tip,
-  };
-  if (steps === undefined) return { move, proceed: () => 1 };
-  return {
-    move: { ...move, id: storeList(folder, steps, move.id) },
-    proceed() {
-      // In a sparse checkout, an untracked file may be where the new base has one that is left out.
-      if (!context.config.bool("core.sparsecheckout", false)) requireClean(context, "rebase", 1);
-      return runSteps(folder);
-    },
-  };
-}
-
-/** Does all that comes before a ref moves. After a failure, it is as if no rebase had begun. */
-function prepare(folder: RebaseFolder, plan: Plan, options: RebaseOptions): Opening {
-  const { context } = folder;
-  const {
-    autosquash = context.config.bool("rebase.autosquash"),
-    autostash = context.config.bool("rebase.autostash"),
-  } = options;
-  const onlyMoves =
-    !(autosquash || options.exec?.length || options.interactive || remakesAll(options));
-  const open = onlyMoves && isInPlace(context, plan) ? idleOpening : workingOpening;
-
   try {
-    if (autostash) beginAutostash(context, AUTOSTASH);
+    if (autostash ?? context.config.bool("rebase.autostash")) beginAutostash(context, AUTOSTASH);
     requireClean(context, "rebase", 1);
-
-    const opening = open(folder, plan, options);
-    const failure = { code: 1, verb: "checkout", text: "error: Cannot begin the rebase\n" };
-    if (opening.move) checkOutOrExit(context, opening.move.id, failure);
-    return opening;
+    return work();
   } catch (error) {
     folder.remove();
     throw error;
   }
 }
 
-function moveHead(
-  context: Context,
-  { id, branch, log, oldTip }: NonNullable<Opening["move"]>,
-): void {
-  const { repo } = context;
+/** Puts `HEAD` at the start. It is detached for as long as anything is left to do. */
+function moveHead(folder: RebaseFolder, plan: Plan, { id, rest }: Start): void {
+  const { context, context: { repo } } = folder;
   const before = repo.head() ?? repo.algorithm.zero;
-  if (oldTip !== undefined) setOrigHead(context, oldTip);
+  const isFinal = rest === "nothing";
+  const message = isFinal
+    ? `${folder.action()}: checkout ${plan.tipName}`
+    : `${folder.action("start")}: checkout ${plan.onto.name}`;
 
-  if (branch !== undefined) repo.refs.setSymbolic("HEAD", branch, log);
-  else repo.refs.update({ name: "HEAD", newId: id, noDeref: true, message: log });
+  if (!isFinal) setOrigHead(context, plan.tip);
+  if (isFinal && plan.branch) repo.refs.setSymbolic("HEAD", plan.branch, message);
+  else repo.refs.update({ name: "HEAD", newId: id, noDeref: true, message });
   context.runHook("post-checkout", [before, id, "1"]);
 }
+
+/** Does what is left once `HEAD` is at the start; returns the exit code. */
+type Sequel = (folder: RebaseFolder, plan: Plan, options: RebaseOptions) => number;
+
+const SEQUELS: Record<Start["rest"], Sequel> = {
+  correction: () => 1,
+
+  nothing(folder, { branch }, options) {
+    const report = branch === undefined
+      ? "There is nothing to rebase.\n"
+      : `Current branch ${branch.replace(/^refs\/heads\//, "")} is up to date.\n`;
+    if (!options.quiet) folder.context.out(report);
+    removeFile(folder.context.gitPath("REBASE_HEAD"));
+    folder.remove();
+    return 0;
+  },
+
+  steps(folder) {
+    const { context } = folder;
+    // In a sparse checkout, an untracked file may be where the new base has one that is left out.
+    if (!context.config.bool("core.sparsecheckout", false)) requireClean(context, "rebase", 1);
+    return runSteps(folder);
+  },
+};
+
+const CHECKOUT_FAILURE = { code: 1, verb: "checkout", text: "error: Cannot begin the rebase\n" };
 
 /** Starts a rebase; `names` are the upstream and the branch, both optional. Returns the exit code. */
 export function rebase(
@@ -364,7 +346,18 @@ export function rebase(
     return context.error("--exec takes a command of exactly one line");
   }
 
-  const { move, proceed } = prepare(folder, readPlan(context, names, options), options);
-  if (move !== undefined) moveHead(context, move);
-  return proceed();
+  const plan = readPlan(context, names, options);
+  const hasWork = !isNeedless(context, plan, options);
+  const moves = hasWork || Boolean(plan.tipName);
+  if (hasWork && !context.repo.head()) throw new Exit(1, "error: HEAD points to no commit\n");
+
+  const start = withCleanFiles(folder, options, () => {
+    const start: Start = hasWork
+      ? schedule(folder, plan, options)
+      : { id: plan.tip, rest: "nothing" };
+    if (moves) checkOutOrExit(context, start.id, CHECKOUT_FAILURE);
+    return start;
+  });
+  if (moves) moveHead(folder, plan, start);
+  return SEQUELS[start.rest](folder, plan, options);
 }

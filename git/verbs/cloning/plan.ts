@@ -3,12 +3,12 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isRefName } from "../refs/ref_name.ts";
-import { EVERY_TAG, isLeftOut, mapRef, parseRefspec, type Refspec } from "../refspec.ts";
-import type { RemoteRef } from "../transport/fetch_pack.ts";
-import { refuse } from "./context.ts";
+import type { ByteString } from "../../_bytes.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
+import { isRefName } from "../../refs/ref_name.ts";
+import { EVERY_TAG, isLeftOut, mapRef, parseRefspec, type Refspec } from "../../refspec.ts";
+import type { RemoteRef } from "../../transport/fetch_pack.ts";
+import { refuse } from "../context.ts";
 
 const HEADS = "refs/heads/";
 
@@ -29,13 +29,14 @@ export interface CloneShape {
 
 /** The refs of a new clone. */
 export interface ClonePlan {
-  /** The remote's ref to start on. `HEAD` is detached unless it is a branch, which may be unborn. */
-  readonly start: RemoteRef;
-  /** The refs to download, by their local names. */
-  readonly refs: ReadonlyMap<ByteString, ObjectId>;
-  /** The tags to keep only if their objects arrive anyway. */
-  readonly incidentalTags: ReadonlyMap<ByteString, ObjectId>;
-  /** The target of `refs/remotes/<origin>/HEAD`. */
+  /** The branch to start on, which may be unborn. Without one, `HEAD` is detached. */
+  readonly branch: ByteString | undefined;
+  /** The content of `packed-refs`. */
+  readonly packed: ReadonlyMap<ByteString, ObjectId>;
+  /** The other refs, each of which is made only if its object arrives. */
+  readonly loose: readonly (readonly [name: ByteString, id: ObjectId])[];
+  /** The objects that must arrive. */
+  readonly tips: readonly ObjectId[];
   readonly remoteHead: ByteString | undefined;
   /** The refspec to record for later fetches. */
   readonly refspec: ByteString | undefined;
@@ -47,9 +48,7 @@ export function planClone(shape: CloneShape, advertised: readonly RemoteRef[]): 
   const head = advertised.find(({ name }) => name === "HEAD");
   const offered = advertised.filter(({ name }) => name.startsWith("refs/") && isRefName(name));
   const defaultBranch = branchOfHead(head, offered);
-  const start = shape.branch === undefined
-    ? defaultBranch ?? startWithoutDefault(shape, head, offered)
-    : namedStart(shape, offered);
+  const start = startOf(shape, defaultBranch ?? head, offered);
 
   const wildcard = {
     normal: `+${HEADS}*:refs/remotes/${origin}/*`,
@@ -67,11 +66,16 @@ export function planClone(shape: CloneShape, advertised: readonly RemoteRef[]): 
   ]);
   const tracked = kind === "normal" ? defaultBranch && mapRef(main, defaultBranch.name) : undefined;
   const recorded = { normal: singleBranch ? narrow : wildcard, bare: undefined, mirror: wildcard };
+  const others = new Map(shape.tags && singleBranch ? placeRefs(offered, [EVERY_TAG]) : []);
+  const branch = start.name.startsWith(HEADS) ? start.name : undefined;
+  // The branches of a bare clone are the remote's, so `HEAD` has its value through them.
+  if (start.id && (kind === "normal" || !branch)) others.set("HEAD", start.id);
 
   return {
-    start,
-    refs,
-    incidentalTags: new Map(shape.tags && singleBranch ? placeRefs(offered, [EVERY_TAG]) : []),
+    branch,
+    packed: refs,
+    loose: [...others].filter(([name]) => !refs.has(name)),
+    tips: [...new Set([...refs.values(), start.id ?? []].flat())],
     remoteHead: tracked !== undefined && refs.has(tracked) ? tracked : undefined,
     refspec: recorded[kind],
   };
@@ -91,22 +95,23 @@ function* placeRefs(
   }
 }
 
-function namedStart({ branch, origin }: CloneShape, refs: readonly RemoteRef[]): RemoteRef {
-  return refs.find(({ name }) => name === HEADS + branch) ??
-    refs.find(({ name }) => name === `refs/tags/${branch}`) ??
-    refuse("not_found", `Cannot clone '${branch}': ${origin} has no such branch or tag`);
-}
-
-/** The start where the remote's `HEAD` is detached, unborn or hidden. */
-function startWithoutDefault(
-  { fallbackBranch }: CloneShape,
-  head: RemoteRef | undefined,
-  refs: readonly RemoteRef[],
+/** Looks the acceptable names up, best first. Only a branch that nobody asked for may be unborn. */
+function startOf(
+  { branch, fallbackBranch, origin }: CloneShape,
+  suggested: RemoteRef | undefined,
+  offered: readonly RemoteRef[],
 ): RemoteRef {
-  if (head?.id !== undefined) return head;
+  const ids = new Map(offered.concat(suggested ?? []).map(({ name, id }) => [name, id]));
+  const unborn = suggested?.symbolic?.startsWith(HEADS) ? suggested.symbolic : fallbackBranch;
+  const acceptable = branch === undefined
+    ? [suggested?.name ?? unborn, unborn]
+    : [HEADS + branch, `refs/tags/${branch}`];
 
-  const name = head?.symbolic?.startsWith(HEADS) ? head.symbolic : fallbackBranch;
-  return refs.find((ref) => ref.name === name) ?? { name, id: undefined };
+  const name = acceptable.find((name) => ids.get(name) !== undefined);
+  if (name === undefined && branch !== undefined) {
+    refuse("not_found", `Cannot clone '${branch}': ${origin} has no such branch or tag`);
+  }
+  return { name: name ?? unborn, id: name && ids.get(name) };
 }
 
 /** The usual names of a default branch, the likeliest last. */

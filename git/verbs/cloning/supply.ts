@@ -1,0 +1,102 @@
+/**
+ * The objects that a clone gets from repositories on this machine.
+ *
+ * @module
+ */
+import { type ByteString, fromByteString, joinLines } from "../../_bytes.ts";
+import {
+  absolutePath,
+  isAbsolute,
+  listDirectory,
+  makeDirectories,
+  nativePath,
+  readTextIfAny,
+  stat,
+} from "../../_files.ts";
+import { listedAlternates } from "../../objects/file_object_store.ts";
+import { findServedRepository } from "../../transport/transport.ts";
+import { die } from "../context.ts";
+
+/** The ways in which a clone uses another object directory. */
+export type Use = "borrow" | "copy" | "link";
+
+/** An object directory, and its use. */
+export interface Supply {
+  readonly directory: ByteString;
+  readonly use: Use;
+}
+
+/** The object directory of the repository at a path, if there is one with its whole history. */
+export function wholeStoreAt(path: ByteString): ByteString | undefined {
+  const gitDir = findServedRepository(isAbsolute(path) ? path : absolutePath(path));
+  const folder = gitDir && commonOf(gitDir);
+  return folder && !stat(`${folder}/shallow`) ? `${folder}/objects` : undefined;
+}
+
+/** The folder that all worktrees of a Git directory share. */
+function commonOf(gitDir: ByteString): ByteString {
+  const text = readTextIfAny(`${gitDir}/commondir`);
+  return text === undefined ? gitDir : absolutePath(`${gitDir}/${text.trim()}`);
+}
+
+/** The alternates that a supply needs. A copy depends on the same ones as its original. */
+function lendersOf({ directory, use }: Supply): ByteString[] {
+  if (use === "borrow") return [directory];
+  return listedAlternates(directory).map((path) =>
+    isAbsolute(path) ? path : absolutePath(`${directory}/${path}`)
+  );
+}
+
+/** Makes the objects of all supplies readable in the object directory `to`. */
+export function stock(to: ByteString, supplies: readonly Supply[]): void {
+  for (const { directory, use } of supplies) {
+    if (use !== "borrow") copyObjects(directory, to, use === "link");
+  }
+
+  const lenders = supplies.flatMap(lendersOf);
+  if (lenders.length === 0) return;
+  makeDirectories(`${to}/info`);
+  Deno.writeFileSync(nativePath(`${to}/info/alternates`), fromByteString(joinLines(lenders)), {
+    append: true,
+  });
+}
+
+/** The paths below a directory by kind, each with a leading slash. Parents come first. */
+function inventory(root: ByteString): Record<"folders" | "files" | "links", ByteString[]> {
+  const found = { folders: [""], files: [] as ByteString[], links: [] as ByteString[] };
+  for (const folder of found.folders) {
+    for (const { name, isDirectory, isSymlink } of listDirectory(root + folder)) {
+      const path = `${folder}/${name}`;
+      if (!path.startsWith("/.")) {
+        found[isSymlink ? "links" : isDirectory ? "folders" : "files"].push(path);
+      }
+    }
+  }
+  return found;
+}
+
+/** Temporary files, and the list whose relative paths would be wrong elsewhere. */
+const NOT_COPIED = /\.lock$|\/tmp_[^/]*$|^\/info\/alternates$/;
+
+function copyObjects(from: ByteString, to: ByteString, mayLink: boolean): void {
+  const { folders, files, links: [link] } = inventory(from);
+  if (link) {
+    die(`Cannot copy the repository: '${link.slice(1)}' is a symbolic link; pass --no-local`);
+  }
+
+  for (const folder of folders) makeDirectories(to + folder);
+  for (const file of files) if (!NOT_COPIED.test(file)) linkOrCopy(from + file, to + file, mayLink);
+}
+
+function linkOrCopy(source: ByteString, target: ByteString, mayLink: boolean): void {
+  if (mayLink) {
+    try {
+      Deno.linkSync(nativePath(source), nativePath(target));
+      return;
+    } catch (error) {
+      if (error instanceof Deno.errors.AlreadyExists) return;
+      // The target is on another file system, or on one without links.
+    }
+  }
+  Deno.copyFileSync(nativePath(source), nativePath(target));
+}
