@@ -61,7 +61,7 @@ export async function fetchRemote(
   const { changes } = await fetchFrom(new Silent(repository), source, [], {
     ...exchangeOf(options),
     keep: true,
-    missingOk: true,
+    skipsAbsent: true,
     updateHeadOk: true,
     prune: false,
     quiet: true,

@@ -139,11 +139,11 @@ async function pick(
 function fastForwardOf(
   { fastForwardOnly, noFastForward }: { fastForwardOnly?: boolean; noFastForward?: boolean },
   configured: ByteString | undefined,
-): "only" | "no" | "allow" | undefined {
+): "only" | "never" | "preferred" | undefined {
   if (fastForwardOnly) return "only";
-  if (noFastForward) return "no";
+  if (noFastForward) return "never";
   const option = configured === "only" ? fastForwardOnly : noFastForward;
-  return option === false && configured !== undefined ? "allow" : undefined;
+  return option === false && configured !== undefined ? "preferred" : undefined;
 }
 
 function expectSuccess(code: number): void {

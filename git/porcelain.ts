@@ -305,7 +305,7 @@ export function merge(
     const { kind, conflicts } = mergeInto(context, head, {
       heads: [describeHead(context, name, theirs)],
       message: messageOf(options.message ?? `Merge '${revision}'`),
-      fastForward: options.noFastForward ? "no" : "allow",
+      fastForward: options.noFastForward ? "never" : "preferred",
       action: `merge ${name}`,
       cleanup: "verbatim",
       signing: false,

@@ -269,7 +269,7 @@ export class CommitPrinter {
     buffer.clear();
     diff.write(cli, buffer, pairs, rawFull, {
       indent: this.graph?.width ?? 0,
-      ...mail?.boundary !== undefined && { statSeparator: patchPartHeaders(mail) },
+      ...mail?.boundary !== undefined && { patchPreamble: patchPartHeaders(mail) },
     });
     if (buffer.length > LARGE) this.#patchBuffer = new ByteWriter();
 
@@ -375,9 +375,9 @@ export class CommitPrinter {
 
   /** Returns what the signing program says of a commit, coloured by the outcome. */
   #verdict(id: ObjectId): ByteString {
-    const { output, result } = verifyObject(this.#cli, id);
-    const color = this.#colors.diff(result === "G" || result === "U" ? "frag" : "whitespace");
-    return output.replace(/[^\n]+/g, (line) => color + line + this.#colors.reset);
+    const { grade, report } = verifyObject(this.#cli, id);
+    const color = this.#colors.diff(grade === "G" || grade === "U" ? "frag" : "whitespace");
+    return report.replace(/[^\n]+/g, (line) => color + line + this.#colors.reset);
   }
 
   /** Returns a commit's headers and message in the output's encoding. */

@@ -70,7 +70,7 @@ export function mergeOptions(o: Options): MergeRevisionsOptions {
     strategyOption: o.list("strategy-option"),
     verifySignatures: o.toggle("verify-signatures"),
     stat: stat && (stat[0] === "n") !== (stat[1] !== false),
-    fastForward: ff && (ff[0] === "ff-only" ? "only" : ff[1] ? "allow" : "no"),
+    fastForward: ff && (ff[0] === "ff-only" ? "only" : ff[1] ? "preferred" : "never"),
   };
 }
 

@@ -217,22 +217,22 @@ function showBisection(
 ): number {
   const showsAll = options.includes("--bisect-all");
   const showsVariables = options.includes("--bisect-vars");
-  const { best, ranked, weights } = bisectionOf(commits);
-  const chosen = showsAll ? ranked[0]?.id : best;
+  const { midpoint, ranked, ancestorCounts } = bisectionOf(commits);
+  const chosen = showsAll ? ranked[0]?.id : midpoint;
   if (chosen === undefined) return showsVariables ? 1 : 0;
 
   if (showsAll) {
     const decorations = new Decorations(cli, settings);
     const plain = new LogColors(cli, false);
-    for (const { id, distance } of ranked) {
-      cli.out(`${id} (${decorations.text(id, plain, "", ", ", ", ")}dist=${distance})\n`);
+    for (const { id, smallerPart } of ranked) {
+      cli.out(`${id} (${decorations.text(id, plain, "", ", ", ", ")}dist=${smallerPart})\n`);
     }
     if (showsVariables) cli.out("------\n");
   } else if (!showsVariables) cli.out(`${chosen}\n`);
   if (!showsVariables) return 0;
 
-  const leftIfBad = weights.get(chosen)! - 1;
-  const leftIfGood = commits.length - weights.get(chosen)! - 1;
+  const leftIfBad = ancestorCounts.get(chosen)! - 1;
+  const leftIfGood = commits.length - ancestorCounts.get(chosen)! - 1;
   cli.out(joinLines([
     `bisect_rev='${chosen}'`,
     `bisect_nr=${Math.max(leftIfGood, leftIfBad)}`,

@@ -74,20 +74,24 @@ function messageOf(context: Context, name: ByteString): ByteString {
 
 /** The text that the options supply, if they supply any. */
 function givenDraft(context: Context, { options, fixup, reuse }: CommitRequest): Draft | undefined {
-  const source = ["message"];
-  if (options.message?.length) {
-    const paragraphs = options.message.map((text) => text.replace(/(?<=[^\n])$/, "\n"));
-    return { text: paragraphs.filter(Boolean).join("\n"), source };
+  const { file, message = [] } = options;
+  const model = fixup ? fixup.prefix === "amend" && fixup.commit : reuse;
+  const typed = file === undefined
+    ? message.map((text) => text.replace(/(?<=[^\n])$/, "\n"))
+    : [context.readArgument(file)];
+
+  // The user's own words replace those of any commit.
+  if (typeof model !== "string" || typed.length > 0) {
+    const text = typed.filter(Boolean).join("\n");
+    return fixup || typed.length > 0 ? { text, source: ["message"] } : undefined;
   }
-  if (options.file !== undefined) return { text: context.readArgument(options.file), source };
-  if (fixup?.prefix === "fixup") return { text: "", source };
-  if (fixup?.prefix === "amend") {
-    // The subject of an earlier amendment only addresses its target.
-    const old = messageOf(context, fixup.commit);
-    return { text: old.startsWith("amend!") ? bodyOf(old) : old, source };
-  }
-  if (reuse === undefined) return undefined;
-  return { text: messageOf(context, reuse), source: ["commit", reuse] };
+
+  // The subject of an earlier amendment only addresses its target.
+  const text = messageOf(context, model);
+  return {
+    text: fixup && text.startsWith("amend!") ? bodyOf(text) : text,
+    source: fixup ? ["message"] : ["commit", model],
+  };
 }
 
 /** The hook's words for a message that starts empty. */

@@ -169,12 +169,13 @@ type Detector = (context: Context, settings: StateSettings) => Remark | undefine
 
 const merge: Detector = (context, { unmerged }) => {
   if (stateFile(context, "MERGE_HEAD") === undefined) return undefined;
-  return unmerged
-    ? {
-      lines: ["A merge has stopped with conflicts."],
-      hints: ["after you resolve them: git commit", "to undo the merge: git merge --abort"],
-    }
-    : { lines: ["A merge is ready to be committed."], hints: ["to finish it: git commit"] };
+  return {
+    lines: ["A merge is unfinished."],
+    hints: [
+      `${unmerged ? AFTER_CONFLICTS : ALL_RESOLVED}: git commit`,
+      "to undo the merge: git merge --abort",
+    ],
+  };
 };
 
 /** Describes a rebase in one way, with each piece of advice that applies at the moment. */
@@ -208,10 +209,10 @@ const replays = REPLAYS.map(({ command, title, step, ref }): Detector => (contex
   const commit = context.repo.refs.id(ref);
   if (!isSeries && commit === undefined) return undefined;
 
-  const [line, goOn] = isSeries
-    ? [`${title} is unfinished.`, "to go on"]
-    : [`Stopped while ${command}ing ${context.abbrev(commit!)}.`, ALL_RESOLVED];
-  return { lines: [line], hints: waysOut(command, settings.unmerged ? AFTER_CONFLICTS : goOn) };
+  return {
+    lines: [`${title} is unfinished${commit ? `, and waits at ${context.abbrev(commit)}` : ""}.`],
+    hints: waysOut(command, settings.unmerged ? AFTER_CONFLICTS : ALL_RESOLVED),
+  };
 });
 
 const bisection: Detector = (context) => {

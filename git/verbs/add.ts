@@ -9,7 +9,7 @@ import { intendedEntry, refuseIndirectPath } from "./add_path.ts";
 import { type Context, die, refuse } from "./context.ts";
 import { findUnstaged, reportOutsideSparse, sparseLimit, stageFiles } from "./stage.ts";
 import { GitError } from "../errors.ts";
-import type { GitIndex } from "../index_file.ts";
+import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { isFileMode, MODE_EXECUTABLE, MODE_FILE, MODE_GITLINK } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { ignoreRulesOf, renewStatData, worktreeMode } from "../status.ts";
@@ -141,7 +141,19 @@ function addFiles(
   return keepsRest ? 1 : die("Nothing was staged");
 }
 
-function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: Pathspec): number {
+/** The work of `add`, as far as the sparse checkout allows it. */
+interface Survey {
+  /** In the order in which they are reported. */
+  readonly changes: { verb: "add" | "remove"; path: ByteString }[];
+  /** The new files and the pathspecs that lie wholly outside the sparse checkout. */
+  readonly outside: ByteString[];
+  /** A named conflict that has no file, where nothing may be removed. */
+  readonly unreadable: ByteString | undefined;
+  /** The entries that the pathspecs select at the moment. */
+  matching(): IndexEntry[];
+}
+
+function survey(context: Context, options: AddOptions, index: GitIndex, spec: Pathspec): Survey {
   const scope = options.update || options.renormalize
     ? "tracked"
     : options.force
@@ -168,34 +180,55 @@ function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: 
       return tracked.length > 0 && !tracked.some(({ path }) => inside(path)) &&
         !fresh.some((path) => one.matches(path));
     }).map(({ original }) => original);
-  let code = checkNamedPaths(context, options, index, spec) |
-    reportOutsideSparse(context, outside.concat(fresh.filter((path) => !inside(path))));
+
   const gone = new Set(found.removed);
   const keepsRemoved = !options.update && (options.ignoreRemoval || options.all === false);
-  const unresolved = keepsRemoved &&
-    spec.items.find(({ match }) => gone.has(match) && !index.get(match));
-  if (unresolved) die(`Cannot read '${unresolved.match}': the file is missing`);
   const changed = options.renormalize
     ? matching().map(({ path }) => path)
     : found.changed.concat(keepsRemoved ? [] : found.removed).sort();
-  const paths = changed.concat(fresh).filter(inside);
-  if (!options.dryRun) {
-    for (const path of paths) if (gone.has(path)) index.remove(path);
-    code |= addFiles(context, options, index, paths.filter((path) => !gone.has(path)));
+  return {
+    changes: changed.concat(fresh).filter(inside).map((path) => ({
+      verb: gone.has(path) ? "remove" : "add",
+      path,
+    })),
+    matching,
+    outside: outside.concat(fresh.filter((path) => !inside(path))),
+    unreadable: spec.items.find(({ match }) => keepsRemoved && gone.has(match) && !index.get(match))
+      ?.match,
+  };
+}
+
+/** Applies `--chmod` to the regular files among some entries; returns the exit code. */
+function setModes(context: Context, index: GitIndex, entries: IndexEntry[], chmod: string): number {
+  const mode = chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE;
+  const special = entries.filter(({ mode }) => !isFileMode(mode)).map(({ path }) => `'${path}'`);
+  for (const entry of entries) if (isFileMode(entry.mode)) index.add({ ...entry, mode });
+  return special.length === 0
+    ? 0
+    : context.error(`${chmod} applies only to regular files, not to ${special.join(", ")}`, 255);
+}
+
+function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: Pathspec): number {
+  const { chmod, dryRun, verbose } = options;
+  const { changes, matching, outside, unreadable } = survey(context, options, index, spec);
+  const codes = [
+    checkNamedPaths(context, options, index, spec),
+    reportOutsideSparse(context, outside),
+  ];
+  if (unreadable !== undefined) die(`Cannot read '${unreadable}': the file is missing`);
+
+  const pathsTo = (wanted: string) =>
+    changes.flatMap(({ verb, path }) => verb === wanted ? path : []);
+  if (!dryRun) {
+    for (const path of pathsTo("remove")) index.remove(path);
+    codes.push(addFiles(context, options, index, pathsTo("add")));
   }
-  if (options.verbose || options.dryRun) {
-    context.out(joinLines(paths.map((path) => `${gone.has(path) ? "remove" : "add"} '${path}'`)));
+  if (chmod !== undefined) codes.push(setModes(context, index, matching(), chmod));
+
+  if (verbose || dryRun) {
+    context.out(joinLines(changes.map(({ verb, path }) => `${verb} '${path}'`)));
   }
-  const chmod = options.chmod;
-  for (const entry of chmod === undefined ? [] : matching()) {
-    if (isFileMode(entry.mode)) {
-      index.add({ ...entry, mode: chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
-    } else {code = context.error(
-        `Cannot apply ${chmod} to '${entry.path}': it is not a regular file`,
-        255,
-      );}
-  }
-  return code;
+  return Math.max(...codes);
 }
 
 /** Stages what matches some pathspecs; returns the exit code. */

@@ -116,13 +116,19 @@ function additionsOf(
   const automatic = config.subsections("trailer")
     .filter((name) => config.has(`trailer.${name}.command`)).map((text) => ({ text }));
 
-  return [...automatic, ...given].flatMap(({ text, ...policy }) => {
-    const trailer = parseTrailer(text, `=${separators}`) ??
-      { token: trimSpace(text), value: "", text };
-    if (trailer.token !== "") return additionOf(config, trailer, policy);
-    context.error(`The trailer '${trimSpace(text)}' has no key`);
-    return [];
-  });
+  const requests = [...automatic, ...given].map(({ text, ...policy }) => ({
+    policy,
+    trailer: parseTrailer(text, `=${separators}`) ?? { token: trimSpace(text), value: "", text },
+  }));
+
+  const keyed = requests.filter(({ trailer }) => trailer.token !== "");
+  const keyless = requests.filter((request) => !keyed.includes(request)).map(({ trailer }) =>
+    `'${trimSpace(trailer.text)}'`
+  );
+  if (keyless.length > 0) {
+    context.error(`Leaving out trailers without a key: ${keyless.join(", ")}`);
+  }
+  return keyed.flatMap(({ trailer, policy }) => additionOf(config, trailer, policy));
 }
 
 /** The options that are edits. A line of the block that is not a trailer has an empty token. */

@@ -11,11 +11,11 @@ import type { WalkedCommit } from "../rev_list.ts";
 /** How the commits of a list split it. */
 export interface Bisection {
   /** The commit to test next: it splits the list most evenly, and has the most ancestors among equals. */
-  best: ObjectId | undefined;
+  midpoint: ObjectId | undefined;
   /** Every commit with the size of the smaller part, best first and then by id. */
-  ranked: { id: ObjectId; distance: number }[];
+  ranked: { id: ObjectId; smallerPart: number }[];
   /** How many commits of the list each one reaches, itself included. */
-  weights: ReadonlyMap<ObjectId, number>;
+  ancestorCounts: ReadonlyMap<ObjectId, number>;
 }
 
 /** Estimates the tests that are left after the next, since each halves the commits. */
@@ -60,14 +60,18 @@ function countAncestors(list: readonly WalkedCommit[]): Map<ObjectId, number> {
 
 /** Finds the commits that split a list, oldest first, most evenly. */
 export function bisectionOf(list: readonly WalkedCommit[]): Bisection {
-  const weights = countAncestors(list);
-  const distance = (id: ObjectId) => Math.min(weights.get(id)!, list.length - weights.get(id)!);
+  const ancestorCounts = countAncestors(list);
+  const smallerPart = (id: ObjectId) =>
+    Math.min(ancestorCounts.get(id)!, list.length - ancestorCounts.get(id)!);
   const ids = list.map(({ id }) => id);
-  const byDistance = (a: ObjectId, b: ObjectId) => distance(b) - distance(a);
+  const byEvenness = (a: ObjectId, b: ObjectId) => smallerPart(b) - smallerPart(a);
   return {
-    best: ids.toSorted((a, b) => byDistance(a, b) || weights.get(b)! - weights.get(a)!)[0],
-    ranked: ids.toSorted().sort(byDistance).map((id) => ({ id, distance: distance(id) })),
-    weights,
+    midpoint:
+      ids.toSorted((a, b) =>
+        byEvenness(a, b) || ancestorCounts.get(b)! - ancestorCounts.get(a)!
+      )[0],
+    ranked: ids.toSorted().sort(byEvenness).map((id) => ({ id, smallerPart: smallerPart(id) })),
+    ancestorCounts,
   };
 }
 
@@ -76,18 +80,18 @@ export function bisectionOf(list: readonly WalkedCommit[]): Bisection {
  * are often untestable too, so it lies far from those as well as from both ends.
  */
 export function bestTestable(
-  { best, ranked, weights }: Bisection,
+  { midpoint, ranked, ancestorCounts }: Bisection,
   skipped: ReadonlySet<ObjectId>,
   bad: ObjectId,
 ): ObjectId | undefined {
-  if (best !== undefined && best !== bad && !skipped.has(best)) return best;
+  if (midpoint !== undefined && midpoint !== bad && !skipped.has(midpoint)) return midpoint;
 
-  const avoided = [...skipped].flatMap((id) => weights.get(id) ?? []).sort((a, b) => a - b);
-  const clearance = ({ id, distance }: Bisection["ranked"][number]): number => {
-    const weight = weights.get(id)!;
-    const above = partitionPoint(0, avoided.length, (at) => avoided[at]! < weight);
-    const gaps = [weight - (avoided[above - 1] ?? 0), (avoided[above] ?? Infinity) - weight];
-    return Math.min(distance, ...gaps);
+  const avoided = [...skipped].flatMap((id) => ancestorCounts.get(id) ?? []).sort((a, b) => a - b);
+  const clearance = ({ id, smallerPart }: Bisection["ranked"][number]): number => {
+    const position = ancestorCounts.get(id)!;
+    const above = partitionPoint(0, avoided.length, (at) => avoided[at]! < position);
+    const gaps = [position - (avoided[above - 1] ?? 0), (avoided[above] ?? Infinity) - position];
+    return Math.min(smallerPart, ...gaps);
   };
   return ranked.filter(({ id }) => id !== bad && !skipped.has(id))
     .sort((a, b) => clearance(b) - clearance(a))[0]?.id;

@@ -23,23 +23,18 @@ import { detachedLine } from "./_operation_state.ts";
 function isMerged(context: Context, name: ByteString, id: ObjectId): boolean {
   const { repo } = context;
   const upstream = trackingRef(repo, name);
-  const [inHead, inUpstream] = ["HEAD", upstream].map((ref) => {
-    const tip = ref && context.tryCommit(ref);
-    return tip ? isAncestor(repo.objects, id, tip) : undefined;
+  const witnesses = upstream && context.tryCommit(upstream) ? [upstream, "HEAD"] : ["HEAD"];
+  const holders = witnesses.filter((ref) => {
+    const tip = context.tryCommit(ref);
+    return tip !== undefined && isAncestor(repo.objects, id, tip);
   });
 
-  // The user sees HEAD, so an answer that goes against it needs a reason.
-  if (inUpstream === true && !inHead) {
+  if (holders.length > 0 && holders.length < witnesses.length) {
     context.warn(
-      `HEAD lacks commits of '${name}', but '${upstream}' has them, so the branch is deleted`,
+      `Of HEAD and the upstream, which decides, only ${holders[0]} has all commits of '${name}'`,
     );
   }
-  if (inUpstream === false && inHead) {
-    context.warn(
-      `Keeping '${name}': HEAD has its commits, but its upstream '${upstream}' lacks some`,
-    );
-  }
-  return inUpstream ?? inHead ?? false;
+  return holders[0] === witnesses[0];
 }
 
 /** Rewrites the repository's settings; `edit` returns `undefined` to leave them. */

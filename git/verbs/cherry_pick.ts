@@ -430,12 +430,13 @@ class Picker {
     }
 
     const subject = firstLineOf(readCommit(context.repo.objects, id).message);
+    const verb = action === "revert" ? "revert" : "apply";
     const hints = (help?.split("\n") ?? conflictHelp(action, halt)).map((line) =>
       `hint: ${line}`.trimEnd()
     );
     this.#leaveDraft(id, message + conflictNote(context, result, settings.cleanup), marked);
     context.error(
-      [`The ${action} of ${context.abbrev(id)} (${subject}) has conflicts`, ...hints].join("\n"),
+      [`Cannot ${verb} ${context.abbrev(id)} ${subject}`, ...hints].join("\n"),
     );
     rerere(context, settings.stagesResolutions);
     return 1;

@@ -22,7 +22,6 @@ import { finishAutostash } from "./merging/autostash.ts";
 import { commentCharacter } from "./message.ts";
 import { encodingHeader, nextParents, recordCommit } from "./record_commit.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
-import type { IdentityOptions } from "../ident.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
@@ -77,16 +76,21 @@ export interface MakeCommitOptions {
   choose?: (() => unknown) | undefined;
 }
 
-function refuseCombination(pairs: [boolean, string][]): void {
-  const given = pairs.filter(([on]) => on).map(([, name]) => `'${name}'`);
-  if (given.length < 2) return;
-  const last = given.pop();
-  die(
-    given.length === 1
-      ? `Cannot combine ${given[0]} with ${last}`
-      : `Cannot combine ${given.join(", ")} with ${last}`,
-  );
-}
+/** The parts of a commit that each option decides. No part can be decided twice. */
+const DECISIONS: readonly [option: keyof MakeCommitOptions, flag: string, ...parts: string[]][] = [
+  ["all", "--all", "content"],
+  ["author", "--author", "author"],
+  ["choose", "--interactive or --patch", "content"],
+  ["file", "-F", "message", "subject"],
+  ["fixup", "--fixup", "subject", "commit to fold into"],
+  ["include", "--include", "content"],
+  ["message", "-m", "message"],
+  ["only", "--only", "content"],
+  ["reeditMessage", "-c", "message", "subject"],
+  ["resetAuthor", "--reset-author", "author"],
+  ["reuseMessage", "-C", "message", "subject"],
+  ["squash", "--squash", "commit to fold into"],
+];
 
 /** Returns the user's choices for a commit that would change nothing. */
 function adviceWhenEmpty({ amend, origin }: CommitRequest): ByteString {
@@ -137,25 +141,18 @@ function refuseContradictions(
   origin: CommitOrigin,
   head: ObjectId | undefined,
 ): void {
-  const given = (name: keyof MakeCommitOptions) => options[name] !== undefined;
-  const wholeMessages: [boolean, string][] = [
-    [given("reuseMessage"), "-C"],
-    [given("reeditMessage"), "-c"],
-    [given("file"), "-F"],
-  ];
-  refuseCombination([...wholeMessages, [Boolean(options.message?.length), "-m"]]);
-  refuseCombination([...wholeMessages, [given("fixup"), "--fixup"]]);
-  refuseCombination([[given("squash"), "--squash"], [given("fixup"), "--fixup"]]);
-  refuseCombination([[options.resetAuthor === true, "--reset-author"], [
-    given("author"),
-    "--author",
-  ]]);
-  refuseCombination([
-    [options.all === true, "-a/--all"],
-    [options.include === true, "-i/--include"],
-    [options.only === true, "-o/--only"],
-    [given("choose"), "--interactive/-p/--patch"],
-  ]);
+  const given = DECISIONS.filter(([option]) =>
+    [options[option]].flat().some((value) => value !== undefined && value !== false)
+  );
+  const deciders = new Map<string, string>();
+  for (const [, flag, ...parts] of given) {
+    for (const part of parts) {
+      if (deciders.has(part)) {
+        die(`Cannot combine ${deciders.get(part)} with ${flag}: both choose the ${part}`);
+      }
+      deciders.set(part, flag);
+    }
+  }
 
   if (options.amend && origin !== "commit") die(`Cannot amend: a ${origin} is in progress`);
   if (options.amend && head === undefined) die("Cannot amend: the branch has no commit");
@@ -455,21 +452,20 @@ function authorVariables(author: ByteString): Record<string, string> {
 
 /** The author: each option replaces its part of the reused commit's author, or of the user. */
 function authorOf(context: Context, { options, authorFrom, head }: CommitRequest): ByteString {
-  const layers: IdentityOptions[] = [];
-  if (authorFrom !== undefined) {
-    const { name, email, time, zone } = parseSignature(
-      readCommit(context.repo.objects, authorFrom).author,
-    );
-    layers.push({ name, email, date: `@${time} ${zone}` });
-  }
-  if (options.author !== undefined) {
-    const isComplete = /<.*>/.test(options.author);
-    const person = isComplete ? options.author : authorLike(context, options.author, head);
-    const [name, email] = person.split(/[<>]/);
-    layers.push({ name: trimSpace(name!), email });
-  }
-  if (options.date !== undefined) layers.push({ date: dateOrDie(options.date) });
-  return context.ident("author", Object.assign({}, ...layers));
+  const { author, date } = options;
+  const reused = authorFrom === undefined
+    ? undefined
+    : parseSignature(readCommit(context.repo.objects, authorFrom).author);
+  const moment = date === undefined ? reused : parseDate(date) ?? vagueMoment(date);
+  const person = author === undefined || /<.*>/.test(author)
+    ? author
+    : authorLike(context, author, head);
+  const [name, email] = person?.split(/[<>]/) ?? [reused?.name, reused?.email];
+
+  return context.ident("author", {
+    ...moment && { date: `@${moment.time} ${moment.zone}` },
+    ...name !== undefined && { name: trimSpace(name), email },
+  });
 }
 
 function authorLike(context: Context, text: ByteString, head: ObjectId | undefined): ByteString {
@@ -483,11 +479,10 @@ function authorLike(context: Context, text: ByteString, head: ObjectId | undefin
   die(`No earlier author matches '${text}'; give --author as 'Name <address>'`);
 }
 
-function dateOrDie(text: ByteString): ByteString {
-  const parsed = parseDate(text);
-  if (parsed === undefined) {
-    if (!isApproximateDate(text)) die(`Cannot read '${text}' as a date`);
-    return `@${approximateDate(text)} ${localZone(approximateDate(text))}`;
-  }
-  return `@${parsed.time} ${parsed.zone}`;
+/** Reads a date such as "yesterday", in the local zone. */
+function vagueMoment(text: ByteString): { time: number; zone: string } {
+  const time = isApproximateDate(text)
+    ? approximateDate(text)
+    : die(`Cannot read '${text}' as a date`);
+  return { time, zone: localZone(time) };
 }

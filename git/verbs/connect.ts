@@ -344,20 +344,24 @@ export function protocolVersion(context: Context, config: Config = context.confi
 
 /** Prints what the other side says, each line with `remote: ` in front. */
 export function remoteMessages(context: Context): { write(text: ByteString): void; end(): void } {
-  let line = "";
+  // Wipes out the rest of a longer line of progress.
+  const eraser = currentProcess().isTerminal("stderr") ? "\x1b[K" : " ".repeat(8);
+  const decorate = (_: string, words: ByteString, ending: ByteString) =>
+    `remote: ${words && words + eraser}${ending}`;
+  let unfinished = "";
+
   return {
     write(text) {
-      line += text;
-      for (let end = /[\r\n]/.exec(line); end !== null; end = /[\r\n]/.exec(line)) {
-        const at = end.index;
-        const clear = at === 0 ? "" : currentProcess().isTerminal("stderr") ? "\x1b[K" : "        ";
-        context.err(`remote: ${line.slice(0, at)}${clear}${line[at]}`);
-        line = line.slice(at + 1);
+      const cut = Math.max(text.lastIndexOf("\n"), text.lastIndexOf("\r")) + 1;
+      if (cut > 0) {
+        context.err((unfinished + text.slice(0, cut)).replace(/([^\r\n]*)([\r\n])/g, decorate));
+        unfinished = "";
       }
+      unfinished += text.slice(cut);
     },
     end() {
-      if (line !== "") context.err(`remote: ${line}\n`);
-      line = "";
+      if (unfinished !== "") context.err(`remote: ${unfinished}\n`);
+      unfinished = "";
     },
   };
 }

@@ -422,17 +422,17 @@ export class Context {
   refuseMissingPath(name: ByteString): void {
     const { revision, stage, path } = PATH_IN_REVISION.exec(name)?.groups ?? {};
     if (path === undefined) return;
-    if (revision && this.tryRevision(revision) === undefined) {
-      refuse("not_found", `invalid object name '${revision}'.`);
-    }
 
-    if (!revision && this.repo.readIndex().hasPath(path)) {
-      refuse("not_found", `The index has '${path}', but not at stage ${stage ?? 0}`);
-    }
-
-    const isOnDisk = lstat(this.fileArgument(path)) !== undefined;
-    const fate = isOnDisk ? "exists on disk, but not" : "does not exist";
-    refuse("not_found", `path '${path}' ${fate} in ${revision ? `'${revision}'` : "the index"}`);
+    const place = revision ? `'${revision}'` : "the index";
+    const explanations: [holds: unknown, text: ByteString][] = [
+      revision ? [!this.tryRevision(revision), `invalid object name ${place}.`] : [
+        this.repo.readIndex().hasPath(path),
+        `The index has '${path}', but not at stage ${stage ?? 0}`,
+      ],
+      [lstat(this.fileArgument(path)), `path '${path}' exists on disk, but not in ${place}`],
+      [true, `path '${path}' does not exist in ${place}`],
+    ];
+    refuse("not_found", explanations.find(([holds]) => holds)![1]);
   }
 
   /** The object a name means, or `undefined`; ambiguity is reported on standard error. */
@@ -485,26 +485,16 @@ export class Context {
 
   /** A path argument as a path from the top of the worktree. */
   pathArgument(argument: ByteString): ByteString {
-    const { workTree } = this.repo.paths;
-    let path: ByteString;
-    if (isAbsolute(argument)) {
-      const top = workTree ?? "";
-      const clean = normalisePath(argument);
-      if (clean === top) return "";
-      if (clean.startsWith(`${top}/`)) path = clean.slice(top.length + 1);
-      else {
-        const real = realPath(clean);
-        if (real === top) return "";
-        if (!real.startsWith(`${top}/`)) {
-          throw outsideRepository(argument, top);
-        }
-        path = real.slice(top.length + 1);
-      }
-    } else path = normalisePath(this.prefix + argument);
-    if (path === ".." || path.startsWith("../")) {
-      throw outsideRepository(argument, workTree ?? this.repo.paths.gitDir);
-    }
-    return path;
+    const { gitDir, workTree } = this.repo.paths;
+    const [base, spelling] = isAbsolute(argument)
+      ? [`${workTree ?? ""}/`, normalisePath(argument)]
+      : ["", normalisePath(this.prefix + argument)];
+    const isUnder = (folder: ByteString, path: ByteString) => `${path}/`.startsWith(folder);
+
+    // Symbolic links are followed only as a way into the worktree.
+    const path = isUnder(base, spelling) ? spelling : realPath(spelling);
+    if (isUnder(base, path) && !isUnder(`${base}../`, path)) return path.slice(base.length);
+    throw outsideRepository(argument, workTree ?? gitDir);
   }
 
   /** A file argument as a path from where the process is now. */

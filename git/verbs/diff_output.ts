@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, fromByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, ByteWriter, toByteString } from "../_bytes.ts";
 import { directoriesAbove } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
@@ -26,6 +26,7 @@ import {
   formatShortStat,
   formatStat,
   formatSummary,
+  looksBinary,
   PatchWriter,
 } from "../diff/diff_format.ts";
 import type { LineDiffOptions } from "../diff/line_diff.ts";
@@ -321,7 +322,7 @@ export class DiffOutput {
       });
     }
     if (this.rewrites !== undefined) out = rejoinHalves(out);
-    if (this.pickaxe !== undefined) out = this.#pickaxe(context, out);
+    if (this.pickaxe !== undefined) out = this.#search(context, out);
     if (this.orderFile !== undefined) {
       const patterns = [
         ...context.readArgument(this.orderFile).split("\n").filter((line) => /^[^#]/.test(line)),
@@ -346,38 +347,28 @@ export class DiffOutput {
     return out;
   }
 
-  #pickaxe(context: Context, pairs: DiffPair[]): DiffPair[] {
+  /** Keeps the pairs of `-S` or `-G`. */
+  #search(context: Context, pairs: DiffPair[]): DiffPair[] {
     const { kind, text, regex, all } = this.pickaxe!;
     const ignoreCase = this.pickaxeIgnoresCase;
-    const fold = (content: ByteString): ByteString =>
-      ignoreCase ? content.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : content;
-    const pattern = regex || kind === "G"
-      ? new PosixRegex(text, { extended: true, multiline: true, ignoreCase })
-      : undefined;
-    const hit = (pair: DiffPair): boolean => {
-      if (pair.status === "U") return false;
-      const before = toByteString(fileContent(context.repo.objects, pair.old)),
-        after = toByteString(fileContent(context.repo.objects, pair.new));
-      if (kind === "G") {
-        if (
-          !this.output.text && [before, after].some((side) => side.slice(0, 8000).includes("\0"))
-        ) return false;
-        const patch = formatHunks(fromByteString(before), fromByteString(after), {
-          ...this.output,
-          context: 0,
-        });
-        return patch.split("\n").some((line) =>
-          (line.startsWith("+") || line.startsWith("-")) && pattern!.test(line.slice(1))
-        );
-      }
-      const count = (content: ByteString): number =>
-        pattern === undefined
-          ? fold(content).split(fold(text)).length - 1
-          : countMatches(pattern, content);
-      return count(before) !== count(after);
-    };
-    if (all) return pairs.some(hit) ? pairs : [];
-    return pairs.filter(hit);
+    const compile = () => new PosixRegex(text, { extended: true, multiline: true, ignoreCase });
+    const test = kind === "G"
+      ? this.#editsLineWith(compile())
+      : changesCount(regex ? compile() : text, ignoreCase);
+
+    const read = (file: DiffPair["old"]) => fileContent(context.repo.objects, file);
+    const isHit = (pair: DiffPair) => pair.status !== "U" && test([read(pair.old), read(pair.new)]);
+    const groups = all ? [pairs] : pairs.map((pair) => [pair]);
+    return groups.filter((group) => group.some(isHit)).flat();
+  }
+
+  #editsLineWith(pattern: PosixRegex): VersionsTest {
+    const format = { ...this.output, context: 0 };
+    return (versions) =>
+      (format.text || !versions.some(looksBinary)) &&
+      formatHunks(...versions, format).split("\n").some((line) =>
+        /^[+-]/.test(line) && pattern.test(line.slice(1))
+      );
   }
 
   /** Formatting options for the library. */
@@ -507,7 +498,7 @@ export class DiffOutput {
     context: Context,
     pairs: DiffPair[],
     rawFull: boolean,
-    options: { statSeparator?: ByteString; indent?: number } = {},
+    options: { patchPreamble?: ByteString; indent?: number } = {},
   ): ByteString {
     const out = new ByteWriter();
     this.write(context, out, pairs, rawFull, options);
@@ -520,7 +511,7 @@ export class DiffOutput {
     writer: ByteWriter,
     pairs: DiffPair[],
     rawFull: boolean,
-    options: { statSeparator?: ByteString; indent?: number } = {},
+    options: { patchPreamble?: ByteString; indent?: number } = {},
   ): void {
     if (pairs.length === 0 || this.noPatch) return;
     const shown = pairs.map((pair) => relativePair(pair, this.relative));
@@ -532,7 +523,7 @@ export class DiffOutput {
       this.#statistics(context, shown, format, options.indent ?? 0);
     out.text(overview);
     if (this.patch) {
-      if (overview !== "") out.text(`${this.nul ? "\0" : "\n"}${options.statSeparator ?? ""}`);
+      if (overview !== "") out.text(`${this.nul ? "\0" : "\n"}${options.patchPreamble ?? ""}`);
       countExternal(shown.length);
       const patches = new PatchWriter(storeOf(context), format, out);
       for (const pair of shown) patches.pair(pair);
@@ -665,4 +656,16 @@ function relativePair(pair: DiffPair, relative: ByteString | undefined): DiffPai
     old: { ...pair.old, path: cut(pair.old.path) },
     new: { ...pair.new, path: cut(pair.new.path) },
   };
+}
+
+/** A test of the old and the new content of a file. */
+type VersionsTest = (versions: [Uint8Array, Uint8Array]) => boolean;
+
+function changesCount(sought: PosixRegex | ByteString, ignoreCase: boolean): VersionsTest {
+  const fold = (content: ByteString): ByteString =>
+    ignoreCase ? content.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : content;
+  const count = typeof sought === "string"
+    ? (content: ByteString) => fold(content).split(fold(sought)).length - 1
+    : (content: ByteString) => countMatches(sought, content);
+  return (versions) => new Set(versions.map((data) => count(toByteString(data)))).size > 1;
 }

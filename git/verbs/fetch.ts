@@ -42,7 +42,7 @@ export interface FetchOptions extends Exchange {
   showForcedUpdates?: boolean | undefined;
   tags?: boolean | undefined;
   /** Skips a refspec whose source the remote lacks. */
-  missingOk?: boolean | undefined;
+  skipsAbsent?: boolean | undefined;
   unshallow?: boolean | undefined;
   updateHeadOk?: boolean | undefined;
   updateShallow?: boolean | undefined;

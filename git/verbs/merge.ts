@@ -38,6 +38,7 @@ import { currentBranch, spellOutBranch } from "../revision.ts";
 import { DiffOutput, terminalColumns } from "./diff_output.ts";
 import { makeCommit } from "./commit.ts";
 import { checkOutOrExit } from "./merging/apply_merge.ts";
+import { parseBool } from "../config.ts";
 
 /** The options of git-merge, by their long names. One that is left out follows the settings. */
 export interface MergeRevisionsOptions {
@@ -97,24 +98,21 @@ function showStat(
   );
 }
 
+/** The meanings of the values of `merge.ff`. Any other value is ignored. */
+const FAST_FORWARD_WORDS = new Map<unknown, FastForward>([[false, "never"], [true, "preferred"], [
+  "only",
+  "only",
+]]);
+
 /** Fast-forward setting, the last of all that speak of it. */
 function fastForward(
   context: Context,
   options: MergeRevisionsOptions,
 ): { mode: FastForward; given: boolean } {
   const entry = context.config.entry("merge.ff");
-  let mode: FastForward = "allow";
-  let given = false;
-  if (entry !== undefined) {
-    const value = entry.value?.toLowerCase();
-    if (value === "only") mode = "only";
-    else if (value === undefined || /^(true|yes|on|1)$/.test(value)) given = true;
-    else if (/^(false|no|off|0|)$/.test(value)) mode = "no";
-    given ||= mode !== "allow";
-  }
-  return options.fastForward === undefined
-    ? { mode, given }
-    : { mode: options.fastForward, given: true };
+  const chosen = options.fastForward ??
+    FAST_FORWARD_WORDS.get(entry && (parseBool(entry.value) ?? entry.value?.toLowerCase()));
+  return { mode: chosen ?? "preferred", given: chosen !== undefined };
 }
 
 function undoMerge(context: Context): void {
@@ -166,10 +164,10 @@ function namedHeads(context: Context, operands: readonly ByteString[]): MergeHea
 /** Checks the signatures of all heads, and fails with every one that is not good enough. */
 function requireSignatures(context: Context, heads: readonly MergeHead[], quiet: boolean): void {
   const checks = heads.map(({ id }) => {
-    const { valid, result, signer } = verifyObject(context, id);
-    const isGood = valid && (result !== "U" || context.config.has("gpg.mintrustlevel"));
-    const quality = isGood ? "a valid" : result === "B" ? "a wrong" : "an untrusted";
-    const finding = result === "N" ? "is not signed" : `has ${quality} signature of ${signer}`;
+    const { valid, grade, signer } = verifyObject(context, id);
+    const isGood = valid && (grade !== "U" || context.config.has("gpg.mintrustlevel"));
+    const quality = isGood ? "a valid" : grade === "B" ? "a wrong" : "an untrusted";
+    const finding = grade === "N" ? "is not signed" : `has ${quality} signature of ${signer}`;
     return { isGood, line: `Commit ${context.abbrev(id)} ${finding}` };
   });
 
@@ -233,7 +231,7 @@ function admittedHeads(
     options,
     heads: independentHeads(context, named),
     isUnborn: repo.head() === undefined,
-    needsCommit: fastForward(context, options).mode === "no",
+    needsCommit: fastForward(context, options).mode === "never",
   };
   const refusal = REFUSALS.find(({ when }) => when(situation));
   return refusal === undefined ? situation.heads : die(refusal.message);
@@ -256,7 +254,7 @@ function methodOf(context: Context, heads: readonly MergeHead[], options: MergeR
   return {
     allowUnrelated: options.allowUnrelatedHistories === true,
     autostash: options.autostash ?? config.bool("merge.autostash", false),
-    fastForward: needsCommit ? "no" : mode,
+    fastForward: needsCommit ? "never" : mode,
     overwriteIgnored: options.overwriteIgnore !== false,
     stagesResolutions: options.rerereAutoupdate,
     strategy,

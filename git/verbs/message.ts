@@ -39,33 +39,17 @@ export function commentCharacter(context: Context, message: ByteString = ""): st
  * scissors and no more.
  */
 export function cleanupMessage(text: ByteString, mode: string, comment: string): ByteString {
-  if (mode === "verbatim") return text;
-  let body = text;
-  if (mode === "scissors" || mode === "cut") {
-    const cut = body.search(
-      new RegExp(
-        `(^|\\n)${
-          comment === "#" ? "#" : comment.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
-        } -{24} >8 -{24}\\n`,
-      ),
-    );
-    if (cut >= 0) body = body.slice(0, cut === 0 ? 0 : cut + 1);
-  }
-  if (mode === "cut") return body;
-  const lines: string[] = [];
-  let blank = false;
-  for (const raw of body.split("\n")) {
-    if (mode === "strip" && raw.startsWith(comment)) continue;
-    const line = trimSpaceEnd(raw);
-    if (line === "") {
-      blank = lines.length > 0;
-      continue;
-    }
-    if (blank) lines.push("");
-    blank = false;
-    lines.push(line);
-  }
-  return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
+  const cutAt = mode === "scissors" || mode === "cut"
+    ? `\n${text}`.indexOf(`\n${comment} ${"-".repeat(24)} >8 ${"-".repeat(24)}\n`)
+    : -1;
+  const kept = cutAt < 0 ? text : text.slice(0, cutAt);
+  if (mode === "verbatim" || mode === "cut") return kept;
+
+  const lines = kept.split("\n").filter((line) => mode !== "strip" || !line.startsWith(comment));
+  const paragraphs = `\n\n${lines.map(trimSpaceEnd).join("\n")}\n\n`.split(/\n{2,}/).filter(
+    Boolean,
+  );
+  return paragraphs.map((paragraph) => `${paragraph}\n`).join("\n");
 }
 
 /** Adds the committer's `Signed-off-by` to a message. */

@@ -30,6 +30,7 @@ import { mergeRevisions, type MergeRevisionsOptions } from "./merge.ts";
 import { rebase } from "./rebase.ts";
 import { prefetchChanges } from "./lazy_fetch.ts";
 import { switchMessage } from "./switch_messages.ts";
+import { parseBool } from "../config.ts";
 
 /** Explains why a fetch has marked nothing for merging. */
 function whyNothingFetched(
@@ -59,16 +60,21 @@ function pullsFromUpstream(repo: Repository, branch: ByteString, remote?: ByteSt
 
 type RebaseMode = "false" | "true" | "merges" | "interactive";
 
+const REBASE_MODES = new Map<unknown, RebaseMode>([
+  [false, "false"],
+  ["i", "interactive"],
+  ["interactive", "interactive"],
+  ["m", "merges"],
+  ["merges", "merges"],
+  [true, "true"],
+]);
+
 function rebaseMode(text: ByteString, source: ByteString): RebaseMode {
-  const word = text.toLowerCase();
-  if (["false", "no", "off", "0", ""].includes(word)) return "false";
-  if (["true", "yes", "on", "1"].includes(word)) return "true";
-  if (word === "merges" || word === "m") return "merges";
-  if (word === "interactive" || word === "i") return "interactive";
-  if (source === "--rebase") {
-    throw new Exit(129, `error: Cannot use '${text}' as the value of ${source}\n`);
-  }
-  return die(`Cannot use '${text}' as the value of ${source}`);
+  const mode = REBASE_MODES.get(parseBool(text) ?? text.toLowerCase());
+  if (mode !== undefined) return mode;
+
+  const [code, kind] = source === "--rebase" ? [129, "error"] : [128, "fatal"];
+  throw new Exit(code, `${kind}: Cannot use '${text}' as the value of ${source}\n`);
 }
 
 /** The options of git-pull. */
@@ -102,7 +108,7 @@ function configuredRebase({ repo, config }: Context): RebaseMode | undefined {
 function configuredFastForward({ config }: Context): FastForward | undefined {
   if (!config.has("pull.ff")) return undefined;
   if (config.entry("pull.ff")!.value === "only") return "only";
-  return config.bool("pull.ff") ? "allow" : "no";
+  return config.bool("pull.ff") ? "preferred" : "never";
 }
 
 function methodOf(context: Context, options: PullOptions): Method {
@@ -120,7 +126,7 @@ function methodOf(context: Context, options: PullOptions): Method {
   return {
     rebase,
     rebases,
-    fastForward: merge.fastForward ?? (isOverruled ? "allow" : setting),
+    fastForward: merge.fastForward ?? (isOverruled ? "preferred" : setting),
     autostash: merge.autostash ?? (rebases ? context.config.bool("rebase.autostash") : undefined),
   };
 }

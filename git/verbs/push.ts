@@ -123,16 +123,14 @@ export async function pushRefs(
     ...expandWords(context, remote, words, options.delete === true),
     ...WILDCARDS.filter(({ option }) => request[option]).map(({ refspec }) => refspec),
   ];
-  if (texts.length === 0 && remote.push.length > 0) {
-    return await pushRefspecs(context, remote, [...remote.push], request);
-  }
-  if (texts.length === 0) {
-    const byDefault = defaultRefspecs(context, remote, defaultRemoteName(repo));
-    texts.push(...byDefault.refspecs);
-    request.setUpstream ||= byDefault.setUpstream;
-  }
+  const isUnspecified = texts.length + remote.push.length === 0;
+  const implied = isUnspecified
+    ? defaultRefspecs(context, remote, defaultRemoteName(repo))
+    : undefined;
+  request.setUpstream ||= implied?.setUpstream;
 
-  const refspecs = texts.map((text) => parseRefspec(text, "push"));
+  const parsed = (implied?.refspecs ?? texts).map((text) => parseRefspec(text, "push"));
+  const refspecs = parsed.length > 0 ? parsed : [...remote.push];
   return await pushRefspecs(context, remote, refspecs, request);
 }
 
@@ -437,19 +435,21 @@ function recordUpstreams(
   refs: readonly PushRef[],
 ): void {
   const isBranch = (name: ByteString) => name.startsWith("refs/heads/");
-  const links = refs
-    .filter((ref) => !isRejected(ref))
-    .map(({ source = "", name }) => [sourceRefName(context, source) ?? "", name] as const)
-    .filter((ends) => ends.every(isBranch));
+  const links = refs.flatMap(({ name: upstream, refusal, source = "" }) => {
+    const local = sourceRefName(context, source) ?? "";
+    return !refusal && [local, upstream].every(isBranch)
+      ? { branch: prettyRef(local), upstream }
+      : [];
+  });
 
-  for (const [local, upstream] of links) {
-    const branch = prettyRef(local);
-    if (!dryRun) recordUpstream(context, branch, remote.name, [upstream], quiet);
-    else if (!quiet) {
-      context.out(
-        `The branch '${branch}' would track '${prettyRef(upstream)}' of '${remote.name}'\n`,
-      );
-    }
+  const pairs = links.map(({ branch, upstream }) => `${branch} -> ${prettyRef(upstream)}`).join(
+    ", ",
+  );
+  if (dryRun && pairs && !quiet) {
+    context.out(`These branches would track '${remote.name}': ${pairs}\n`);
+  }
+  for (const { branch, upstream } of dryRun ? [] : links) {
+    recordUpstream(context, branch, remote.name, [upstream], quiet);
   }
 }
 

@@ -23,15 +23,20 @@ export function encodingHeader(context: Context): [ByteString, ByteString][] {
 /** The parents of the next commit: `HEAD` and what is being merged. */
 export function nextParents(context: Context, head: ObjectId | undefined): ObjectId[] {
   if (head === undefined) return [];
-  const merged = (readTextIfAny(context.gitPath("MERGE_HEAD")) ?? "").split("\n").filter(Boolean)
-    .map((
-      line,
-    ) => context.tryCommit(line) ?? die(`MERGE_HEAD has a line that is not a commit: ${line}`));
-  const parents = [...new Set([head, ...merged])];
-  if (readTextIfAny(context.gitPath("MERGE_MODE")) === "no-ff") return parents;
-  return parents.filter((one) =>
-    !parents.some((other) => other !== one && isAncestor(context.repo.objects, one, other))
-  );
+  const read = (name: string) => readTextIfAny(context.gitPath(name)) ?? "";
+  const keepsAncestors = read("MERGE_MODE") === "no-ff";
+  const covers = (tip: ObjectId, id: ObjectId) =>
+    tip === id || (!keepsAncestors && isAncestor(context.repo.objects, id, tip));
+
+  // At each step, no parent covers another.
+  let parents = [head];
+  for (const [line] of read("MERGE_HEAD").matchAll(/[^\n]+/g)) {
+    const id = context.tryCommit(line) ??
+      die(`MERGE_HEAD has a line that is not a commit: ${line}`);
+    if (parents.some((parent) => covers(parent, id))) continue;
+    parents = [...parents.filter((parent) => !covers(id, parent)), id];
+  }
+  return parents;
 }
 
 /**

@@ -157,38 +157,44 @@ export async function fetchWithSubmodules(
   if (modules.length === 0) return await fetch();
   const tips = () => context.repo.refs.list().filter(({ broken }) => !broken).map(({ id }) => id);
   const before = tips();
-  let code = await fetch();
-  for (const module of code === 0 ? modules : []) {
-    const own = recurseSubmodules !== undefined
-      ? undefined
-      : submoduleSetting(context.repo, module, "fetchrecursesubmodules");
-    const mode = own === undefined
-      ? recursion(context, recurseSubmodules, "fetch.recursesubmodules") ??
-        parseBool(options.recurseSubmodulesDefault ?? "on-demand")
-      : parseBool(own);
-    if (mode === false) continue;
-    using inner = openSubmodule(context.repo, module.path)!;
-    const needed = recordedCommits(context, module.path, tips(), before);
-    const missing = () => needed.filter((id) => !inner.objects.has(id));
-    if (mode !== true && missing().length === 0) continue;
-    const shown = submodulePrefix + module.path;
-    if (!quiet) context.err(`Fetching submodule ${shown}\n`);
-    const args = [
+  const code = await fetch();
+  if (code !== 0) return code;
+
+  const after = tips();
+  const general = recursion(context, recurseSubmodules, "fetch.recursesubmodules") ??
+    parseBool(options.recurseSubmodulesDefault ?? "on-demand");
+  const orders = modules.flatMap((module) => {
+    const setting = submoduleSetting(context.repo, module, "fetchrecursesubmodules");
+    const mode = setting === undefined || recurseSubmodules !== undefined
+      ? general
+      : parseBool(setting);
+    return mode === false ? [] : { path: module.path, always: mode === true };
+  });
+
+  const results: boolean[] = [];
+  for (const { path, always } of orders) {
+    using inner = openSubmodule(context.repo, path)!;
+    const needed = recordedCommits(context, path, after, before);
+    const isComplete = () => needed.every((id) => inner.objects.has(id));
+    if (!always && isComplete()) continue;
+
+    // The submodule's reflog records these words.
+    const command = [
       "fetch",
       ...submoduleFetchArguments(context, remoteName, options),
       "--recurse-submodules-default",
-      mode === true ? "yes" : "on-demand",
+      always ? "yes" : "on-demand",
       "--submodule-prefix",
-      `${shown}/`,
+      `${submodulePrefix}${path}/`,
     ];
-    const at = { at: inner.paths.workTree };
-    if (
-      !await succeeds(context, args, at) ||
-      (missing().length > 0 &&
-        !await succeeds(context, [...args, defaultRemoteName(inner), ...missing()], at))
-    ) code = 1;
+    const ask = (names: ByteString[]) =>
+      succeeds(context, [...command, ...names], { at: inner.paths.workTree });
+    const askById = () =>
+      ask([defaultRemoteName(inner), ...needed.filter((id) => !inner.objects.has(id))]);
+    if (!quiet) context.err(`Fetching submodule ${submodulePrefix}${path}\n`);
+    results.push(await ask([]) && (isComplete() || await askById()));
   }
-  return code;
+  return results.includes(false) ? 1 : 0;
 }
 
 /**

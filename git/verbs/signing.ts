@@ -136,17 +136,17 @@ export interface Verification {
   /** Whether it is good and trusted enough. */
   valid: boolean;
   /** The letter of `%G?`. */
-  result: string;
+  grade: string;
   /** The signed payload. */
-  payload: ByteString;
+  signedText: ByteString;
   /** The program's human-readable output. */
-  output: ByteString;
+  report: ByteString;
   /** Its machine-readable status output. */
-  status: ByteString;
+  rawReport: ByteString;
   signer: ByteString;
   key: ByteString;
   fingerprint: ByteString;
-  primaryFingerprint: ByteString;
+  ownerFingerprint: ByteString;
   trust: string;
 }
 
@@ -163,24 +163,24 @@ function verifyWithGpg(
     file,
     "-",
   ];
-  const { ok, out: status, err: output } = runSigner(context, format, args, payload);
-  const lines = status.split("\n").filter((line) => line.startsWith("[GNUPG:] ")).map((line) =>
+  const { ok, out: rawReport, err: report } = runSigner(context, format, args, payload);
+  const lines = rawReport.split("\n").filter((line) => line.startsWith("[GNUPG:] ")).map((line) =>
     line.split(" ").slice(1)
   );
   const verdicts = lines.filter(([word]) => Object.hasOwn(RESULTS, word!));
-  if (verdicts.length !== 1) return { status, output, result: "E" };
+  if (verdicts.length !== 1) return { rawReport, report, grade: "E" };
   const [word, key = "", ...signer] = verdicts[0]!;
   const fields = lines.find(([word]) => word === "VALIDSIG");
   return {
-    status,
-    output,
+    rawReport,
+    report,
     key,
     valid: ok && word === "GOODSIG",
-    result: RESULTS[word!]!,
+    grade: RESULTS[word!]!,
     signer: word === "ERRSIG" ? "" : signer.join(" "),
     fingerprint: fields?.[1] ?? "",
-    primaryFingerprint: fields?.[10] ?? "",
-    trust: /^\[GNUPG:\] TRUST_(\w+)/m.exec(status)?.[1]?.toLowerCase() ?? "undefined",
+    ownerFingerprint: fields?.[10] ?? "",
+    trust: /^\[GNUPG:\] TRUST_(\w+)/m.exec(rawReport)?.[1]?.toLowerCase() ?? "undefined",
   };
 }
 
@@ -193,17 +193,17 @@ function sshVerdict(
   remarks: ByteString,
 ): Partial<Verification> {
   const { signer = "", key = "" } = SSH_APPROVAL.exec(ok ? out : "")?.groups ?? {};
-  const output = out + remarks + err;
+  const report = out + remarks + err;
   const trust = signer ? "fully" : key ? "undefined" : "never";
   return {
     valid: signer !== "",
-    result: key ? "G" : "B",
+    grade: key ? "G" : "B",
     trust,
     signer,
     key,
     fingerprint: key,
-    output,
-    status: output,
+    report,
+    rawReport: report,
   };
 }
 
@@ -283,14 +283,14 @@ export function verifyObject(context: Context, id: ObjectId): Verification {
   const [payload, signature] = splitSigned(context, mustRead(context.repo.objects, id));
   const check: Verification = {
     valid: false,
-    result: "N",
-    payload,
-    output: "",
-    status: "",
+    grade: "N",
+    signedText: payload,
+    report: "",
+    rawReport: "",
     signer: "",
     key: "",
     fingerprint: "",
-    primaryFingerprint: "",
+    ownerFingerprint: "",
     trust: "undefined",
   };
   const format = formatOf(signature);
@@ -308,15 +308,15 @@ export function verifyObject(context: Context, id: ObjectId): Verification {
   }
   const level = TRUST_LEVELS.indexOf(check.trust);
   check.valid &&= level >= TRUST_LEVELS.indexOf(minimum);
-  if (check.result === "G" && level < TRUST_LEVELS.indexOf("marginal")) check.result = "U";
+  if (check.grade === "G" && level < TRUST_LEVELS.indexOf("marginal")) check.grade = "U";
   return check;
 }
 
 /** Expands `%G` followed by a letter. */
 export function signatureField(check: Verification, letter: string): ByteString {
-  const { result, output: G, signer: S, key: K, fingerprint: F, primaryFingerprint: P, trust: T } =
+  const { grade, report: G, signer: S, key: K, fingerprint: F, ownerFingerprint: P, trust: T } =
     check;
-  return { G, S, K, F, P, T }[letter] ?? result;
+  return { G, S, K, F, P, T }[letter] ?? grade;
 }
 
 /** Checks a commit or tag as the `verify-*` commands do; `show` prints what was signed. */
@@ -333,9 +333,9 @@ export function reportSignature(
     return false;
   }
   const check = verifyObject(context, id);
-  if (options.show) context.out(check.payload);
+  if (options.show) context.out(check.signedText);
   const [, signature] = splitSigned(context, mustRead(context.repo.objects, id));
   if (signature === "" && type === "tag") context.error("The object is not signed");
-  context.err(options.raw ? check.status : check.output);
+  context.err(options.raw ? check.rawReport : check.report);
   return check.valid;
 }

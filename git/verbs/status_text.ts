@@ -389,10 +389,6 @@ class LongStatus {
     const mayUnstage = !concluding(this.#context);
     const source = this.#options.amend ? " --source=HEAD^1" : "";
     const unstage = this.#isUnborn ? "rm --cached" : `restore --staged${source}`;
-    const codes = unmerged.map(({ stages }) => UNMERGED_CODES[stages]!);
-    const allGone = codes.every((code) => code === "DD");
-    const someGone = codes.some((code) => code.includes("D"));
-    const deletes = unstaged.some(({ status }) => status === "D");
 
     return [{
       title: "Changes to be committed:",
@@ -402,9 +398,7 @@ class LongStatus {
       title: "Unmerged paths:",
       hints: {
         "to unstage: git restore --staged PATH": mayUnstage && !this.#isUnborn,
-        "once resolved: git add PATH": !someGone,
-        "once resolved: git add PATH, or git rm PATH to delete it": someGone && !allGone,
-        "to accept the deletion: git rm PATH": allGone,
+        "once resolved: git add PATH, or git rm PATH to delete it": true,
       },
       rows: unmerged.map(({ path, stages }) => {
         const text = UNMERGED_WORDS[stages]!.padEnd(UNMERGED_WIDTH) + this.#path(path);
@@ -413,8 +407,7 @@ class LongStatus {
     }, {
       title: "Changes not staged for commit:",
       hints: {
-        "to stage: git add PATH": !deletes,
-        "to stage: git add PATH, or git rm PATH for a deletion": deletes,
+        "to stage: git add PATH": true,
         "to undo the change: git restore PATH": true,
         "changes within a submodule must be committed there first": unstaged
           .some((pair) => pair.new.dirty),

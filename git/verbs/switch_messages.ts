@@ -19,10 +19,16 @@ export function switchMessage(error: SwitchError, verb: string): ByteString {
     text += `error: Your local changes to the following files would be overwritten by ${verb}:\n` +
       `${list(changed)}Please commit your changes or stash them, and then try again.\n`;
   }
-  for (const [paths, fate] of [[removed, "removed"], [untracked, "overwritten"]] as const) {
-    if (paths.length === 0) continue;
-    text += `error: The following untracked working tree files would be ${fate} by ${verb}:\n` +
-      `${list(paths)}Move them away or delete them, and then try again.\n`;
+  if (removed.length > 0) {
+    text += `error: The ${verb} would delete files that are not tracked:\n${list(removed)}`;
+  }
+  if (untracked.length > 0) {
+    text += `error: The following untracked working tree files would be overwritten by ${verb}:\n${
+      list(untracked)
+    }`;
+  }
+  if (removed.length + untracked.length > 0) {
+    text += "No commit has their content, so put them elsewhere first.\n";
   }
   return text;
 }

@@ -55,38 +55,44 @@ export function checkWhitespace(
   pairs: readonly DiffPair[],
   options: CheckOptions,
 ): ByteString {
-  let out = "";
-  const colors = options.colors ?? { new: "", whitespace: "", reset: "" };
-  const paint = { line: colors.new, whitespace: colors.whitespace, reset: colors.reset };
+  const { new: added = "", whitespace = "", reset = "" } = options.colors ?? {};
   const repository = context.findRepository();
   const store = repository?.objects ?? new MemoryObjectStore();
-  for (const pair of pairs) {
-    const { path } = pair.new;
-    if (pair.status === "U" || pair.new.mode === 0) continue;
-    const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
-    if (options.driver?.(path)?.binary ?? looksBinary(after)) continue;
+
+  const reportOn = ({ old, new: file, new: { path } }: DiffPair): ByteString[] => {
+    const content = fileContent(store, file);
+    if (options.driver?.(path)?.binary ?? looksBinary(content)) return [];
+
     const rule = ruleForPath(context, path);
-    const size = repository === undefined
-      ? DEFAULT_MARKER
-      : Number(attributesOf(repository).get(path).get("conflict-marker-size")) || DEFAULT_MARKER;
-    const [oldLines, lines] = [new Lines(before), new Lines(after)];
-    for (const change of compareLines(oldLines, lines, { indentHeuristic: false })) {
-      for (let i = change.newStart; i < change.newStart + change.newCount; i++) {
-        const line = lines.text(i).replace(/\n$/, "");
-        if (MARKER.exec(line)?.[0].length === size) {
-          out += `${path}:${i + 1}: leftover conflict marker\n`;
-        }
-        const found = whitespaceErrors(line, rule);
-        if (found === "") continue;
-        out += `${path}:${i + 1}: ${found}.\n${colors.new}+${colors.reset}${
-          paintWhitespace(line, rule, paint)
-        }\n`;
-      }
-    }
-    const blank = rule.blankAtEof ? grownBlankTail(oldLines, lines) : undefined;
-    if (blank !== undefined) out += `${path}:${blank + 1}: new blank line at EOF.\n`;
-  }
-  return out;
+    const attributes = repository && attributesOf(repository).get(path);
+    const markerSize = Number(attributes?.get("conflict-marker-size")) || DEFAULT_MARKER;
+    const versions = [new Lines(fileContent(store, old)), new Lines(content)] as const;
+    const lines = addedLines(...versions);
+
+    const markers = lines.filter(({ text }) => MARKER.exec(text)?.[0].length === markerSize)
+      .map(({ at }) => ({ at, finding: "leftover conflict marker" }));
+    const spaces = lines.flatMap(({ at, text }) => {
+      const errors = whitespaceErrors(text, rule);
+      if (errors === "") return [];
+      const excerpt = paintWhitespace(text, rule, { line: added, whitespace, reset });
+      return { at, finding: `${errors}.\n${added}+${reset}${excerpt}` };
+    });
+    const tail = rule.blankAtEof ? grownBlankTail(...versions) : undefined;
+
+    return markers.concat(spaces).sort((a, b) => a.at - b.at)
+      .concat(tail === undefined ? [] : { at: tail, finding: "new blank line at EOF." })
+      .map(({ at, finding }) => `${path}:${at + 1}: ${finding}\n`);
+  };
+  return pairs.filter((pair) => pair.status !== "U" && pair.new.mode !== 0).flatMap(reportOn).join(
+    "",
+  );
+}
+
+/** The lines that a change adds, without their line feeds, and their places from 0. */
+function addedLines(before: Lines, after: Lines): { at: number; text: ByteString }[] {
+  return compareLines(before, after, { indentHeuristic: false })
+    .flatMap(({ newStart, newCount }) => Array.from({ length: newCount }, (_, at) => newStart + at))
+    .map((at) => ({ at, text: after.text(at).replace(/\n$/, "") }));
 }
 
 const DEFAULT_MARKER = 7;

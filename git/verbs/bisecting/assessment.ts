@@ -85,7 +85,7 @@ function halving({ terms, bad, skipped, suspects }: Facts): Assessment | undefin
   const candidate = bestTestable(bisection, skipped, bad);
   if (candidate === undefined) return undefined;
 
-  const left = suspects.length - bisection.weights.get(candidate)! - 1;
+  const left = suspects.length - bisection.ancestorCounts.get(candidate)! - 1;
   const revisions = left === 1 ? "1 revision" : `${left} revisions`;
   const outlook = `further steps: about ${estimateSteps(suspects.length)}`;
   return {

@@ -182,8 +182,8 @@ export class Selection {
   readonly #query: Query;
   readonly #offered: readonly Source[];
 
-  /** Fails if the remote lacks a named ref, unless `missingOk`, or if two refs share a place. */
-  constructor(context: Context, query: Query, refs: readonly RemoteRef[], missingOk: boolean) {
+  /** Fails if the remote lacks a named ref, unless `skipsAbsent`, or if two refs share a place. */
+  constructor(context: Context, query: Query, refs: readonly RemoteRef[], skipsAbsent: boolean) {
     this.#context = context;
     this.#query = query;
     this.#offered = refs.filter((ref): ref is Source => ref.id !== undefined);
@@ -194,7 +194,7 @@ export class Selection {
     for (const refspec of [...query.refspecs, ...query.tags === "all" ? [EVERY_TAG] : []]) {
       if (refspec.excludes) continue;
       const sources = sourcesOf(refspec, this.#offered);
-      if (sources.length === 0 && refspec.selects !== "glob" && !missingOk) {
+      if (sources.length === 0 && refspec.selects !== "glob" && !skipsAbsent) {
         die(`The remote has no ref named ${refspec.source || "HEAD"}`);
       }
       for (const source of sources) {

@@ -113,7 +113,7 @@ async function receive(
   const { objects } = context.repo;
   await using downloader = new Downloader(context, remote, options);
   const offered = await downloader.listRefs(prefixesOf(query));
-  const selection = new Selection(context, query, offered, options.missingOk === true);
+  const selection = new Selection(context, query, offered, options.skipsAbsent === true);
   if (!options.updateHeadOk) refuseCheckedOut(context, selection);
 
   // Most tags are known to be reachable beforehand, and so need no second connection.

@@ -145,25 +145,25 @@ export function staleRefs(
   refspecs: readonly Refspec[],
   present: ReadonlySet<ByteString>,
 ): ByteString[] {
-  const out: ByteString[] = [];
-  for (const ref of context.repo.refs.list()) {
-    if (ref.symbolic !== undefined) continue;
-    const sources: ByteString[] = [];
-    for (const refspec of refspecs) {
-      const destination = refspec.destination;
-      const full = refspec.selects === "glob" || destination === undefined || destination === "" ||
-          destination.startsWith("refs/")
-        ? refspec
-        : { ...refspec, destination: `refs/heads/${destination}` };
-      const source = unmapRef(full, ref.name);
-      if (source !== undefined && !isLeftOut(refspecs, source)) sources.push(source);
-    }
-    if (sources.length === 0) continue;
-    const there = sources.some((source) =>
-      present.has(source) || present.has(`refs/heads/${source}`) ||
-      present.has(`refs/tags/${source}`)
-    );
-    if (!there) out.push(ref.name);
-  }
-  return out;
+  const qualified = refspecs.map((refspec) => {
+    const { destination, selects } = refspec;
+    const isShort = selects !== "glob" && destination && !destination.startsWith("refs/");
+    return isShort ? { ...refspec, destination: `refs/heads/${destination}` } : refspec;
+  });
+  const spellings = new Set(
+    [...present].flatMap((name) => [name, name.replace(/^refs\/(heads|tags)\//, "")]),
+  );
+  const direct = context.repo.refs.list().flatMap(({ name, symbolic }) =>
+    symbolic === undefined ? name : []
+  );
+
+  const links = qualified.flatMap((refspec) =>
+    direct.flatMap((name) => {
+      const source = unmapRef(refspec, name);
+      return source === undefined || isLeftOut(refspecs, source) ? [] : { name, source };
+    })
+  );
+  const stale = new Set(links.map(({ name }) => name));
+  for (const { name, source } of links) if (spellings.has(source)) stale.delete(name);
+  return direct.filter((name) => stale.has(name));
 }

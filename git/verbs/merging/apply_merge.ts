@@ -68,22 +68,21 @@ export function applyMerge(
   result: MergeTreesResult,
   submodules?: SubmoduleMover,
 ): void {
-  switchTree(context.repo, index, oursTree, result.tree, { submodules });
-  writeFile(`${context.repo.paths.gitDir}/AUTO_MERGE`, `${result.tree}\n`);
-  const conflicted = new Set(result.conflicts.map(({ path }) => path));
-  if (conflicted.size === 0) return;
+  const { repo } = context;
+  const sides = result.conflicts.flatMap(({ path, stages }) =>
+    stages.flatMap((side, at) => side ? makeEntry(path, side.mode, side.id, at + 1) : [])
+  );
+  switchTree(repo, index, oursTree, result.tree, { submodules });
+
+  // The entries of the files with conflict markers give way to the sides.
+  const marked = new Set(result.conflicts.flatMap(({ path }) => index.get(path) ?? []));
+  if (marked.size > 0) index.filter((entry) => !marked.has(entry));
+  for (const side of sides) index.add(side, { keepDirectoryConflicts: true });
+
+  writeFile(`${repo.paths.gitDir}/AUTO_MERGE`, `${result.tree}\n`);
   // A conflict shows in the worktree, even outside a sparse checkout.
-  for (const { path, mode, id, skipWorktree } of index.entries) {
-    if (skipWorktree && conflicted.has(path) && !exists(context.repo.worktreePath(path))) {
-      checkoutFile(context.repo, path, mode, id);
-    }
-  }
-  index.filter((entry) => entry.stage !== 0 || !conflicted.has(entry.path));
-  for (const { path, stages } of result.conflicts) {
-    stages.forEach((side, i) =>
-      side !== undefined &&
-      index.add(makeEntry(path, side.mode, side.id, i + 1), { keepDirectoryConflicts: true })
-    );
+  for (const { path, mode, id, skipWorktree } of marked) {
+    if (skipWorktree && !exists(repo.worktreePath(path))) checkoutFile(repo, path, mode, id);
   }
 }
 

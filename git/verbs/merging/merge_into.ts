@@ -31,7 +31,7 @@ import { switchMessage } from "../switch_messages.ts";
 import { reviewMessage } from "./review.ts";
 
 /** Whether a merge may, must not or must be a fast-forward. */
-export type FastForward = "allow" | "no" | "only";
+export type FastForward = "preferred" | "never" | "only";
 
 /** Merges several heads one after the other; they must not conflict before the last. */
 function octopus(
@@ -234,7 +234,7 @@ function handoverFiles(context: Context, request: MergeRequest, { draft }: Stage
 
   return draft === undefined ? {} : {
     MERGE_HEAD: joinLines(heads.map(({ tag, id }) => tag ?? id)),
-    MERGE_MODE: request.fastForward === "no" ? "no-ff" : "",
+    MERGE_MODE: request.fastForward === "never" ? "no-ff" : "",
     MERGE_MSG: message + note,
   };
 }
@@ -317,9 +317,9 @@ const UNRELATED =
 
 /** The way to stage each merge, or the reason for refusing it. */
 const METHODS: Record<Relation, Record<FastForward, typeof stageFastForward | ByteString>> = {
-  ahead: { allow: stageFastForward, no: stageCombination, only: stageFastForward },
-  diverged: { allow: stageCombination, no: stageCombination, only: DIVERGED },
-  unrelated: { allow: UNRELATED, no: UNRELATED, only: UNRELATED },
+  ahead: { preferred: stageFastForward, never: stageCombination, only: stageFastForward },
+  diverged: { preferred: stageCombination, never: stageCombination, only: DIVERGED },
+  unrelated: { preferred: UNRELATED, never: UNRELATED, only: UNRELATED },
 };
 
 function relationOf(

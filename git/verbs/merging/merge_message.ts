@@ -247,7 +247,7 @@ export function tagMessages(context: Context, heads: readonly MergeHead[]): Byte
     const title = tagged.length > 1 ? commented(origin) : "";
     const text = `\n${title}${body}${/[^\n]$/.test(body) ? "\n" : ""}`;
     if (body === message) return text;
-    const check = isPermitted({ name: "run" }) ? verifyObject(context, tag!).output : "";
+    const check = isPermitted({ name: "run" }) ? verifyObject(context, tag!).report : "";
     return `${text}\n${commented(message.slice(body.length) + check)}`;
   });
   return (tagged.length > 1 ? "\n" : "") + parts.join("");

@@ -101,36 +101,41 @@ function commandDriver(context: Context, name: ByteString, command: ByteString):
   };
 }
 
+/** Every driver, by the value of the attribute that selects it. Settings replace built-in names. */
+function driversOf(context: Context): Map<unknown, MergeAttributes["driver"]> {
+  const { config } = context;
+  const drivers = new Map<unknown, MergeAttributes["driver"]>([
+    ["binary", "binary"],
+    [false, "binary"],
+    [true, "text"],
+    ["union", "union"],
+  ]);
+  for (const name of config.subsections("merge")) {
+    if (!config.has(`merge.${name}.driver`) && !config.has(`merge.${name}.name`)) continue;
+    drivers.set(name, (input) => {
+      const command = config.get(`merge.${name}.driver`) ??
+        die(`The merge driver '${name}' has no command; set its 'driver'`);
+      return commandDriver(context, name, command)(input);
+    });
+  }
+  return drivers;
+}
+
 /** Returns a lookup of each path's merge attributes, drivers included. */
 export function mergeAttributes(
   context: Context,
 ): (path: ByteString, virtual: boolean) => MergeAttributes | undefined {
   const attributes = attributesOf(context.repo);
   const { config } = context;
-  const named = (name: ByteString): MergeAttributes["driver"] => {
-    const command = config.get(`merge.${name}.driver`);
-    if (command !== undefined) return commandDriver(context, name, command);
-    if (config.has(`merge.${name}.name`)) {
-      return () => die(`The merge driver '${name}' has no command; set its 'driver'`);
-    }
-    return name === "binary" || name === "union" ? name : "text";
-  };
+  const drivers = driversOf(context);
+
   return (path, virtual) => {
     const found = attributes.get(path);
-    const value = found.get("merge");
     const size = Number.parseInt(String(found.get("conflict-marker-size") ?? ""), 10);
-    let name = typeof value === "string"
-      ? value
-      : value === true
-      ? "text"
-      : value === false
-      ? "binary"
-      : config.get("merge.default") ?? "text";
-    if (virtual) name = config.get(`merge.${name}.recursive`) ?? name;
-    return {
-      driver: typeof value === "boolean" && !virtual ? (value ? "text" : "binary") : named(name)!,
-      ...(size > 0 ? { markerSize: size } : {}),
-    };
+    const value = found.get("merge") ?? config.get("merge.default") ?? "text";
+    const name = typeof value === "boolean" ? drivers.get(value) : value;
+    const key = virtual ? config.get(`merge.${name}.recursive`) ?? name : value;
+    return { driver: drivers.get(key) ?? "text", ...size > 0 && { markerSize: size } };
   };
 }
 

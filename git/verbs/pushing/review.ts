@@ -95,14 +95,21 @@ const UNSEEN: Refusal = {
 /** Why replacing a ref would lose something on the remote, if it would. */
 function lossOf({ repo }: Context, { name, source, oldId, newId }: PushRef): Refusal | undefined {
   const { objects, algorithm } = repo;
-  if (oldId === algorithm.zero || newId === algorithm.zero) return undefined;
-  if (name.startsWith("refs/tags/")) return TAG_TAKEN;
-  if (!objects.hasLocally(oldId)) return UNSEEN;
-  if (isFastForward(objects, oldId, newId)) return undefined;
+  const ends = [oldId, newId];
+  if (ends.includes(algorithm.zero)) return undefined;
 
-  const areCommits = [oldId, newId].every((id) => peelTo(objects, id, "commit") !== undefined);
-  const behind = source === "HEAD" || source === repo.headBranch() ? BEHIND : BEHIND_ELSEWHERE;
-  return areCommits ? behind : NO_HISTORY;
+  const isTag = name.startsWith("refs/tags/");
+  const isKnown = objects.hasLocally(oldId);
+  if (!isTag && isKnown && isFastForward(objects, oldId, newId)) return undefined;
+
+  // The update is refused; the most specific explanation is given.
+  const explanations: [Refusal, holds: boolean][] = [
+    [TAG_TAKEN, isTag],
+    [NO_HISTORY, isKnown && ends.some((id) => !peelTo(objects, id, "commit"))],
+    [UNSEEN, !isKnown],
+    [BEHIND, source === "HEAD" || source === repo.headBranch()],
+  ];
+  return explanations.find(([, holds]) => holds)?.[0] ?? BEHIND_ELSEWHERE;
 }
 
 /** A test that takes the place of the usual rules for a ref. */

@@ -278,7 +278,7 @@ function buildSpecialMerge(job: Job): Build {
   const strategy = folder.setting("strategy") ?? "ort";
   const options = {
     edit: false,
-    fastForward: "no",
+    fastForward: "never",
     file: context.gitPath("MERGE_MSG"),
     gpgSign: folder.setting("signing"),
     log: false,

@@ -42,13 +42,16 @@ export function departureText(context: Context, { from: { ref, commit }, to }: R
     broken ? [] : peelTo(objects, id, "commit") ?? []
   );
   const lost = [...walkCommits(objects, { include: [commit], exclude: [...tips, to!] })];
-  if (lost.length === 0) return `Leaving the detached commit ${idAndSubject(context, commit)}\n`;
+  const listed = lost.slice(0, MAX_LISTED).map(({ id }) => `  ${idAndSubject(context, id)}`);
+  const rescue =
+    `To keep the commits that no ref leads to now (${listed.length} of ${lost.length} are below): git branch NAME ${
+      context.abbrev(commit)
+    }`;
 
   return joinLines([
-    `Commits that no ref leads to now: ${lost.length}`,
-    ...lost.slice(0, MAX_LISTED).map(({ id }) => `  ${idAndSubject(context, id)}`),
-    ...lost.length > MAX_LISTED ? ["  (older ones are not listed)"] : [],
-    `To keep them: git branch NAME ${context.abbrev(commit)}`,
+    `Leaving the detached commit ${idAndSubject(context, commit)}`,
+    ...lost.length > 0 ? [rescue] : [],
+    ...listed,
   ]);
 }
 
