@@ -141,10 +141,10 @@ function choosePaths(
     decline("not_found", `'${unknown[0]}' did not match any file`);
   }
 
-  for (const { original, match } of options.recursive ? [] : pathspec.items) {
-    const folder = match.replace(/(?<=[^/])$/, "/");
+  for (const { typed, rooted } of options.recursive ? [] : pathspec.selectors) {
+    const folder = rooted.replace(/(?<=[^/])$/, "/");
     if (paths.some((path) => path.startsWith(folder))) {
-      die(`'${original}' is a folder; pass -r to remove the files in it`);
+      die(`'${typed}' is a folder; pass -r to remove the files in it`);
     }
   }
   return { paths, outside: unused.filter((spec) => !unknown.includes(spec)) };
