@@ -19,12 +19,57 @@ export interface Forwarding {
 
 type Place = Pick<Forwarding, "hostname" | "port"> & Partial<Pick<Forwarding, "target">>;
 
-export const isUdp = ({ target }: Place): boolean => typeof target === "string";
-const keyOf = (place: Place) =>
-  authorityOf(place.hostname, place.port) + (isUdp(place) ? "/udp" : "");
-
 const MAX_CONNECTIONS = 16_384;
+/** A listener on all IPv6 addresses reports an IPv4 address with this prefix. */
+const IPV4_MAPPED_PREFIX = /^::ffff:/;
 
+export function isUdp({ target }: Place): boolean {
+  return typeof target === "string";
+}
+
+function keyOf(place: Place): string {
+  const authority = authorityOf(place.hostname, place.port);
+  return isUdp(place) ? `${authority}/udp` : authority;
+}
+
+function problemOf({ app, port }: Forwarding, reason: string): string {
+  return `Port ${port} of ${app} is not open. ${reason}`;
+}
+
+/** Gives each address to the first application that asks for it, and reports the others. */
+function assignAddresses(
+  wanted: readonly Forwarding[],
+): { forwardings: Map<string, Forwarding>; conflicts: string[] } {
+  const forwardings = new Map<string, Forwarding>();
+  const conflicts: string[] = [];
+  for (const forwarding of wanted) {
+    const key = keyOf(forwarding);
+    const owner = forwardings.get(key)?.app;
+    if (owner === undefined) {
+      forwardings.set(key, forwarding);
+    } else if (owner !== forwarding.app) {
+      conflicts.push(problemOf(forwarding, `It belongs to ${owner}`));
+    }
+  }
+  return { forwardings, conflicts };
+}
+
+/**
+ * Returns the forwardings that need a listener of their own. Linux lets nothing else listen on a TCP port that
+ * is open on all addresses, so that listener serves the others.
+ */
+function needingListeners(forwardings: ReadonlyMap<string, Forwarding>): Map<string, Forwarding> {
+  const wildcardPorts = new Set<number>();
+  for (const place of forwardings.values()) {
+    if (!isUdp(place) && isAnyAddress(place.hostname)) wildcardPorts.add(place.port);
+  }
+
+  const needsListener = (place: Place) =>
+    isUdp(place) || isAnyAddress(place.hostname) || !wildcardPorts.has(place.port);
+  return new Map([...forwardings].filter(([, place]) => needsListener(place)));
+}
+
+/** A node's listeners. Each connection goes to `serve`, with the forwarding of the address that it reached. */
 export class Ports {
   readonly #serve: (client: Connection, forwarding: Forwarding) => Promise<void>;
   readonly #listeners = new Map<string, { close(): Promise<void> }>();
@@ -41,46 +86,55 @@ export class Ports {
   /** Opens and closes ports to match a list. Connections outlive their port. */
   set(wanted: readonly Forwarding[]): Promise<void> {
     return this.#changes.run(async () => {
-      const forwardings = new Map<string, Forwarding>(), problems: string[] = [];
-      const fail = ({ app, port }: Forwarding, why: string) =>
-        problems.push(`Port ${port} of ${app} is not open. ${why}`);
-      for (const each of wanted) {
-        const key = keyOf(each), owner = forwardings.get(key)?.app;
-        if (owner === undefined) forwardings.set(key, each);
-        else if (owner !== each.app) fail(each, `It belongs to ${owner}`);
-      }
+      const { forwardings, conflicts } = assignAddresses(wanted);
       this.#forwardings = forwardings;
-      // Linux lets nothing else listen on a port that is open on all addresses, so that listener serves the others.
-      const isWide = ({ hostname }: Place) => isAnyAddress(hostname);
-      const isCovered = (each: Place) => !isWide(each) && !isUdp(each) && everywhere.has(each.port);
-      const everywhere = new Set(wanted.filter(isWide).flatMap((it) => isUdp(it) ? [] : it.port));
-      const bound = new Map([...forwardings].filter(([, each]) => !isCovered(each)));
-      for (const [key, listener] of this.#listeners) {
-        if (!bound.has(key) && this.#listeners.delete(key)) await listener.close();
-      }
-      for (const [key, each] of bound) {
-        if (!this.#listeners.has(key)) {
-          await this.open(each).catch((error) => fail(each, error.message));
-        }
-      }
-      this.problems = problems;
+
+      // Closing comes first, since a new listener may need the port of an old one.
+      const needed = needingListeners(forwardings);
+      await this.#closeAllBut(needed);
+      const failures = await this.#openMissing(needed);
+      this.problems = [...conflicts, ...failures];
     });
+  }
+
+  async #closeAllBut(needed: ReadonlyMap<string, Forwarding>): Promise<void> {
+    for (const [key, listener] of this.#listeners) {
+      if (needed.has(key)) continue;
+      this.#listeners.delete(key);
+      await listener.close();
+    }
+  }
+
+  /** Returns a problem for each port that cannot be opened. */
+  async #openMissing(needed: ReadonlyMap<string, Forwarding>): Promise<string[]> {
+    const failures: string[] = [];
+    for (const [key, forwarding] of needed) {
+      if (this.#listeners.has(key)) continue;
+      try {
+        await this.open(forwarding);
+      } catch (error) {
+        failures.push(problemOf(forwarding, (error as Error).message));
+      }
+    }
+    return failures;
   }
 
   /** Opens a port that the next {@linkcode set} will name. @throws {ListenError} */
   async open(place: Place): Promise<void> {
     const { hostname, port } = place;
     const accept = (client: Connection): void => {
-      const asked = (client.localAddr as Deno.NetAddr).hostname.replace(/^::ffff:/, "");
+      const asked = (client.localAddr as Deno.NetAddr).hostname.replace(IPV4_MAPPED_PREFIX, "");
       void this.#accept(client, keyOf({ ...place, hostname: asked }), keyOf(place));
     };
+
     const open = isUdp(place) ? listenUdp : listen;
     const options = { hostname, port, keepAlive: true };
     this.#listeners.set(keyOf(place), await open(options, accept));
   }
 
-  async #accept(client: Connection, asked: string, bound: string): Promise<void> {
-    const forwarding = this.#forwardings.get(asked) ?? this.#forwardings.get(bound);
+  /** Prefers the forwarding of the address that the client asked for to that of the listener. */
+  async #accept(client: Connection, askedKey: string, boundKey: string): Promise<void> {
+    const forwarding = this.#forwardings.get(askedKey) ?? this.#forwardings.get(boundKey);
     if (forwarding !== undefined && this.#clients.size < MAX_CONNECTIONS) {
       this.#clients.add(client);
       await this.#serve(client, forwarding).catch(() => {});

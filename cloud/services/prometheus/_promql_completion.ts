@@ -1,4 +1,5 @@
 /** Completes PromQL: metrics, functions, labels and their values, by what stands before the caret. */
+import { FUNCTION_NAMES } from "../../../kv/series/promql/internal.ts";
 import type { TimeSeries } from "../../../kv/tsdb/mod.ts";
 
 /** A way to go on with a query. */
@@ -19,29 +20,32 @@ const MAX_SUGGESTIONS = 50;
 /** Older series are left out, so that a key press does not read the index of every block. */
 const RECENT_MS = 12 * 3_600_000;
 
-export const FUNCTIONS: readonly string[] = `
-abs absent absent_over_time acos acosh asin asinh atan atanh avg avg_over_time bottomk ceil changes
-clamp clamp_max clamp_min cos cosh count count_over_time count_values day_of_month day_of_week
-day_of_year days_in_month deg delta deriv double_exponential_smoothing exp first_over_time floor
-group histogram_avg histogram_count histogram_fraction histogram_quantile histogram_stddev
-histogram_stdvar histogram_sum hour idelta increase info irate label_join label_replace
-last_over_time limit_ratio limitk ln log10 log2 mad_over_time max max_over_time min min_over_time
-minute month pi predict_linear present_over_time quantile quantile_over_time rad rate resets round
-scalar sgn sin sinh sort sort_by_label sort_by_label_desc sort_desc sqrt stddev stddev_over_time
-stdvar stdvar_over_time sum sum_over_time tan tanh time timestamp topk vector year
-end histogram_quantiles max_of min_of range start start_timestamp step ts_of_first_over_time
-ts_of_last_over_time ts_of_max_over_time ts_of_min_over_time
-`.trim().split(/\s+/);
 const GROUPINGS = ["by", "without", "on", "ignoring", "group_left", "group_right"];
 const KEYWORDS = [...GROUPINGS, "and", "or", "unless", "offset", "bool"];
+const MATCH_OPERATORS = ["=", "!=", "=~", "!~"];
+const OPENING_BRACKETS = ["(", "{", "["];
+const CLOSING_BRACKETS = [")", "}", "]"];
 
-/** A string (whose end is optional, so that matching never backtracks), a comment, a word or a sign. */
-const TOKEN = /"(?:[^"\\]|\\[^]?)*("?)|'(?:[^'\\]|\\[^]?)*('?)|`[^`]*(`?)|#.*|[\w:.]+|[=!]~|!=|\S/g;
+/** The end of a string is optional, so that matching never backtracks. */
+const TOKEN_KINDS = {
+  doubleQuoted: /"(?:[^"\\]|\\[^]?)*(?<doubleEnd>"?)/,
+  singleQuoted: /'(?:[^'\\]|\\[^]?)*(?<singleEnd>'?)/,
+  raw: /`[^`]*(?<rawEnd>`?)/,
+  comment: /#.*/,
+  word: /[\w:.]+/,
+  sign: /[=!]~|!=|\S/,
+};
+const TOKEN = new RegExp(Object.values(TOKEN_KINDS).map(({ source }) => source).join("|"), "g");
+const WORD = /^[\w:.]+$/;
+const NAME_START = /^[\w:]/;
+const REGEXP_SYNTAX = /[\\.+*?()|[\]{}^$]/g;
 const METRIC = /^[a-zA-Z_:][\w:]*$/;
 const LABEL = /^[a-zA-Z_]\w*$/;
 const QUOTED = /^["'`]/;
 
+/** The surroundings of the caret. */
 interface Place {
+  /** The offset of the token that is being typed. */
   readonly from: number;
   /** The part of the name or value that has been typed. */
   readonly typed: string;
@@ -51,24 +55,45 @@ interface Place {
   readonly bracket: number;
 }
 
+function isComment(token: string): boolean {
+  return token.startsWith("#");
+}
+
+function isClosedString(token: RegExpMatchArray): boolean {
+  const { doubleEnd, singleEnd, rawEnd } = token.groups!;
+  return Boolean(doubleEnd || singleEnd || rawEnd);
+}
+
+function innermostOpenBracket(tokens: readonly string[]): number {
+  const open: number[] = [];
+  for (const [index, token] of tokens.entries()) {
+    if (OPENING_BRACKETS.includes(token)) open.push(index);
+    else if (CLOSING_BRACKETS.includes(token)) open.pop();
+  }
+  return open.at(-1) ?? -1;
+}
+
+/** Describes the end of `text`. Returns nothing in a comment, and directly after a string. */
 function placeOf(text: string): Place | undefined {
   const tokens = [...text.matchAll(TOKEN)];
   const last = tokens.at(-1);
-  let from = text.length, typed = "";
-  if (last !== undefined && last.index + last[0].length === text.length) {
-    const isString = QUOTED.test(last[0]);
-    if (last[0].startsWith("#") || last[1] || last[2] || last[3]) return undefined;
-    if (isString || /^[\w:]/.test(last[0])) {
-      [from, typed] = [tokens.pop()!.index, last[0].slice(Number(isString))];
+  let from = text.length;
+  let typed = "";
+
+  const touchesCaret = last !== undefined && last.index + last[0].length === text.length;
+  if (touchesCaret) {
+    const [token] = last;
+    if (isComment(token) || isClosedString(last)) return undefined;
+    const isString = QUOTED.test(token);
+    if (isString || NAME_START.test(token)) {
+      tokens.pop();
+      from = last.index;
+      typed = isString ? token.slice(1) : token;
     }
   }
-  const before = tokens.map(([token]) => token).filter((token) => !token.startsWith("#"));
-  const open: number[] = [];
-  before.forEach((token, index) => {
-    if (/^[({[]$/.test(token)) open.push(index);
-    else if (/^[)}\]]$/.test(token)) open.pop();
-  });
-  return { from, typed, before, bracket: open.at(-1) ?? -1 };
+
+  const before = tokens.map(([token]) => token).filter((token) => !isComment(token));
+  return { from, typed, before, bracket: innermostOpenBracket(before) };
 }
 
 /** Writes a label's name as PromQL wants it. */
@@ -93,43 +118,72 @@ function unquote(token: string): string {
 
 /** The selector of the metric that braces belong to: `metric{…` or `{"metric", …`. */
 function metricOf({ before, bracket }: Place): string | undefined {
-  const [outside = "", , first = "", second] = [-1, 0, 1, 2].map((at) => before[bracket + at]);
+  const outside = before[bracket - 1] ?? "";
   if (METRIC.test(outside) && !KEYWORDS.includes(outside)) return outside;
-  return QUOTED.test(first) && second === "," ? `{${JSON.stringify(unquote(first))}}` : undefined;
+
+  const first = before[bracket + 1] ?? "";
+  const isQuotedName = QUOTED.test(first) && before[bracket + 2] === ",";
+  return isQuotedName ? `{${JSON.stringify(unquote(first))}}` : undefined;
+}
+
+/** Suggests the names that contain what was typed, in any case. `write` makes the text to insert. */
+function suggest(
+  place: Place,
+  kind: Suggestion["kind"],
+  names: readonly string[],
+  write: (name: string) => string,
+): Suggestion[] {
+  const typed = place.typed.toLowerCase();
+  return names
+    .filter((name) => name.toLowerCase().includes(typed))
+    .map((name) => ({ name, kind, insert: write(name) }));
+}
+
+function suggestLabels(place: Place, names: readonly string[]): Suggestion[] {
+  return suggest(place, "label", names.filter((name) => name !== "__name__"), quoteLabel);
+}
+
+/** Suggests labels at the start of a matcher, and values after its operator. */
+async function candidatesInBraces(
+  db: TimeSeries,
+  place: Place,
+  startMs: number,
+): Promise<Suggestion[]> {
+  const selection = { match: metricOf(place), startMs };
+  const previous = place.before.at(-1) ?? "";
+  if (previous === "{" || previous === ",") {
+    return suggestLabels(place, await db.labelNames(selection));
+  }
+
+  const label = unquote(place.before.at(-2) ?? "");
+  if (!MATCH_OPERATORS.includes(previous) || label === "") return [];
+
+  const isRegexp = previous.endsWith("~");
+  const write = (value: string) =>
+    JSON.stringify(isRegexp ? value.replace(REGEXP_SYNTAX, "\\$&") : value);
+  return suggest(place, "value", await db.labelValues(label, selection), write);
+}
+
+function endsOperand(token: string): boolean {
+  return CLOSING_BRACKETS.includes(token) || (WORD.test(token) && !KEYWORDS.includes(token));
 }
 
 async function candidatesAt(db: TimeSeries, place: Place, startMs: number): Promise<Suggestion[]> {
-  const { before, bracket, typed } = place, previous = before.at(-1) ?? "";
-  const offer = (
-    kind: Suggestion["kind"],
-    names: readonly string[],
-    write = (name: string) => name,
-  ) =>
-    names.filter((name) => name.toLowerCase().includes(typed.toLowerCase()))
-      .map((name) => ({ name, kind, insert: write(name) }));
-  const labels = async (match?: string) =>
-    offer(
-      "label",
-      (await db.labelNames({ match, startMs })).filter((name) => name !== "__name__"),
-      quoteLabel,
-    );
+  const { before, bracket, typed } = place;
   if (before[bracket] === "[") return [];
-  if (before[bracket] === "{") {
-    const match = metricOf(place), label = unquote(before.at(-2) ?? "");
-    if (previous === "{" || previous === ",") return await labels(match);
-    if (!/^(?:=|!=|=~|!~)$/.test(previous) || label === "") return [];
-    const escape = (value: string) =>
-      previous.endsWith("~") ? value.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&") : value;
-    const values = await db.labelValues(label, { match, startMs });
-    return offer("value", values, (value) => JSON.stringify(escape(value)));
+  if (before[bracket] === "{") return await candidatesInBraces(db, place, startMs);
+
+  const isInGrouping = GROUPINGS.includes(before[bracket - 1] ?? "");
+  if (isInGrouping) return suggestLabels(place, await db.labelNames({ startMs }));
+
+  if (endsOperand(before.at(-1) ?? "")) {
+    return typed === "" ? [] : suggest(place, "keyword", KEYWORDS, (word) => `${word} `);
   }
-  if (GROUPINGS.includes(before[bracket - 1] ?? "")) return await labels();
-  const followsOperand = /^[)}\]]$|^[\w:.]+$/.test(previous) && !KEYWORDS.includes(previous);
-  if (followsOperand) return typed === "" ? [] : offer("keyword", KEYWORDS, (word) => `${word} `);
+
   const metrics = await db.labelValues("__name__", { startMs });
   return [
-    ...offer("metric", metrics, (name) => selectorOf({ __name__: name })),
-    ...offer("function", FUNCTIONS, (name) => `${name}(`),
+    ...suggest(place, "metric", metrics, (name) => selectorOf({ __name__: name })),
+    ...suggest(place, "function", FUNCTION_NAMES, (name) => `${name}(`),
   ];
 }
 
@@ -137,7 +191,8 @@ async function candidatesAt(db: TimeSeries, place: Place, startMs: number): Prom
 export async function complete(db: TimeSeries, text: string, nowMs: number): Promise<Completion> {
   const place = placeOf(text);
   if (place === undefined) return { from: text.length, suggestions: [] };
-  const rank = ({ name }: Suggestion) => Number(!name.startsWith(place.typed));
+
+  const rank = ({ name }: Suggestion) => name.startsWith(place.typed) ? 0 : 1;
   const all = await candidatesAt(db, place, nowMs - RECENT_MS);
   const suggestions = all.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_SUGGESTIONS);
   return { from: place.from, suggestions };

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
+import { FUNCTION_NAMES } from "../../../kv/series/promql/internal.ts";
 import { TimeSeries } from "../../../kv/tsdb/mod.ts";
-import { complete, FUNCTIONS } from "./_promql_completion.ts";
+import { complete } from "./_promql_completion.ts";
 
 Deno.test("complete() continues a query by what stands before the caret", async () => {
   await using db = await TimeSeries.open();
@@ -32,5 +33,5 @@ Deno.test("complete() suggests only functions that the database has", async () =
   const isUnknown = (name: string) =>
     db.query(`${name}(x)`).then(() => false, ({ message }) => /unknown function/.test(message));
   assert(await isUnknown("median"));
-  for (const name of FUNCTIONS) assertEquals(await isUnknown(name), false, name);
+  for (const name of FUNCTION_NAMES) assertEquals(await isUnknown(name), false, name);
 });

@@ -1,4 +1,7 @@
-/** The range functions other than rates. */
+/**
+ * The range functions other than rates. Each is called once for a series, and returns the function that reads
+ * its windows. Those only move forward, so work is kept from one to the next.
+ */
 import type { NativeHistogram } from "../histogram.ts";
 import { isReset, sameHistogram } from "../histogram_math.ts";
 import { IGNORED_IN_RANGE, MIXED_TYPES } from "./_annotations.ts";
@@ -8,53 +11,71 @@ import { slidingMoments, slidingOrder, slidingSum } from "./_sliding.ts";
 import type { Point, RangeFunction, Window } from "./_window.ts";
 import { meanOf, quantileOf, totalOfHistograms } from "./sums.ts";
 
+const SECOND_MS = 1000;
+
+/** The value of one of the call's scalar arguments at the window's step. */
+function scalarArgument(window: Window, index: number): number {
+  return window.scalars[index]![window.step]!;
+}
+
 /** Makes a function of floats pass over histograms, and over windows with too few floats. */
-function ofFloats(least: number, start: RangeFunction): RangeFunction {
+function ofFloats(minFloats: number, start: RangeFunction): RangeFunction {
   return (series) => {
     const read = start(series);
     return (window) => {
       if (window.floatCount > 0 && window.histogramCount > 0) {
         window.annotations.about(IGNORED_IN_RANGE, window.labels, window.at);
       }
-      return window.floatCount < least ? undefined : read(window);
+      return window.floatCount < minFloats ? undefined : read(window);
     };
   };
 }
 
-function total(isMean: boolean): RangeFunction {
+function total(kind: "sum" | "mean"): RangeFunction {
+  const isMean = kind === "mean";
   return () => {
     const sumOf = slidingSum();
     return (window) => {
-      const { from, to, histogramFrom, histogramTo } = window;
-      if (histogramTo > histogramFrom) {
-        if (to > from) return window.annotations.about(MIXED_TYPES, window.labels, window.at);
-        return totalOfHistograms(
-          window.histograms.slice(histogramFrom, histogramTo),
-          isMean,
-          window,
-        );
+      const { floatCount } = window;
+      if (window.histogramCount > 0) {
+        if (floatCount > 0) return window.annotations.about(MIXED_TYPES, window.labels, window.at);
+        const histograms = window.histograms.slice(window.histogramFrom, window.histogramTo);
+        return totalOfHistograms(histograms, isMean, window);
       }
+
       const sum = sumOf(window);
       if (!isMean) return sum;
-      return Number.isFinite(sum) ? sum / (to - from) : meanOf(window.floats.values, from, to);
+      if (Number.isFinite(sum)) return sum / floatCount;
+      // The mean can be finite although the sum overflows.
+      return meanOf(window.floats.values, window.from, window.to);
     };
   };
 }
 
-/** The last of the greatest values (`sign` 1) or of the least, from a queue of those that can still become it. */
-function extreme(sign: 1 | -1, field: "times" | "values"): RangeFunction {
-  return ofFloats(1, ({ floats }) => {
-    const { values } = floats, queue: number[] = [];
-    let head = 0, tail = 0, next = 0;
+/** The value or the time of the least or greatest sample. Among equal samples, the last counts. */
+function extreme(kind: "min" | "max", result: "time" | "value"): RangeFunction {
+  const sign = kind === "max" ? 1 : -1;
+  return ofFloats(1, ({ floats: { times, values } }) => {
+    // A monotonic queue: from `head` to `tail`, the indexes of the samples that can still win, best first.
+    const queue: number[] = [];
+    let head = 0;
+    let tail = 0;
+    let next = 0;
+
     return ({ from, to }) => {
+      // A sample that enters the window displaces all that are equal or worse.
       for (next = Math.max(next, from); next < to; next++) {
-        if (Number.isNaN(values[next])) continue;
-        while (tail > head && sign * values[queue[tail - 1]!]! <= sign * values[next]!) tail--;
-        queue[tail++] = next;
+        const score = sign * values[next]!;
+        if (Number.isNaN(score)) continue;
+        while (tail > head && sign * values[queue[tail - 1]!]! <= score) tail--;
+        queue[tail] = next;
+        tail++;
       }
       while (head < tail && queue[head]! < from) head++;
-      const index = head < tail ? queue[head]! : to - 1;
-      return field === "times" ? floats.times[index]! / 1000 : values[index];
+
+      const isAllNaN = head === tail;
+      const index = isAllNaN ? to - 1 : queue[head]!;
+      return result === "time" ? times[index]! / SECOND_MS : values[index];
     };
   });
 }
@@ -64,19 +85,26 @@ function countPairs(
   ofNumbers: (before: number, after: number) => boolean,
   ofHistograms: (before: NativeHistogram, after: NativeHistogram) => boolean,
 ): RangeFunction {
-  const holds = (before: Value, after: Value) =>
-    typeof before === "number"
-      ? typeof after !== "number" || ofNumbers(before, after)
-      : typeof after === "number" || ofHistograms(before, after);
+  const holds = (before: Value, after: Value): boolean => {
+    if (typeof before === "number" && typeof after === "number") return ofNumbers(before, after);
+    if (typeof before === "object" && typeof after === "object") return ofHistograms(before, after);
+    return true;
+  };
+
   return ({ floats: { values, length } }) => {
-    const before = [0];
+    // With these prefix sums, a window of floats costs one subtraction.
+    const pairsUpTo = [0];
+    let pairs = 0;
     for (let i = 1; i < length; i++) {
-      before.push(before[i - 1]! + Number(ofNumbers(values[i - 1]!, values[i]!)));
+      if (ofNumbers(values[i - 1]!, values[i]!)) pairs++;
+      pairsUpTo.push(pairs);
     }
+
     return (window) => {
       if (!window.edges && window.histogramCount === 0) {
-        return before[window.to - 1]! - before[window.from]!;
+        return pairsUpTo[window.to - 1]! - pairsUpTo[window.from]!;
       }
+
       const points = window.edges ? pointsAround(window) : window.list();
       if (points.length === 0) return undefined;
       return points.filter(({ value }, i) => i > 0 && holds(points[i - 1]!.value, value)).length;
@@ -84,10 +112,21 @@ function countPairs(
   };
 }
 
-function edgePoint(window: Window, isLast: boolean): Point {
-  if (window.histogramCount > 0) return window.list().at(isLast ? -1 : 0)!;
-  const index = isLast ? window.to - 1 : window.from;
-  return { timeMs: window.floats.times[index]!, value: window.floats.values[index]! };
+/** Whether two floats differ. One NaN after another is not a change. */
+function isChange(before: number, after: number): boolean {
+  return before !== after && !Object.is(before, after);
+}
+
+function floatPoint({ floats }: Window, index: number): Point {
+  return { timeMs: floats.times[index]!, value: floats.values[index]! };
+}
+
+function firstPoint(window: Window): Point {
+  return window.histogramCount > 0 ? window.list()[0]! : floatPoint(window, window.from);
+}
+
+function lastPoint(window: Window): Point {
+  return window.histogramCount > 0 ? window.list().at(-1)! : floatPoint(window, window.to - 1);
 }
 
 function ofVariance(finish: (variance: number) => number): RangeFunction {
@@ -98,20 +137,26 @@ function ofVariance(finish: (variance: number) => number): RangeFunction {
 }
 
 /** The least-squares line: its slope for a second, or its value some seconds after the step. */
-function regression(predicts: boolean): RangeFunction {
+function regression(result: "slope" | "prediction"): RangeFunction {
   return ofFloats(2, (series) => {
-    const momentsOf = slidingMoments(series), { times, values } = series.floats;
+    const momentsOf = slidingMoments(series);
+    const { times, values } = series.floats;
+
     return (window) => {
-      const { timeMs, value, timeTime, timeValue, origin } = momentsOf(window),
-        slope = timeValue / timeTime * 1000;
-      if (!predicts) return slope;
-      const seconds = (window.timeMs - times[origin]! - timeMs) / 1000 +
-        window.scalars[0]![window.step]!;
-      return values[origin]! + (value + slope * seconds);
+      const moments = momentsOf(window);
+      const slope = moments.timeValue / moments.timeTime * SECOND_MS;
+      if (result === "slope") return slope;
+
+      // The line passes through the means, which are relative to the sample at `origin`.
+      const { timeMs: meanTimeMs, value: meanValue, origin } = moments;
+      const sinceMeanMs = window.timeMs - times[origin]! - meanTimeMs;
+      const seconds = sinceMeanMs / SECOND_MS + scalarArgument(window, 0);
+      return values[origin]! + (meanValue + slope * seconds);
     };
   });
 }
 
+/** Makes a function of a window's floats in ascending order. */
 function ofOrder(read: (sorted: Float64Array, window: Window) => number): RangeFunction {
   return ofFloats(1, (series) => {
     const orderOf = slidingOrder(series);
@@ -119,20 +164,35 @@ function ofOrder(read: (sorted: Float64Array, window: Window) => number): RangeF
   });
 }
 
-function smoothingFactor(window: Window, index: 0 | 1): number {
-  const factor = window.scalars[index]![window.step]!;
-  if (!(factor <= 0 || factor >= 1)) return factor;
-  const [name, short] = index === 0 ? ["smoothing", "sf"] : ["trend", "tf"];
+function windowQuantile(sorted: Float64Array, window: Window): number {
+  const quantile = scalarArgument(window, 0);
+  window.annotations.checkQuantile(quantile, window.at);
+  return quantileOf(quantile, sorted);
+}
+
+function medianAbsoluteDeviation(sorted: Float64Array): number {
+  const hasNaN = Number.isNaN(sorted.at(-1));
+  const median = hasNaN ? NaN : quantileOf(0.5, sorted);
+  const deviations = sorted.map((value) => Math.abs(value - median));
+  return quantileOf(0.5, deviations.sort());
+}
+
+function checkFactor(factor: number, name: string, symbol: string): number {
+  const isOutOfRange = factor <= 0 || factor >= 1;
+  if (!isOutOfRange) return factor;
   throw executionError(
-    `invalid ${name} factor. Expected: 0 < ${short} < 1, got: ${factor.toFixed(6)}`,
+    `invalid ${name} factor. Expected: 0 < ${symbol} < 1, got: ${factor.toFixed(6)}`,
   );
 }
 
 /** Holt's linear method. */
 function smooth(window: Window): number {
   const { from, to, floats: { values } } = window;
-  const smoothing = smoothingFactor(window, 0), trending = smoothingFactor(window, 1);
-  let level = values[from]!, trend = values[from + 1]! - level;
+  const smoothing = checkFactor(scalarArgument(window, 0), "smoothing", "sf");
+  const trending = checkFactor(scalarArgument(window, 1), "trend", "tf");
+
+  let level = values[from]!;
+  let trend = values[from + 1]! - level;
   for (let i = from + 1; i < to; i++) {
     const next = smoothing * values[i]! + (1 - smoothing) * (level + trend);
     trend = trending * (next - level) + (1 - trending) * trend;
@@ -142,33 +202,31 @@ function smooth(window: Window): number {
 }
 
 export const OVER_TIME: Readonly<Record<string, RangeFunction>> = {
-  sum_over_time: total(false),
-  avg_over_time: total(true),
+  sum_over_time: total("sum"),
+  avg_over_time: total("mean"),
   count_over_time: () => (window) => window.floatCount + window.histogramCount,
   present_over_time: () => () => 1,
-  min_over_time: extreme(-1, "values"),
-  max_over_time: extreme(1, "values"),
-  ts_of_min_over_time: extreme(-1, "times"),
-  ts_of_max_over_time: extreme(1, "times"),
-  first_over_time: () => (window) => edgePoint(window, false).value,
-  last_over_time: () => (window) => edgePoint(window, true).value,
-  ts_of_first_over_time: () => (window) => edgePoint(window, false).timeMs / 1000,
-  ts_of_last_over_time: () => (window) => edgePoint(window, true).timeMs / 1000,
-  changes: countPairs((a, b) => a !== b && !Object.is(a, b), (a, b) => !sameHistogram(a, b)),
-  resets: countPairs((a, b) => b < a, isReset),
+
+  min_over_time: extreme("min", "value"),
+  max_over_time: extreme("max", "value"),
+  ts_of_min_over_time: extreme("min", "time"),
+  ts_of_max_over_time: extreme("max", "time"),
+
+  first_over_time: () => (window) => firstPoint(window).value,
+  last_over_time: () => (window) => lastPoint(window).value,
+  ts_of_first_over_time: () => (window) => firstPoint(window).timeMs / SECOND_MS,
+  ts_of_last_over_time: () => (window) => lastPoint(window).timeMs / SECOND_MS,
+
+  changes: countPairs(isChange, (before, after) => !sameHistogram(before, after)),
+  resets: countPairs((before, after) => after < before, isReset),
+
   stdvar_over_time: ofVariance((variance) => variance),
   stddev_over_time: ofVariance(Math.sqrt),
-  quantile_over_time: ofOrder((sorted, window) => {
-    const quantile = window.scalars[0]![window.step]!;
-    window.annotations.checkQuantile(quantile, window.at);
-    return quantileOf(quantile, sorted);
-  }),
-  mad_over_time: ofOrder((sorted) => {
-    const median = Number.isNaN(sorted.at(-1)) ? NaN : quantileOf(0.5, sorted);
-    return quantileOf(0.5, sorted.map((value) => Math.abs(value - median)).sort());
-  }),
-  deriv: regression(false),
-  predict_linear: regression(true),
+  quantile_over_time: ofOrder(windowQuantile),
+  mad_over_time: ofOrder(medianAbsoluteDeviation),
+
+  deriv: regression("slope"),
+  predict_linear: regression("prediction"),
   double_exponential_smoothing: ofFloats(2, () => smooth),
 };
 

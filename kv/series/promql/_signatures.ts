@@ -162,3 +162,7 @@ export const AGGREGATIONS: ReadonlyMap<string, ValueType | undefined> = new Map<
   ["quantile", "scalar"],
   ["count_values", "string"],
 ]);
+
+/** The names of all functions and aggregations, in alphabetical order. */
+export const FUNCTION_NAMES: readonly string[] = [...FUNCTIONS.keys(), ...AGGREGATIONS.keys()]
+  .sort();

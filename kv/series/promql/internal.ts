@@ -11,6 +11,7 @@ export { byLabels, Column, type Columns, type Grid } from "./_column.ts";
 export { Evaluation, type EvaluationSettings } from "./_evaluation.ts";
 export { FLOAT_OPERATIONS } from "./_operations.ts";
 export { valueOf } from "./_results.ts";
+export { FUNCTION_NAMES } from "./_signatures.ts";
 export {
   DEFAULT_QUERY_LIMITS,
   QueryEngine,

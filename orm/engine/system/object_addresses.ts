@@ -35,9 +35,34 @@ import type { SystemRow } from "./system_table.ts";
 
 const PG_PROC = 1255;
 const PG_OPERATOR = 2617;
-const RELATION_KINDS = /^(?:(?:foreign )?table|(?:materialized )?view|index|sequence)$/;
-const NAMED_KINDS =
-  /^(?:schema|role|database|extension|collation|conversion|statistics object|publication|event trigger|server|foreign-data wrapper|text search (?:configuration|dictionary))$/;
+
+const ROUTINE_KINDS = ["function", "procedure", "aggregate"];
+const RELATION_KINDS = ["table", "foreign table", "view", "materialized view", "index", "sequence"];
+const COLUMN_KINDS = ["table column", "foreign table column", "default value"];
+/** The other kinds whose name alone finds an object. */
+const NAMED_KINDS = [
+  "collation",
+  "conversion",
+  "database",
+  "event trigger",
+  "extension",
+  "foreign-data wrapper",
+  "publication",
+  "role",
+  "schema",
+  "server",
+  "statistics object",
+  "text search configuration",
+  "text search dictionary",
+];
+/** The kinds whose names are unique within a table, each with the kind that statements call it. */
+const TABLE_PART_KINDS: ReadonlyMap<string, ObjectKind> = new Map([
+  ["constraint", "constraint"],
+  ["table constraint", "constraint"],
+  ["policy", "policy"],
+  ["rule", "rule"],
+  ["trigger", "trigger"],
+]);
 /** The kinds that `pg_identify_object()` names, but that PostgreSQL cannot find by name. */
 const KINDS_WITHOUT_ADDRESS = [
   "composite type",
@@ -69,12 +94,20 @@ const BUILT_IN_KINDS = [
   "text search parser",
   "text search template",
 ];
+/** The kind of the objects in a catalog, where that is not its name without `pg_`. */
+const KINDS_BY_CATALOG: Readonly<Record<string, string>> = {
+  pg_authid: "role",
+  pg_class: "relation",
+  pg_namespace: "schema",
+  pg_proc: "routine",
+};
 
 /** Without a search path, every name is printed with its schema. */
 export function qualifying({ names }: SystemContext, catalog: Catalog): Names {
   return new Names(catalog, "", names.temporarySchema, names.rights);
 }
 
+/** The kind of an object, in the words of `pg_identify_object()`. */
 function typeName(catalog: Catalog, object: CatalogObject): string {
   if (object.kind === "constraint") return `${catalog.find(object.parent)!.kind} constraint`;
   if (isRoutine(object) && (object.aggregate || "form" in object && object.form === "a")) {
@@ -82,13 +115,13 @@ function typeName(catalog: Catalog, object: CatalogObject): string {
   }
   if (object.kind === "table" && object.foreign) return "foreign table";
   if (object.kind === "publication member") {
-    return `publication ${
-      catalog.find(object.target)!.kind === "schema" ? "namespace" : "relation"
-    }`;
+    const isSchema = catalog.find(object.target)!.kind === "schema";
+    return isSchema ? "publication namespace" : "publication relation";
   }
   return isOfKind(object, "type") ? "type" : object.kind;
 }
 
+/** The text that tells an object from all others of its kind, such as `audit on public.orders`. */
 export function identityOf(names: Names, object: CatalogObject): string {
   const { catalog } = names;
   if (isRoutine(object)) return `${names.print(object, true)}(${argumentsOf(names, object)})`;
@@ -101,18 +134,24 @@ export function identityOf(names: Names, object: CatalogObject): string {
   }
   if (object.kind === "user mapping") return addressParts(names, object)!.join(" on server ");
   if (object.schema && object.kind !== "extension") return names.print(object, true);
+
   if (object.kind === "publication member") {
-    return `${identityOf(names, catalog.get(object.target))} in publication ${
-      catalog.get(object.parent).name
-    }`;
+    const member = identityOf(names, catalog.get(object.target));
+    return `${member} in publication ${catalog.get(object.parent).name}`;
   }
   if (object.kind === "cast") {
-    return describeObject(names, object).replace(/^cast from (.*) to (.*)/, "($1 AS $2)");
+    const description = describeObject(names, object);
+    return description.replace(
+      /^cast from (?<source>.*) to (?<target>.*)/,
+      "($<source> AS $<target>)",
+    );
   }
-  return quoteIdentifier(object.name) +
-    (object.parent ? ` on ${identityOf(names, catalog.get(object.parent))}` : "");
+
+  const name = quoteIdentifier(object.name);
+  return object.parent ? `${name} on ${identityOf(names, catalog.get(object.parent))}` : name;
 }
 
+/** A type's name with its schema. The names that the SQL standard defines need none. */
 function typeIdentity(names: Names, oid: number): string {
   const type = names.catalog.type(oid);
   const text = names.printType(type);
@@ -123,16 +162,16 @@ function typeIdentity(names: Names, oid: number): string {
 }
 
 function argumentsOf(names: Names, object: CatalogObject): string[] {
-  const types = isRoutine(object)
-    ? inputsOf(object).map(({ type }) => type)
-    : object.kind === "operator"
-    ? object.types
-    : [];
-  return types.map((oid) => typeIdentity(names, oid));
+  if (isRoutine(object)) return inputsOf(object).map(({ type }) => typeIdentity(names, type));
+  if (object.kind === "operator") return object.types.map((oid) => typeIdentity(names, oid));
+  return [];
 }
 
+/** An address as `pg_get_object_address()` takes it. */
+type NamedAddress = [path: string[], args: string[]];
+
 /** The names and the arguments of an address, for the objects that have no name of their own. */
-function addressParts(names: Names, object: CatalogObject): [string[], string[]] | undefined {
+function addressParts(names: Names, object: CatalogObject): NamedAddress | undefined {
   const { catalog, shared } = names;
   if (object.kind === "cast") {
     const [source, target] = object.types.map((oid) => typeIdentity(names, oid));
@@ -144,10 +183,55 @@ function addressParts(names: Names, object: CatalogObject): [string[], string[]]
   }
   if (object.kind === "publication member") {
     const { schema, name } = catalog.get(object.target);
-    return [schema ? [catalog.get(schema).name, name] : [name], [catalog.get(object.parent).name]];
+    const path = schema ? [catalog.get(schema).name, name] : [name];
+    return [path, [catalog.get(object.parent).name]];
   }
 }
 
+/** The object that this is a part of, such as a trigger's table, or else the object itself. */
+function holderOf(catalog: Catalog, object: CatalogObject): CatalogObject {
+  if (object.schema) return object;
+  return catalog.find(object.parent) ?? object;
+}
+
+function schemaNameOf(catalog: Catalog, object: CatalogObject): string | undefined {
+  const holder = holderOf(catalog, object);
+  if (catalog.isTemporary(holder)) return "pg_temp";
+  // An extension puts its members into a schema, but is not in it.
+  if (object.kind === "extension") return undefined;
+  return catalog.find(holder.schema)?.name;
+}
+
+/** Whether its schema and its name are enough to find an object. */
+function hasUniqueName(names: Names, object: CatalogObject): boolean {
+  if (isRoutine(object) || object.kind === "operator") return false;
+  return holderOf(names.catalog, object) === object && addressParts(names, object) === undefined;
+}
+
+function namedAddressOf(
+  names: Names,
+  object: CatalogObject,
+  listedIn: number,
+  columnName: string | undefined,
+): NamedAddress {
+  const parts = addressParts(names, object);
+  if (parts) return parts;
+
+  const holder = holderOf(names.catalog, object);
+  const isPart = holder !== object;
+  if (holder.kind === "domain" && isPart) return [[identityOf(names, holder)], [object.name]];
+  if (listedIn === PG_TYPE) return [[identityOf(names, holder)], []];
+
+  const path = [
+    schemaNameOf(names.catalog, object),
+    isPart ? holder.name : undefined,
+    object.name,
+    columnName,
+  ];
+  return [path.filter((name) => name !== undefined), argumentsOf(names, object)];
+}
+
+/** Describes an object, one of its columns, or a column's default value. */
 export function identify(
   names: Names,
   [oid, column, isDefault]: Part,
@@ -156,42 +240,39 @@ export function identify(
   const { catalog } = names;
   const isAttribute = object.kind === "composite" && column !== undefined;
   const [classid, objid] = isAttribute ? [PG_CLASS, oid] : addressOf(catalog, object);
-  const holder = object.schema ? object : catalog.find(object.parent) ?? object;
-  const isTemporary = catalog.isTemporary(holder);
-  const schema = isTemporary
-    ? "pg_temp"
-    : catalog.find(object.kind === "extension" ? 0 : holder.schema)?.name;
-  const field = isTable(object) && column !== undefined ? object.columns[column]!.name : undefined;
-  const identity = identityOf(names, object) +
-    (field === undefined ? "" : `.${quoteIdentifier(field)}`);
-  const [path, args] = addressParts(names, object) ?? [];
-  const isNamed = holder === object && field === undefined && !isRoutine(object) &&
-    object.kind !== "operator" && !path;
+  const columnName = isTable(object) && column !== undefined
+    ? object.columns[column]!.name
+    : undefined;
+
+  let kind = typeName(catalog, object);
+  let identity = identityOf(names, object);
+  if (columnName !== undefined) {
+    kind += " column";
+    identity += `.${quoteIdentifier(columnName)}`;
+  }
+
+  const [path, args] = namedAddressOf(names, object, classid, columnName);
+  const row: SystemRow = {
+    classid,
+    objid,
+    objsubid: column === undefined ? 0 : column + 1,
+    is_temporary: catalog.isTemporary(holderOf(catalog, object)),
+    object_type: isAttribute ? "composite type column" : kind,
+    schema_name: schemaNameOf(catalog, object),
+    object_name: columnName === undefined && hasUniqueName(names, object) ? object.name : null,
+    object_identity: identity,
+    address_names: new t.SqlArray(path),
+    address_args: new t.SqlArray(args),
+  };
+  if (!isDefault) return row;
+
   return {
-    classid: isDefault ? PG_ATTRDEF : classid,
-    objid: isDefault ? memberOid(oid, column!) : objid,
-    objsubid: isDefault ? 0 : (column ?? -1) + 1,
-    is_temporary: isTemporary,
-    object_type: isDefault
-      ? "default value"
-      : isAttribute
-      ? "composite type column"
-      : typeName(catalog, object) + (field === undefined ? "" : " column"),
-    schema_name: schema,
-    object_name: isNamed ? object.name : null,
-    object_identity: isDefault ? `for ${identity}` : identity,
-    address_names: new t.SqlArray(
-      path ??
-        (classid === PG_TYPE || holder.kind === "domain"
-          ? [identityOf(names, holder)]
-          : [schema ?? [], holder === object ? [] : holder.name, object.name, field ?? []].flat()),
-    ),
-    address_args: new t.SqlArray(
-      args ??
-        (holder.kind === "domain" && holder !== object
-          ? [object.name]
-          : argumentsOf(names, object)),
-    ),
+    ...row,
+    classid: PG_ATTRDEF,
+    objid: memberOid(oid, column!),
+    objsubid: 0,
+    object_type: "default value",
+    object_identity: `for ${identity}`,
   };
 }
 
@@ -209,13 +290,19 @@ export function objectAt(
     shared.findDatabase(oid),
     listedIn === PG_PROC || listedIn === PG_OPERATOR ? findBuiltin(backend, oid) : undefined,
   ];
-  return candidates.find((one) => one && String(addressOf(catalog, one)) === `${listedIn},${oid}`);
+
+  return candidates.find((candidate) => {
+    if (!candidate) return false;
+    const [classid, objid] = addressOf(catalog, candidate);
+    return classid === listedIn && objid === oid;
+  });
 }
 
 function identifyType(names: Names, oid: number): SystemRow {
   const { catalog } = names;
   const type = catalog.findType(oid);
   if (!type) return { object_type: "type" };
+
   const owner = catalog.typeOwner(oid) ?? catalog.extension(type.extension);
   const identity = typeIdentity(names, oid);
   return {
@@ -228,6 +315,14 @@ function identifyType(names: Names, oid: number): SystemRow {
   };
 }
 
+/** Describes an object that does not exist. Only its kind is known, from the catalog. */
+function identifyMissing(catalog: Catalog, listedIn: number): SystemRow {
+  const list = catalog.builtins.byOid.get(listedIn);
+  if (!list) throw new SqlError("XX000", `unrecognized object class: ${listedIn}`);
+  return { object_type: KINDS_BY_CATALOG[list.name] ?? list.name.slice("pg_".length) };
+}
+
+/** Describes the object at an address. Columns count from 1, and 0 stands for the whole object. */
 function identifyAt(
   backend: SystemContext,
   listedIn: number,
@@ -237,6 +332,7 @@ function identifyAt(
   const { catalog } = backend;
   const names = qualifying(backend, catalog);
   if (listedIn === PG_TYPE) return identifyType(names, oid);
+
   const table = listedIn === PG_ATTRDEF && memberOwner(catalog, oid);
   if (table) {
     const index = table.columns.findIndex((_, i) => memberOid(table.oid, i) === oid);
@@ -244,24 +340,17 @@ function identifyAt(
   }
 
   const object = objectAt(backend, listedIn, oid);
-  if (!object || column > 0 && !(isTable(object) && object.columns[column - 1])) {
-    const list = catalog.builtins.byOid.get(listedIn);
-    if (!list) throw new SqlError("XX000", `unrecognized object class: ${listedIn}`);
-    const kinds: Record<string, string> = {
-      class: "relation",
-      proc: "routine",
-      namespace: "schema",
-      authid: "role",
-    };
-    const noun = list.name.slice("pg_".length);
-    return { object_type: kinds[noun] ?? noun };
-  }
-  const row = identify(names, [oid, column > 0 ? column - 1 : undefined], object);
+  if (!object) return identifyMissing(catalog, listedIn);
+  const isColumn = column > 0;
+  const hasColumn = isTable(object) && object.columns[column - 1] !== undefined;
+  if (isColumn && !hasColumn) return identifyMissing(catalog, listedIn);
+
+  const row = identify(names, [oid, isColumn ? column - 1 : undefined], object);
   const hasSchema = object.schema || object.kind === "constraint";
   return {
     ...row,
-    ...!hasSchema && { schema_name: null },
-    ...column > 0 && { object_name: object.name },
+    schema_name: hasSchema ? row.schema_name : null,
+    object_name: isColumn ? object.name : row.object_name,
   };
 }
 
@@ -272,6 +361,40 @@ function referencedAddress(backend: SystemContext, reference: ObjectReference): 
   const listed = backend.findListed(reference, undefined);
   if (listed) return [listed.listedIn, listed.oid, 0];
   return [...addressOf(backend.catalog, findObject(backend, reference)), 0];
+}
+
+/** Finds a part of a table or of a domain. */
+function findPartAddress(
+  backend: SystemContext,
+  kind: string,
+  path: string[],
+  args: string[],
+): Address {
+  if (kind === "domain constraint") {
+    return referencedAddress(backend, {
+      kind: "constraint",
+      name: { name: args[0]! },
+      table: toName(path[0]!.split(".")),
+      ofDomain: true,
+    });
+  }
+
+  const partKind = TABLE_PART_KINDS.get(kind);
+  if (!partKind && !COLUMN_KINDS.includes(kind)) {
+    throw invalidParameter(`unrecognized object type "${kind}"`);
+  }
+
+  const table = toName(path.slice(0, -1));
+  const name = path.at(-1)!;
+  if (partKind) {
+    return referencedAddress(backend, { kind: partKind, name: { name }, table, ofDomain: false });
+  }
+
+  const relation = backend.names.relation(table);
+  if (!isTable(relation)) throw wrongKind(relation, "table");
+  const index = columnIndex(relation, name);
+  if (kind === "default value") return [PG_ATTRDEF, memberOid(relation.oid, index), 0];
+  return [PG_CLASS, relation.oid, index + 1];
 }
 
 function findAddress(
@@ -288,26 +411,28 @@ function findAddress(
   }
 
   const { catalog, names, objectNames } = backend;
-  const qualified = path.map((name) => quoteIdentifier(name)).join(".");
   if (kind === "type") return [PG_TYPE, objectNames.parse("regtype", path[0]!), 0];
-  if (/^(?:function|procedure|aggregate)$/.test(kind)) {
+  if (ROUTINE_KINDS.includes(kind)) {
+    const qualified = path.map((name) => quoteIdentifier(name)).join(".");
     return [PG_PROC, objectNames.parse("regprocedure", `${qualified}(${args})`), 0];
   }
   if (kind === "operator") {
     return [PG_OPERATOR, objectNames.parse("regoperator", `${path.join(".")}(${args})`), 0];
   }
-  if (RELATION_KINDS.test(kind)) {
+
+  if (RELATION_KINDS.includes(kind)) {
     const relation = names.relation(toName(path));
     if (typeName(catalog, relation) !== kind) throw wrongKind(relation, kind);
     return [PG_CLASS, relation.oid, 0];
   }
-  if (NAMED_KINDS.test(kind)) {
+  if (NAMED_KINDS.includes(kind)) {
     const object = findObject(backend, { kind: kind as ObjectKind, name: toName(path) });
     return [...addressOf(catalog, object), 0];
   }
   if (BUILT_IN_KINDS.includes(kind)) {
     return referencedAddress(backend, { kind: kind as ObjectKind, name: toName(path) });
   }
+
   if (kind === "operator class" || kind === "operator family") {
     if (path.length < 2) throw invalidParameter("name list length must be at least 2");
     return referencedAddress(backend, { kind, method: path[0]!, name: toName(path.slice(1)) });
@@ -319,25 +444,7 @@ function findAddress(
     return referencedAddress(backend, { kind, name: { name: "" }, args: types });
   }
 
-  // All other kinds are parts of a table or a domain.
-  const part = /^(?:(?:table |domain )(?=constraint))?(constraint|trigger|rule|policy)$/.exec(kind);
-  if (!part && !/^(?:(?:foreign )?table column|default value)$/.test(kind)) {
-    throw invalidParameter(`unrecognized object type "${kind}"`);
-  }
-  const ofDomain = kind === "domain constraint";
-  const [table, name] = ofDomain
-    ? [toName(path[0]!.split(".")), args[0]!]
-    : [toName(path.slice(0, -1)), path.at(-1)!];
-  if (part) {
-    const reference = { kind: part[1] as ObjectKind, name: { name }, table, ofDomain };
-    return referencedAddress(backend, reference);
-  }
-  const relation = names.relation(table);
-  if (!isTable(relation)) throw wrongKind(relation, "table");
-  const index = columnIndex(relation, name);
-  return kind === "default value"
-    ? [PG_ATTRDEF, memberOid(relation.oid, index), 0]
-    : [PG_CLASS, relation.oid, index + 1];
+  return findPartAddress(backend, kind, path, args);
 }
 
 export function addAddressFunctions(library: Library): void {
@@ -349,17 +456,18 @@ export function addAddressFunctions(library: Library): void {
       const values = run(context as SystemContext, ...args as never[]);
       return new t.SqlRow(result.fields!, values.map((value) => value ?? null));
     }, STABLE);
+
   const address = "classid oid, objid oid, objsubid int4";
   define(
     `pg_identify_object(${address}) -> (type text, schema text, name text, identity text)`,
     (backend, listedIn, oid, column) => {
       const row = identifyAt(backend, listedIn, oid, column);
-      const [schema, name] = [row.schema_name, row.object_name].map((one) =>
-        one && quoteIdentifier(one as string)
-      );
+      const schema = row.schema_name && quoteIdentifier(row.schema_name as string);
+      const name = row.object_name && quoteIdentifier(row.object_name as string);
       return [row.object_type, schema, name, row.object_identity];
     },
   );
+
   define(
     `pg_identify_object_as_address(${address}) -> (type text, object_names text[], object_args text[])`,
     (backend, listedIn, oid, column) => {
@@ -367,6 +475,7 @@ export function addAddressFunctions(library: Library): void {
       return [row.object_type, row.address_names, row.address_args];
     },
   );
+
   define(
     `pg_get_object_address(type text, object_names text[], object_args text[]) -> (${address})`,
     (backend, kind, { values: path }: t.SqlArray, { values: args }: t.SqlArray) => {
