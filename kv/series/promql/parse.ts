@@ -1,5 +1,10 @@
 /** The parser of PromQL: https://prometheus.io/docs/prometheus/latest/querying/basics/ */
-import { MAX_DURATION_MS, parsePrometheusDuration, quote } from "../../../_internal/go_text.ts";
+import {
+  formatDecimal,
+  MAX_DURATION_MS,
+  parsePrometheusDuration,
+  quote,
+} from "../../../_internal/go_text.ts";
 import { Re2Error } from "../../../parser/regexp/mod.ts";
 import { METRIC_NAME } from "../labels.ts";
 import { Matcher, type MatchOperator } from "../matcher.ts";
@@ -313,7 +318,10 @@ class Parser {
     if (end) { for (const symbol of "()") tokens.require(symbol, "@", "timestamp"); }
     const at = end ?? Math.round(this.#signedNumber("@", "timestamp") * 1000);
     if (typeof at === "number" && !Number.isSafeInteger(at)) {
-      tokens.fail(`timestamp out of bounds for @ modifier: ${at / 1000}`, expr.start);
+      tokens.fail(
+        `timestamp out of bounds for @ modifier: ${formatDecimal(at / 1000)}`,
+        expr.start,
+      );
     }
     return { ...target, at, ...this.#from(expr.start) };
   }
