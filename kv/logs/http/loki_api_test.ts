@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { recordedCases, separateSteps } from "../../../_internal/testing/recorded_cases.ts";
-import { NOW, openStore, sortedJson } from "../_test_helpers.ts";
+import { NOW, openStore, sortedJson, texts } from "../_test_helpers.ts";
 import { HEADERS } from "../protocol.ts";
 import { createHandler } from "./handler.ts";
 
@@ -92,6 +92,17 @@ Deno.test("Volumes and patterns count the lines of a period, also in chunks", as
   const { limits } = await get("drilldown-limits");
   assertEquals([limits.discover_service_name, limits.retention_period], [[], "0s"]);
   assertEquals((await get(`labels?${period}`)).data, ["app"]);
+});
+
+Deno.test("__timestamp__ has the nanoseconds that were pushed", async () => {
+  await using logs = await openStore();
+  await using handler = createHandler(logs);
+  const time = `${NOW - 1}123456`;
+  await handler(
+    new Request(`${API}/push`, pushOf([{ stream: { a: "b" }, values: [[time, "x"]] }])),
+  );
+  const query = '{a="b"} | line_format "{{ __timestamp__ | unixEpochNanos }}"';
+  assertEquals(await texts(logs, { query }), [time]);
 });
 
 Deno.test("Metadata keeps its name when a parser finds a field with the same", async () => {

@@ -26,13 +26,22 @@ import { parseBytes, parseSeconds } from "./units.ts";
 export interface Subject {
   readonly text: string;
   readonly labels: Map<string, string>;
-  readonly entry: { readonly timeMs: number };
+  readonly entry: { readonly timeMs: number; readonly nanos?: number };
 }
 
 /** A function needs as many arguments as it names, and takes any number if it names none. */
 type LineFunction = (this: Subject, ...args: Value[]) => Value;
 
 const MAX_CACHED_PATTERNS = 64, MAX_JSON_DEPTH = 64;
+const MILLISECOND_NS = 1_000_000n;
+/** The unit of a Unix time by its number of digits, from days to nanoseconds. */
+const UNITS_NS: Readonly<Record<number, bigint>> = {
+  5: 86_400_000n * MILLISECOND_NS,
+  10: 1_000n * MILLISECOND_NS,
+  13: MILLISECOND_NS,
+  16: 1_000n,
+  19: 1n,
+};
 const patterns = new Map<string, Re2>();
 
 function text(value: Value): string {
@@ -136,6 +145,13 @@ function toDate(layout: Value, zoneName: Value, subject: Value): Struct {
   return Time.at(stamp?.[0] ?? fail(`cannot parse "${text(subject)}" as "${text(layout)}"`));
 }
 
+function unixToTime(value: Value): Time {
+  const digits = text(value);
+  const unitNs = UNITS_NS[digits.length];
+  if (unitNs === undefined || !/^[+-]?\d+$/.test(digits)) fail(`unable to parse time '${digits}'`);
+  return new Time(BigInt(digits) * unitNs);
+}
+
 /** Go's own functions, which use no context. */
 export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   ...BUILT_IN_FUNCTIONS,
@@ -144,7 +160,8 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
     return this.text;
   },
   __timestamp__() {
-    return Time.at(this.entry.timeMs);
+    const { timeMs, nanos = 0 } = this.entry;
+    return new Time(BigInt(Math.floor(timeMs)) * MILLISECOND_NS + BigInt(nanos));
   },
   default: (...[fallback, value]) => isTrue(value) ? value : fallback,
   fromJson(value) {
@@ -222,11 +239,6 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   toDateInZone: toDate,
   unixEpoch: (time) => String(membersOf(time).Unix),
   unixEpochMillis: (time) => String(membersOf(time).UnixMilli),
-  unixEpochNanos: (time) => `${membersOf(time).UnixMilli}000000`,
-  unixToTime(value) {
-    const unitMs = { 5: 86_400_000, 10: 1000, 13: 1, 16: 1e-3, 19: 1e-6 }[text(value).length];
-    return Time.at(
-      Math.floor(float(value) * (unitMs ?? fail(`unable to parse time '${text(value)}'`))),
-    );
-  },
+  unixEpochNanos: (time) => String(membersOf(time).UnixNano),
+  unixToTime,
 };

@@ -32,6 +32,45 @@ recordedCases("LogQL gives the lines and fields that Loki defines", {
   startOurs: () => separateSteps(resultOf),
 });
 
+async function metricResultOf(logs, input: string): Promise<string> {
+  const [query, ...rows] = input.split("\n");
+  if (query === "write") {
+    for (const row of rows) {
+      const [age, app, ...words] = row.split(" ");
+      await logs.write({ app }, [{ line: words.join(" "), time: NOW - 1000 * Number(age) }]);
+    }
+    return "";
+  }
+
+  const period = query.startsWith("range ")
+    ? { from: NOW - 40_000, to: NOW, stepMs: 20_000 }
+    : { time: NOW };
+  try {
+    const { series } = await logs.query(query.replace(/^range /, ""), period);
+    return series.map(({ labels, timesMs, values }) => {
+      const points = values.map((value, i) =>
+        `${Number(value.toPrecision(10))}@${(timesMs[i] - NOW) / 1000}`
+      );
+      return `${sortedJson(labels)} ${points.join(" ")}`;
+    }).join("\n");
+  } catch (error) {
+    if (error instanceof LogsError) return `${error.code}: ${error.message}`;
+    throw error;
+  }
+}
+
+recordedCases("LogQL evaluates metric queries", {
+  folder: new URL("../testdata/", import.meta.url),
+  files: /^metrics$/,
+  async startOurs() {
+    const logs = await openStore();
+    return {
+      run: (input) => metricResultOf(logs, input),
+      [Symbol.asyncDispose]: () => logs.close(),
+    };
+  },
+});
+
 Deno.test("parseQuery() takes parentheses around a selector and a range", () => {
   const kinds = {
     '(({a="b"} |= "x"))': "logs",
