@@ -81,7 +81,9 @@ function* fieldsOf(format: string, position: () => number): Generator<Field> {
         continue;
       case "!":
         align = given ?? MAX_ALIGN;
-        if (align === 0 || (align & (align - 1)) !== 0) raise("alignment is not a power of 2");
+        if (align === 0 || (align & (align - 1)) !== 0) {
+          raise(`alignment ${align} is not a power of 2`);
+        }
         continue;
       case "x":
       case "b":
@@ -217,7 +219,7 @@ export function structLibrary(): Record<string, LuaFunction> {
       for (
         const { kind, size, padding } of fieldsOf(checkText(formatValue, 1, "size"), () => total)
       ) {
-        if (kind === "s") raise("bad argument #1 to 'size' (variable-size format)");
+        if (kind === "s") raise("bad argument #1 to 'size' (option 's' has no fixed size)");
         if (kind === "c" && size === 0) raise("bad argument #1 to 'size' (variable-length format)");
         total += padding + size;
       }

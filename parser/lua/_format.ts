@@ -147,13 +147,15 @@ function unsigned({ kind, flags, precision }: Directive, value: number): string 
 }
 
 function floating({ kind, flags, precision = 6 }: Directive, value: number): string {
-  const text = !Number.isFinite(value)
+  let text = !Number.isFinite(value)
     ? nonFiniteText(value)
     : kind === "f"
     ? printFixed(value, precision)
     : kind === "e" || kind === "E"
     ? printExponent(value, precision)
     : printGeneral(value, precision, flags.includes("#"));
+  const needsPoint = flags.includes("#") && !text.includes(".");
+  if (needsPoint) text = text.replace(/\d+/, "$&.");
   return kind === "E" || kind === "G" ? text.toUpperCase() : text;
 }
 

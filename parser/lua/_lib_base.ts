@@ -22,7 +22,7 @@ export const MAX_VALUES = 8_000;
 export const next: LuaFunction = (table, key) => {
   checkTable(table, 1, "next");
   const entry = (table as LuaTable).next(key);
-  if (entry === undefined) raise("invalid key to 'next'");
+  if (entry === undefined) raise("invalid key to 'next'", 0);
   return entry.length === 0 ? undefined : entry;
 };
 
@@ -207,7 +207,10 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
       host.print(args.map((arg) => operators.toString(arg)).join("\t"));
       return EMPTY;
     },
-    rawequal: (a: unknown, b: unknown) => a === b,
+    rawequal: (...args: unknown[]) => {
+      if (args.length < 2) raise(`bad argument #${args.length + 1} to 'rawequal' (value expected)`);
+      return args[0] === args[1];
+    },
     rawget: (table: unknown, key: unknown) => {
       checkTable(table, 1, "rawget");
       return (table as LuaTable).get(key);
@@ -299,14 +302,14 @@ export function coroutineLibrary({ machine }: BaseHost): Record<string, LuaFunct
     if (typeof callee !== "function") raise(`bad argument #1 to '${name}' (Lua function expected)`);
     return new Coroutine(callee as LuaFunction);
   };
-  const check = (value: unknown): Coroutine => {
-    if (!(value instanceof Coroutine)) raise("bad argument #1 to 'resume' (coroutine expected)");
+  const check = (value: unknown, name: string): Coroutine => {
+    if (!(value instanceof Coroutine)) raise(`bad argument #1 to '${name}' (coroutine expected)`);
     return value;
   };
   return {
     create: (callee) => create(callee, "create"),
     resume: (value, ...args) => {
-      const coroutine = check(value);
+      const coroutine = check(value, "resume");
       if (coroutine.status !== "suspended") {
         return [
           false,
@@ -321,7 +324,7 @@ export function coroutineLibrary({ machine }: BaseHost): Record<string, LuaFunct
       );
     },
     running: () => machine.coroutine,
-    status: (value) => check(value).status,
+    status: (value) => check(value, "status").status,
     wrap: (callee) => {
       const coroutine = create(callee, "wrap");
       return (...args: unknown[]) => {

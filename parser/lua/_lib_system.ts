@@ -4,12 +4,13 @@ import {
   existsSync,
   fstatSync,
   openSync,
+  readFileSync,
   readSync,
   renameSync,
   rmSync,
   writeSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
+import { constants, tmpdir } from "node:os";
 import process from "node:process";
 import { callerClock } from "../../_internal/time.ts";
 import { checkInteger, checkNumber, checkTable, checkText, optionalInteger } from "./_arguments.ts";
@@ -133,10 +134,13 @@ function failure(error: unknown, path?: string): unknown[] {
   const texts: Record<string, string> = {
     ENOENT: "No such file or directory",
     EACCES: "Permission denied",
+    EBADF: "Bad file descriptor",
     EISDIR: "Is a directory",
   };
   const text = texts[code] ?? message;
-  return [undefined, path === undefined ? text : `${path}: ${text}`, Math.abs(errno)];
+  // Some of Deno's errors have a code but no number.
+  const number = Math.abs(errno) || (constants.errno[code as keyof typeof constants.errno] ?? 0);
+  return [undefined, path === undefined ? text : `${path}: ${text}`, number];
 }
 
 /** The functions of `io`. */
@@ -186,9 +190,18 @@ export function ioLibrary(operators: Operators): Record<string, unknown> {
       new LuaFile(openSync(path, flags.startsWith("a") ? "a+" : flags), flags.startsWith("a")),
     );
   };
+  /** Opens a file for the function `name`, which reports a failure as an error and not in its results. */
+  const openOrRaise = (path: string, mode: string, name: string): Userdata => {
+    try {
+      return open(path, mode);
+    } catch (error) {
+      raise(`bad argument #1 to '${name}' (${failure(error, path)[1]})`);
+    }
+  };
   const lines = (file: LuaFile, closes: boolean): LuaFunction => () => {
     if (file.isClosed) raise("file is already closed");
-    const line = file.line();
+    const line = attempt(() => file.line());
+    if (line instanceof Array) raise(line[1]);
     if (line === undefined && closes) file.close();
     return line;
   };
@@ -202,7 +215,7 @@ export function ioLibrary(operators: Operators): Record<string, unknown> {
       return true;
     },
     lines: (file) => lines(fileOf(file, "lines"), false),
-    read: (file, ...formats) => read(fileOf(file, "read"), formats),
+    read: (file, ...formats) => attempt(() => read(fileOf(file, "read"), formats)),
     seek: (file, whence = "cur", offset = 0) => {
       try {
         return fileOf(file, "seek").seek(
@@ -215,7 +228,7 @@ export function ioLibrary(operators: Operators): Record<string, unknown> {
       }
     },
     setvbuf: () => true,
-    write: (file, ...values) => write(fileOf(file, "write"), values),
+    write: (file, ...values) => attempt(() => write(fileOf(file, "write"), values)),
   };
   const table = new LuaTable();
   for (const [name, method] of Object.entries(methods)) table.set(name, method);
@@ -249,24 +262,24 @@ export function ioLibrary(operators: Operators): Record<string, unknown> {
     close: (file: unknown = output) => methods.close!(file),
     flush: () => true,
     input: (file: unknown) => {
-      if (typeof file === "string") input = open(file, "r");
+      if (typeof file === "string") input = openOrRaise(file, "r", "input");
       else if (file !== undefined) input = file as Userdata;
       return input;
     },
     lines: (path: unknown) =>
       path === undefined
         ? lines(fileOf(input, "lines"), false)
-        : lines(fileOf(open(checkText(path, 1, "lines"), "r"), "lines"), true),
+        : lines(fileOf(openOrRaise(checkText(path, 1, "lines"), "r", "lines"), "lines"), true),
     open: (path: unknown, mode: unknown = "r") => {
       const name = checkText(path, 1, "open");
       return attempt(() => open(name, checkText(mode, 2, "open")), name);
     },
     output: (file: unknown) => {
-      if (typeof file === "string") output = open(file, "w");
+      if (typeof file === "string") output = openOrRaise(file, "w", "output");
       else if (file !== undefined) output = file as Userdata;
       return output;
     },
-    read: (...formats: unknown[]) => read(fileOf(input, "read"), formats),
+    read: (...formats: unknown[]) => attempt(() => read(fileOf(input, "read"), formats)),
     tmpfile: () => {
       const path = temporaryName();
       return attempt(() => {
@@ -279,7 +292,7 @@ export function ioLibrary(operators: Operators): Record<string, unknown> {
       value instanceof Userdata && value.value instanceof LuaFile
         ? value.value.isClosed ? "closed file" : "file"
         : undefined,
-    write: (...values: unknown[]) => write(fileOf(output, "write"), values),
+    write: (...values: unknown[]) => attempt(() => write(fileOf(output, "write"), values)),
   };
 }
 
@@ -414,7 +427,7 @@ export function packageLibrary(
   const load = (path: string): unknown => {
     let source: string;
     try {
-      source = new LuaFile(openSync(path, "r")).all();
+      source = readFileSync(path, "latin1");
     } catch (error) {
       return [undefined, `cannot open ${(failure(error, path)[1])}`];
     }

@@ -177,7 +177,7 @@ class Parser {
   }
 
   #name(): string {
-    if (this.lexer.kind !== "name") this.lexer.error("<name> expected");
+    if (this.lexer.kind !== "name") this.lexer.error("'<name>' expected");
     const { text } = this.lexer;
     this.lexer.advance();
     return text;
