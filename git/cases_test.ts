@@ -40,6 +40,7 @@ let incumbent: Player | undefined;
 
 recordedCases("The commands print, exit and change files as Git does", {
   folder: CASES,
+  quickShare: 2 / 3,
   startOurs: () => Promise.resolve((ours ??= new Player(ourGit, IN_MEMORY)).start()),
   startIncumbent: () => Promise.resolve((incumbent ??= new Player(realGit)).start()),
 });

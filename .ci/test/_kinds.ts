@@ -17,6 +17,8 @@ export const DENO_MARK = "(Deno)";
 export const NEEDS_DENO_COMMENT = /^\/\/ Needs Deno: (?<reason>.*?)\.?$/m;
 /** The comment of a file of unit tests that `.ci/run` runs on one runtime only, in `test-node --brief`. */
 export const SLOW_COMMENT = /^\/\/ Slow: /m;
+/** In the name of a test of such a file that quick runs have all the same. */
+export const QUICK_MARK = "(quick)";
 
 const MINUTE_MS = 60_000;
 

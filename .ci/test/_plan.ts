@@ -4,7 +4,14 @@ import { findChromium } from "../../_internal/testing/browser.ts";
 import { expectedSeconds } from "./_durations.ts";
 import { examplesOf } from "./_examples.ts";
 import { listFiles, ROOT } from "../_project.ts";
-import { CONFORMANCE_FILE, E2E_FILE, E2E_MARK, type Kind, SLOW_COMMENT } from "./_kinds.ts";
+import {
+  CONFORMANCE_FILE,
+  E2E_FILE,
+  E2E_MARK,
+  type Kind,
+  QUICK_MARK,
+  SLOW_COMMENT,
+} from "./_kinds.ts";
 import { importsOf } from "../_imports.ts";
 
 /** Test files, or files with examples, that one process runs in turn, in one isolate. */
@@ -26,15 +33,15 @@ function read(path: string): string {
   return Deno.readTextFileSync(join(ROOT, path));
 }
 
-/** Tells whether a file, or a helper through which it registers tests, marks one as end-to-end. */
-function hasMark(path: string, seen = new Set<string>()): boolean {
+/** Tells whether a file, or a helper through which it registers tests, gives one a mark. */
+function hasMark(path: string, mark: string, seen = new Set<string>()): boolean {
   if (seen.has(path)) return false;
   seen.add(path);
   const source = read(path);
-  return source.includes(E2E_MARK) || importsOf(source)
+  return source.includes(mark) || importsOf(source)
     .filter((specifier) => specifier.startsWith("."))
     .map((specifier) => join(dirname(path), specifier))
-    .some((target) => TEST_HELPER.test(target) && hasMark(target, seen));
+    .some((target) => TEST_HELPER.test(target) && hasMark(target, mark, seen));
 }
 
 function mayLeak(path: string): boolean {
@@ -46,7 +53,7 @@ function belongs(path: string, kind: Kind): boolean {
   if (kind === "file") return true;
   if (CONFORMANCE_FILE.test(path) !== (kind === "conformance")) return false;
   if (kind === "unit") return !E2E_FILE.test(path);
-  return kind !== "e2e" || E2E_FILE.test(path) || hasMark(path);
+  return kind !== "e2e" || E2E_FILE.test(path) || hasMark(path, E2E_MARK);
 }
 
 /** Lists the files among some files and folders; those of the whole project if there are none. */
@@ -64,6 +71,10 @@ export function testsAmong(files: readonly string[], kind: Kind): string[] {
 
 export function isSlow(path: string): boolean {
   return path.endsWith("_test.ts") && SLOW_COMMENT.test(read(path));
+}
+
+export function hasQuickTests(path: string): boolean {
+  return !isSlow(path) || hasMark(path, QUICK_MARK);
 }
 
 /** Cuts each module's files into groups of about equal time. Neighbours load the same code. */

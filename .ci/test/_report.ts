@@ -1,5 +1,5 @@
 /** The results of `deno test`, from its JUnit report. */
-import { DENO_MARK, E2E_MARK, SOAK_MARK } from "./_kinds.ts";
+import { DENO_MARK, E2E_MARK, QUICK_MARK, SOAK_MARK } from "./_kinds.ts";
 
 export interface Counts {
   passed: number;
@@ -59,7 +59,7 @@ const SKIP_REASON = / \((?:ignored: |skipped: )?(?<reason>(?:[^()]|\([^()]*\))+)
 
 function reasonForSkipping({ name }: Case): string {
   if (name.includes(SOAK_MARK)) return "only `deno task soak` runs it";
-  const unmarked = name.replace(E2E_MARK, "").replace(DENO_MARK, "");
+  const unmarked = name.replace(E2E_MARK, "").replace(DENO_MARK, "").replace(QUICK_MARK, "");
   return SKIP_REASON.exec(unmarked)?.groups?.["reason"] ?? "its name gives no reason";
 }
 

@@ -6,7 +6,7 @@ import { SUITES } from "../../_internal/testing/suites.ts";
 import { ROOT } from "../_project.ts";
 import type { Timing } from "./_durations.ts";
 import { DEADLINES_MS, type Kind } from "./_kinds.ts";
-import { type Batch, PROCESSES } from "./_plan.ts";
+import { type Batch, isSlow, PROCESSES } from "./_plan.ts";
 import { type Case, count, line, readReport } from "./_report.ts";
 
 export interface RunOptions {
@@ -17,6 +17,8 @@ export interface RunOptions {
   standIn?: string | undefined;
   /** Runs one batch at a time, and shows its output as it comes. Otherwise only a failure shows it. */
   isVerbose?: boolean;
+  /** Of a slow file, runs only the tests that are marked as quick. */
+  isQuick?: boolean;
 }
 
 export interface Results {
@@ -73,7 +75,7 @@ async function watch(child: Deno.ChildProcess, kind: Kind, batch: Batch): Promis
 
 async function runBatch(
   batch: Batch,
-  { kind, flags, standIn, isVerbose }: RunOptions,
+  { kind, flags, standIn, isVerbose, isQuick }: RunOptions,
 ): Promise<Results> {
   using scratch = temporaryFolder();
   using home = temporaryFolder();
@@ -94,6 +96,7 @@ async function runBatch(
     env: {
       ...fixedEnvironment(home.path),
       GROUNDWORK_SUITES: SUITES,
+      ...isQuick && { GROUNDWORK_QUICK_SHARE_OF: batch.files.filter(isSlow).join() },
       ...standIn && { GROUNDWORK_STAND_IN: standIn },
       ...kind === "soak" ? { GROUNDWORK_SOAK: "1" } : { DENO_V8_FLAGS: SHORT_RUN_FLAGS.join() },
     },

@@ -6,6 +6,7 @@
  * The arguments are the kind, files and folders, flags of `deno test` with their value after `=`, and:
  *
  * - `--filter TEXT`: only the tests with this in their names.
+ * - `--quick`: of some folders, only the unit tests that a run without any has.
  * - `--verbose`: shows the output of passing tests, as naming a single file does.
  * - `--times`: lists the slower files and tests. `--save-times` also records them for later plans.
  * - `--package=FOLDER`: the built package whose commands `e2e` starts, on `node` or on
@@ -18,14 +19,14 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { deno, ROOT } from "../_project.ts";
 import { printTimings, saveTimings } from "./_durations.ts";
 import { CONFORMANCE_FILE, type Kind } from "./_kinds.ts";
-import { isSlow, planTests, selectFiles } from "./_plan.ts";
+import { hasQuickTests, planTests, selectFiles } from "./_plan.ts";
 import { count, describeSkips, line } from "./_report.ts";
 import { type Results, runBatches } from "./_run_batches.ts";
 import { filesOfShard, parseShard } from "./_shards.ts";
 import { writeStandIn } from "./_stand_in_command.ts";
 import { describeMissingSuites, findSuites } from "./_suites.ts";
 
-const OWN_FLAG = /^--(?:skip=|shard=|package=|runtime=|(?:source|verbose|times|save-times)$)/;
+const OWN_FLAG = /^--(?:skip=|shard=|package=|runtime=|(?:source|quick|verbose|times|save-times)$)/;
 const FILE_NAME = /\.(?:ts|md)$/;
 
 const [kind = "unit", ...args] = Deno.args as [Kind?, ...string[]];
@@ -33,6 +34,8 @@ const filterAt = args.indexOf("--filter");
 if (filterAt >= 0) args.splice(filterAt, 2, `--filter=${args[filterAt + 1]}`);
 const flags = args.filter((argument) => argument.startsWith("--") && !OWN_FLAG.test(argument));
 const targets = args.filter((argument) => !argument.startsWith("--"));
+const isQuick = kind === "unit" && !args.includes("--save-times") &&
+  (targets.length === 0 || args.includes("--quick"));
 
 function flag(name: string): string | undefined {
   return args.find((argument) => argument.startsWith(`--${name}=`))?.slice(name.length + 3);
@@ -56,10 +59,12 @@ function chooseFiles(): Map<Kind, string[]> {
   // Times are recorded by kind, also those of a file that is named.
   if (kind !== "unit" || args.includes("--save-times")) return new Map([[kind, files]]);
 
-  if (targets.length === 0) {
-    const quick = files.filter((path) => !isSlow(path));
+  if (isQuick) {
+    const quick = files.filter(hasQuickTests);
     const slowCount = files.length - quick.length;
-    console.log(`Leaving out ${slowCount} slow files; \`deno task test .\` runs them too.`);
+    console.log(
+      `Leaving out ${slowCount} slow files and a share of the recorded cases; \`deno task test .\` runs them too.`,
+    );
     return new Map([[kind, quick]]);
   }
   const names = targets.filter((target) => FILE_NAME.test(target));
@@ -77,7 +82,7 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
     const batches = planTests(kind, shard ? filesOfShard(kind, files, shard) : files);
-    const results = await runBatches(batches, { kind, flags, standIn, isVerbose });
+    const results = await runBatches(batches, { kind, flags, standIn, isVerbose, isQuick });
     all.cases.push(...results.cases);
     all.timings.push(...results.timings);
   }

@@ -19,6 +19,7 @@ import {
   E2E_MARK,
   type Kind,
   NEEDS_DENO_COMMENT,
+  QUICK_MARK,
   SOAK_MARK,
 } from "./_kinds.ts";
 import { Stopwatch } from "./_stopwatch.ts";
@@ -28,6 +29,7 @@ const register = Deno.test;
 const stopwatch = new Stopwatch(join(scratch, "timings.jsonl"));
 const realDeno = Deno.execPath();
 const standIn = Deno.env.get("GROUNDWORK_STAND_IN");
+const slowFiles = Deno.env.get("GROUNDWORK_QUICK_SHARE_OF")?.split(",") ?? [];
 /** The specifiers that depend on where the importing file is. */
 const LOCAL_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")[@.][^"]*/g;
 
@@ -36,6 +38,7 @@ function urlOf(file: string): string {
 }
 
 function isWanted(file: string, name: string): boolean {
+  if (slowFiles.includes(file) && !name.includes(QUICK_MARK)) return false;
   if (kind !== "unit" && kind !== "e2e") return true;
   return (E2E_FILE.test(file) || name.includes(E2E_MARK)) === (kind === "e2e");
 }

@@ -46,6 +46,8 @@ export interface System {
   readonly files?: RegExp;
   /** Skips all cases, where the system cannot run. */
   readonly ignore?: boolean;
+  /** For a slow test file: the share of its cases, from 0 to 1, that quick runs replay. */
+  readonly quickShare?: number;
   /** Further ways to run each case, such as another version. */
   variants?(file: string, title: string): readonly string[];
   startOurs(place: Place): Promise<Session>;
@@ -60,6 +62,7 @@ export function separateSteps(run: Session["run"]): Promise<Session> {
 
 const EXTENSION = ".cases";
 const SOAK_MARK = "(soak)";
+const QUICK_MARK = "(quick)";
 const SHOWN_PROBLEMS = 10;
 
 function expectationOf({ expectations }: Step, variant: string): Expectation {
@@ -195,6 +198,11 @@ function registerRecording(system: System, name: string, path: URL, file: CaseFi
   });
 }
 
+/** Picks a share of all positions, evenly spread. */
+function isInShare(position: number, share: number): boolean {
+  return Math.ceil((position + 1) * share) > Math.ceil(position * share);
+}
+
 /** Registers a test for each case and variant. `subject` begins their names. */
 export function recordedCases(subject: string, system: System): void {
   const names = readdirSync(system.folder).filter((name) => name.endsWith(EXTENSION))
@@ -202,6 +210,7 @@ export function recordedCases(subject: string, system: System): void {
     .filter((name) => system.files?.test(name) ?? true);
   if (names.length === 0) throw new Error(`${system.folder} has no cases`);
 
+  let position = 0;
   for (const name of names.sort()) {
     const path = new URL(name + EXTENSION, system.folder);
     let file: CaseFile;
@@ -216,10 +225,11 @@ export function recordedCases(subject: string, system: System): void {
     }
 
     for (const one of file.cases.filter(({ title }) => IS_SOAK || !title.endsWith(SOAK_MARK))) {
+      const isQuick = isInShare(position++, system.quickShare ?? 0);
       for (const variant of [USUAL, ...system.variants?.(name, one.title) ?? []]) {
         const title = `${subject}: ${name}, ${one.title}${variant && `, in ${variant}`}`;
         Deno.test({
-          name: title,
+          name: isQuick && variant === USUAL ? `${title} ${QUICK_MARK}` : title,
           ignore: system.ignore ?? false,
           fn: () => checkCase(system, name, one, variant),
         });

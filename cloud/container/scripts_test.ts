@@ -147,5 +147,6 @@ async function startSession({ answers }: Place): Promise<Session> {
 recordedCases("The engine gives its outputs", {
   folder: new URL("./testdata/", import.meta.url),
   ignore: !HAS_FAKE_KERNEL,
+  quickShare: 1 / 4,
   startOurs: startSession,
 });

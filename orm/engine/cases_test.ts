@@ -58,6 +58,7 @@ function openEngine(place: Place): Promise<Server> {
 
 recordedCases("the engine answers as PostgreSQL", {
   folder: new URL("testdata/cases/", import.meta.url),
+  quickShare: 2 / 3,
   variants: variantsOf,
   startOurs: async (place) => new SqlSession(await openEngine(place)),
   async startIncumbent(place, folders) {

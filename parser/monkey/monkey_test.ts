@@ -39,7 +39,7 @@ function table(cases: readonly (readonly [source: string, expected: string])[]):
   for (const [source, expected] of cases) assertEquals(everywhere(source), expected, source);
 }
 
-Deno.test("integers have 64 bits, wrap, and divide towards zero", () => {
+Deno.test("integers have 64 bits, wrap, and divide towards zero (quick)", () => {
   table([
     ["9007199254740991 + 1", "9007199254740992"],
     ["9007199254740993 - 1", "9007199254740992"],
@@ -98,7 +98,7 @@ Deno.test("integers have 64 bits, wrap, and divide towards zero", () => {
   );
 });
 
-Deno.test("floats differ from integers and mix with them", () => {
+Deno.test("floats differ from integers and mix with them (quick)", () => {
   table([
     ["1.5 + 1", "2.5"],
     ["2.0 * 2", "4.0"],
@@ -115,7 +115,7 @@ Deno.test("floats differ from integers and mix with them", () => {
   ]);
 });
 
-Deno.test("keys of a hash keep their type", () => {
+Deno.test("keys of a hash keep their type (quick)", () => {
   table([
     [
       'let h = {1: "i", "1": "s", true: "b"}; [h[1], h["1"], h[true], len(h)]',
@@ -128,7 +128,7 @@ Deno.test("keys of a hash keep their type", () => {
   ]);
 });
 
-Deno.test("loops, assignment, scopes and closures", () => {
+Deno.test("loops, assignment, scopes and closures (quick)", () => {
   table([
     [
       "let s = 0; let i = 0; while (true) { i += 1; if (i > 9) { break } if (i % 2 == 0) { continue } s += i } s",
@@ -166,7 +166,7 @@ Deno.test("loops, assignment, scopes and closures", () => {
   ]);
 });
 
-Deno.test("operands are evaluated from left to right, once", () => {
+Deno.test("operands are evaluated from left to right, once (quick)", () => {
   const log = 'let t = ""; let f = fn(s, v) { t += s; v };';
   table([
     [`${log} f("a", 1) < f("b", 2); f("c", 3) > f("d", 4); t`, "abcd"],
@@ -182,7 +182,7 @@ Deno.test("operands are evaluated from left to right, once", () => {
   ]);
 });
 
-Deno.test("strings have escapes and interpolation", () => {
+Deno.test("strings have escapes and interpolation (quick)", () => {
   table([
     [String.raw`"a\n\t\"\\\u{1f642}\$"`, 'a\n\t"\\🙂$'],
     ['"1 + 2 = ${1 + 2}; ${"in ${"deep"}"}"', "1 + 2 = 3; in deep"],
@@ -197,7 +197,7 @@ Deno.test("strings have escapes and interpolation", () => {
   assertEquals(parseMonkey('"abc').diagnostics[0]!.message, "this string is not closed");
 });
 
-Deno.test("errors are values for `try`, with a trace in lines of the source", () => {
+Deno.test("errors are values for `try`, with a trace in lines of the source (quick)", () => {
   const source = `let half = fn(n) {
   n / 0
 };
@@ -265,7 +265,7 @@ Deno.test("deep recursion is an error of the language on every engine, and tail 
   );
 });
 
-Deno.test("steps are counted alike, and limited", () => {
+Deno.test("steps are counted alike, and limited (quick)", () => {
   const source =
     "let f = fn(n) { if (n < 1) { 0 } else { f(n - 1) + n } }; let i = 0; while (i < 10) { i += 1; f(i) }";
   const steps = ENGINES.map((engine) => {
@@ -321,7 +321,7 @@ Deno.test("memory is limited by what is alive, wherever it is held", () => {
   );
 });
 
-Deno.test("nothing of the host is reachable unless it is given", () => {
+Deno.test("nothing of the host is reachable unless it is given (quick)", () => {
   table([
     ['import("files").read("/etc/passwd")', "denied: files: reading files is not allowed"],
     ['import("files").write("x", "y")', "denied: files: writing files is not allowed"],
@@ -333,7 +333,7 @@ Deno.test("nothing of the host is reachable unless it is given", () => {
   ]);
 });
 
-Deno.test("functions of the host are called with copies", () => {
+Deno.test("functions of the host are called with copies (quick)", () => {
   const options: MonkeyOptions = {
     functions: {
       add: (a, b) => (a as number) + (b as number),
@@ -359,7 +359,7 @@ Deno.test("functions of the host are called with copies", () => {
   );
 });
 
-Deno.test("modules have names of their own, run once, and may not import themselves", () => {
+Deno.test("modules have names of their own, run once, and may not import themselves (quick)", () => {
   const files: Record<string, string> = {
     a: 'puts("a runs"); let x = 1; let get = fn() { x };',
     b: 'let a = import("a"); let x = a.get() + 10;',
@@ -391,7 +391,7 @@ Deno.test("modules have names of their own, run once, and may not import themsel
   );
 });
 
-Deno.test("the standard library", () => {
+Deno.test("the standard library (quick)", () => {
   table([
     [
       'let s = import("strings"); [s.upper("aß"), s.split("a,b", ","), s.join([1, "b"], "-"), s.slice("añ🙂x", 1, 3), s.index_of("🙂x", "x"), s.replace("aXbX", "X", "$&")]',
@@ -439,7 +439,7 @@ Deno.test("containers inside themselves are printed and compared without end", (
   ]);
 });
 
-Deno.test("the JIT leaves its assumptions when a call does not fit, and keeps the result", () => {
+Deno.test("the JIT leaves its assumptions when a call does not fit, and keeps the result (quick)", () => {
   for (const engine of ["jit", "auto"] as const) {
     const monkey = new Monkey({ engine });
     monkey.run(
@@ -464,7 +464,7 @@ Deno.test("the JIT leaves its assumptions when a call does not fit, and keeps th
   }
 });
 
-Deno.test("the JIT throws code away when a name that it was bound to is defined again", () => {
+Deno.test("the JIT throws code away when a name that it was bound to is defined again (quick)", () => {
   for (const engine of ENGINES) {
     const monkey = new Monkey({ engine });
     monkey.run(
@@ -478,7 +478,7 @@ Deno.test("the JIT throws code away when a name that it was bound to is defined 
   }
 });
 
-Deno.test("`auto` moves a loop to the JIT between two turns, with its locals and its errors", () => {
+Deno.test("`auto` moves a loop to the JIT between two turns, with its locals and its errors (quick)", () => {
   const sources = [
     "let f = fn(n) { let s = 0; let i = 0; let last = null; while (i < n) { i += 1; if (i == 900) { break } let k = i; last = fn() { k + s }; s += i } [s, i, last()] }; f(1000)",
     "let s = 0; let i = 0; while (i < 2000) { i += 1; let j = 0; while (j < 3) { j += 1; if (j == 2) { continue } s += j } } [s, i]",
@@ -501,7 +501,7 @@ Deno.test("`auto` moves a loop to the JIT between two turns, with its locals and
   }
 });
 
-Deno.test("nothing of the source gets into generated code", () => {
+Deno.test("nothing of the source gets into generated code (quick)", () => {
   const evil =
     'let constructor = fn(__proto__, arguments) { "`${1}\\u{2028}*/ alert(1); \\"" + __proto__ + arguments };';
   const monkey = new Monkey({ engine: "jit" });
@@ -518,7 +518,7 @@ Deno.test("nothing of the source gets into generated code", () => {
   }
 });
 
-Deno.test("WebAssembly runs integer functions, and hands over what it cannot finish", () => {
+Deno.test("WebAssembly runs integer functions, and hands over what it cannot finish (quick)", () => {
   table([
     [
       "let gcd = fn(a, b) { while (b != 0) { let t = a % b; a = b; b = t } a }; gcd(1071, 462)",
@@ -588,7 +588,7 @@ Deno.test("`Monkey.runAsync()` lets the host's events happen, and a signal ends 
   assertEquals(assertThrows(() => aborted.run("1"), MonkeyError).code, "aborted");
 });
 
-Deno.test("several mistakes give several errors, each once", () => {
+Deno.test("several mistakes give several errors, each once (quick)", () => {
   const { diagnostics } = parseMonkey(`let a = ;
 let b = 1 +;
 fn(x, x) { x };
@@ -698,7 +698,7 @@ Deno.test("jumps reach over more code than 16 bits count", () => {
   assertEquals(everywhere(long), "[1, 2]");
 });
 
-Deno.test("base cases and combined instructions give what the plain ones give", () => {
+Deno.test("base cases and combined instructions give what the plain ones give (quick)", () => {
   const f = `let f = fn(a, b) {
     if (b == 0) { return a; } if (a < 2) { return 7; } if (a == 5) { return b; } f(a - 1, b) + a };`;
   const step = "let g = fn(n) { if (n < 1) { n } else { g(n - 1) + 9007199254740991 } };";

@@ -13,6 +13,7 @@ const WITHOUT_VERSION = ["unrecorded", "vectors"];
 
 recordedCases("The search API", {
   folder: new URL("testdata/", import.meta.url),
+  quickShare: 1,
   variants: (file, title) => file === "api" && title !== "on one server" ? [CLUSTER] : [],
 
   async startOurs({ file, variant }) {
