@@ -16,7 +16,7 @@ function searchOfManual(): string {
   const page = Deno.readTextFileSync(
     new URL("../../../docs/guides/upgrading.md", import.meta.url),
   );
-  return /## Numbers that an earlier version rounded[^]*?```json\n([^]*?)```/.exec(page)![1]!;
+  return /## Rounded numbers in Elasticsearch[^]*?```json\n([^]*?)```/.exec(page)![1]!;
 }
 
 Deno.test(
