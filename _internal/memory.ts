@@ -11,6 +11,8 @@ const MIB = 2 ** 20;
 const LIVE_SHARE = 0.7;
 /** Growth since the last collection, as a share of the heap, that forces the next one. */
 const GROWTH_SHARE = 0.15;
+/** The share of the heap by which data that is reported as kept may pass the limit unnoticed. */
+const OVERSHOOT_SHARE = 0.02;
 /** Without such growth, collections are this many times their own duration apart. */
 const PAUSE_FACTOR = 10;
 /** A measurement takes 1.5 µs, so one is taken per this many bytes of reported growth. */
@@ -88,6 +90,8 @@ class HeapGuard {
   #unmeasuredBytes = 0;
   /** In use after the last collection, less what has been released since. */
   #liveBytes = 0;
+  /** Reported as kept since the last collection, less what has been released. */
+  #keptBytes = 0;
   #collectAtMs = 0;
 
   /** The most that may be live, in bytes; `Infinity` where the heap cannot be measured. */
@@ -108,14 +112,34 @@ class HeapGuard {
     const usedBytes = occupiedBytes(growthBytes);
     this.#liveBytes = Math.min(this.#liveBytes, usedBytes);
     if (usedBytes + growthBytes <= this.limitBytes) return 0;
-    const hasGrown = usedBytes - this.#liveBytes > this.limitBytes / LIVE_SHARE * GROWTH_SHARE;
-    if (hasGrown || systemClock.monotonic() >= this.#collectAtMs) this.#collect(growthBytes);
+    if (this.#isCollectionDue(usedBytes)) this.#collect(growthBytes);
     return Math.max(0, this.#liveBytes + growthBytes - this.limitBytes);
+  }
+
+  /**
+   * Reports that up to this many new bytes stay live. In the pause between two collections, growth
+   * otherwise passes for garbage, and can take the heap to 85 %. Call it if you need the room above
+   * the limit.
+   */
+  kept(bytes: number): void {
+    this.#keptBytes += bytes;
   }
 
   /** Reports that about this many bytes were evicted or deleted, which no measurement shows yet. */
   released(bytes: number): void {
     this.#liveBytes = Math.max(0, this.#liveBytes - bytes);
+    this.#keptBytes = Math.max(0, this.#keptBytes - bytes);
+  }
+
+  #isCollectionDue(usedBytes: number): boolean {
+    const heapBytes = this.limitBytes / LIVE_SHARE;
+    if (usedBytes - this.#liveBytes > heapBytes * GROWTH_SHARE) return true;
+
+    const expectedBytes = Math.min(usedBytes, this.#liveBytes + this.#keptBytes);
+    const unnoticedBytes = expectedBytes - Math.max(this.limitBytes, this.#liveBytes);
+    if (unnoticedBytes > heapBytes * OVERSHOOT_SHARE) return true;
+
+    return systemClock.monotonic() >= this.#collectAtMs;
   }
 
   #collect(growthBytes: number): void {
@@ -124,6 +148,7 @@ class HeapGuard {
     const endMs = systemClock.monotonic();
     this.#collectAtMs = endMs + (endMs - startMs) * PAUSE_FACTOR;
     this.#liveBytes = occupiedBytes(growthBytes);
+    this.#keptBytes = 0;
   }
 }
 

@@ -46,7 +46,11 @@ export function checkHeap(growthBytes: number): void {
 /** Call it after each chunk of a series. Floats are outside the heap, and short reads always pass. */
 export function checkHeapAfterChunk({ histograms, length }: Samples): void {
   const last = length > 1024 && histograms?.[length - 1];
-  if (last) checkHeap(120 * histogramBytes(last));
+  if (!last) return;
+
+  const chunkBytes = 120 * histogramBytes(last);
+  heapGuard.kept(chunkBytes);
+  checkHeap(chunkBytes);
 }
 
 /** Grants memory for stored data in portions, since asking for a large reserve is slow. */

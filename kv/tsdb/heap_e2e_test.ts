@@ -2,11 +2,11 @@ import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 
-/** Runs code with a database on a heap of 48 MB, which fills sooner than a usual one. */
-async function run(source: string): Promise<string> {
+/** Runs code with a database on a small heap, which fills sooner than a usual one. */
+async function run(source: string, heapMib = 48): Promise<string> {
   using folder = temporaryFolder();
   return await runWithHeap(
-    48,
+    heapMib,
     `
     import { createHandler, TimeSeries } from "${import.meta.resolve("./mod.ts")}";
     const HOUR = 3_600_000, db = await TimeSeries.open(${JSON.stringify(folder.path)});
@@ -66,6 +66,29 @@ Deno.test("More histograms than fit the heap are imported, and read in parts (so
       console.log(await outcome(db.query("count_over_time(h[" + range + "])", { timeMs: 20_000 })));
     }`);
   assertEquals(output, "20000\nfull\nok");
+});
+
+Deno.test("A read of histograms stops in time in the pause after a slow collection", async () => {
+  const output = await run(
+    `
+    const memory = await import("${import.meta.resolve("../../_internal/memory.ts")}");
+    const { systemClock } = await import("${import.meta.resolve("../../_internal/time.ts")}");
+    for (let timeMs = 1; timeMs <= 6000; timeMs++) db.append({ __name__: "h" }, timeMs, histogram);
+
+    // Other data fills 71 % of the heap. The guard collects, and its pause never ends.
+    memory.collectGarbage();
+    const ballastMib = (memory.heapLimitBytes() * 0.71 - memory.heapUsedBytes()) / 2 ** 20;
+    globalThis.ballast = Array.from({ length: ballastMib }, () => Array(2 ** 17).fill(0.5));
+    memory.heapGuard.excessBytes(2 ** 20 * 8);
+    systemClock.monotonic = () => 0;
+
+    // All samples would take it to 80 %, where V8 aborts if its collections are slow.
+    for (const range of ["1m", "100ms"]) {
+      console.log(await outcome(db.query("count_over_time(h[" + range + "])", { timeMs: 6000 })));
+    }`,
+    112,
+  );
+  assertEquals(output, "full\nok");
 });
 
 Deno.test("Reads of long labels that outgrow the heap fail, in the head and in blocks (soak)", async () => {

@@ -14,7 +14,7 @@ async function run(
     await runWithHeap(
       heapMib,
       `import { Engine } from ${JSON.stringify(import.meta.resolve("./mod.ts"))};
-      import { collectGarbage, heapUsedBytes } from ${
+      import { collectGarbage, heapGuard, heapUsedBytes } from ${
         JSON.stringify(import.meta.resolve("../../_internal/memory.ts"))
       };
       await using db = await Engine.open(${JSON.stringify(folder)}, ${options});
@@ -142,6 +142,27 @@ Deno.test("DELETE of a whole table makes room on a full heap (soak)", async () =
       report([code, ...counts, await count(db)]);`,
   );
   assertEquals(outcome, ["53200", 0, 0, 0, 15_000]);
+});
+
+Deno.test("A heap that fills in the pause after a slow collection can still be emptied", async () => {
+  const outcome = await run(
+    512,
+    "{}",
+    `const { systemClock } = await import("${import.meta.resolve("../../_internal/time.ts")}");
+    await db.query("CREATE TABLE o (id int PRIMARY KEY, body text)");
+
+    // Other data leaves 16 MiB. The guard collects, and its pause never ends.
+    const ballastMib = heapGuard.limitBytes / 2 ** 20 - liveMib() - 16;
+    globalThis.ballast = Array.from({ length: ballastMib }, () => Array(2 ** 17).fill(0.5));
+    heapGuard.excessBytes(heapGuard.limitBytes);
+    systemClock.monotonic = () => 0;
+
+    const fill = "INSERT INTO o SELECT g, upper(lpad(g::text, 2000, 'x')) FROM generate_series($1::int, $1 + 499) g";
+    let code, n = 0;
+    while ((code = await codeOf(db.query(fill, [n]))) === "ok") n += 500;
+    report([code, n > 0, await codeOf(db.query("DELETE FROM o"))]);`,
+  );
+  assertEquals(outcome, ["53200", true, "ok"]);
 });
 
 Deno.test("DELETE with a condition makes room on a full heap (soak)", async () => {

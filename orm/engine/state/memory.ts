@@ -16,6 +16,8 @@ const HEAP_RESERVE_BYTES = heapGuard.limitBytes / 16;
 const LOADING_LIMIT_BYTES = heapLimitBytes() * 0.87;
 /** The least that a row counts for between two measurements. */
 const MIN_ROW_BYTES = 256;
+/** Rows take up to this many times their estimate. */
+const MAX_UNDERESTIMATE = 5;
 
 function outOfMemory(subject: string, option: string, limit: number): SqlError {
   return new SqlError("53200", "out of memory", {
@@ -71,6 +73,8 @@ export class MemoryAccount {
   checkCommit(bytes: number): void {
     this.#checkDatabase(bytes);
     if (heapGuard.excessBytes(bytes) > 0) throw this.#refusal();
+    // Stored rows must stay out of the reserve, or no statement could delete them.
+    heapGuard.kept(bytes * MAX_UNDERESTIMATE);
   }
 
   /**
