@@ -293,6 +293,13 @@ export class Db {
     this.changed(key);
   }
 
+  /** The same for a stream's groups and counters, of which watchers and caches hear nothing. */
+  touchMetadata(key: string, value: ObjectValue): void {
+    this.#recount(key, value);
+    this.engine.dirty++;
+    this.#markReady(key);
+  }
+
   #recount(key: string, value: ObjectValue): void {
     const size = value.bytes;
     this.bytes += size - value.accounted;
@@ -305,8 +312,12 @@ export class Db {
     if (this.watched.size > 0 && this.watched.has(key)) this.#failWatchers(key, this.dict.has(key));
     const engine = this.engine;
     if (engine.tracking.active) engine.tracking.invalidate(key, by);
+    this.#markReady(key);
+  }
+
+  #markReady(key: string): void {
     if (this.blocked.size > 0 && this.blocked.has(key)) {
-      engine.blocking.readyKeys.push({ db: this, key });
+      this.engine.blocking.readyKeys.push({ db: this, key });
     }
   }
 

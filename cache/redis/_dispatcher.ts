@@ -95,6 +95,7 @@ export class Dispatcher {
   #reject(client: Client, command: Command | undefined, message: string): void {
     if (command !== undefined) command.rejected++;
     if (client.queue !== null) client.queueFailed = true;
+    else client.tracking.caching = null;
     client.error(message);
   }
 

@@ -129,7 +129,8 @@ export class Tracking {
   /** Notes what a client has read. */
   remember(client: Client, command: Command, args: string[], isInScript = false): void {
     const state = client.tracking;
-    if (command.fullName === "client|caching") return;
+    // The choice of CLIENT CACHING is for the next command other than CLIENT.
+    if (command.fullName.startsWith("client|")) return;
     const caching = state.caching;
     const over = command.name === "exec" || (!client.inExec && client.queue === null);
     if (over && !isInScript && command.name !== "multi") state.caching = null;

@@ -1,6 +1,9 @@
 /** Files that Redis 7 and this server exchange; ignored where the programs of Redis are not installed. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
+import { ENGINES } from "./_engines.ts";
+import { digestOf, digestOfKey } from "./data/digest.ts";
+import { formatG17, formatShortest } from "./data/numbers.ts";
 import { encodeRequest, ReplyParser, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
 
@@ -27,6 +30,15 @@ function missing(): string | undefined {
 }
 
 const reason = missing();
+
+/** Redis 7.0 digests scores with 17 digits. Later versions, and our DEBUG DIGEST, use the fewest. */
+const formatScore = versionOf("redis-server")?.includes("v=7.0.") ? formatG17 : formatShortest;
+
+/** Returns the digest that the installed Redis should have for the data of our server. */
+function ourDigest(server: RedisServer, key?: string): string {
+  const { dbs } = ENGINES.get(server)!;
+  return key === undefined ? digestOf(dbs, formatScore) : digestOfKey(dbs[0]!, key, formatScore);
+}
 
 function realTest(name: string, fn: () => Promise<void>, ignored = reason): void {
   Deno.test({
@@ -164,7 +176,7 @@ realTest(
         );
       }
       assertEquals(await command(server.port, "save"), "OK");
-      expected = [await command(server.port, "debug", "digest"), await keyspace(server.port)];
+      expected = [ourDigest(server), await keyspace(server.port)];
     }
     const check = await new Deno.Command("redis-check-rdb", { args: [`${dir}/dump.rdb`] }).output();
     const said = new TextDecoder().decode(check.stdout);
@@ -188,6 +200,8 @@ realTest("DUMP of redis-server is read by RESTORE here, and the other way round"
     const found = await batch(server, keys[0].map((key) => ["DEBUG", "DIGEST-VALUE", key]));
     return Object.fromEntries(keys[0].map((key, i) => [key, found[i]!]));
   };
+  const ourDigests = (): Record<string, RespValue> =>
+    Object.fromEntries(keys[0].map((key) => [key, [ourDigest(ours, key)]]));
   await batch(ours.port, here);
   const keys = await batch(ours.port, [["KEYS", "*"]]) as [string[]];
   const dumped = await batch(ours.port, keys[0].map((key) => ["DUMP", key])) as string[];
@@ -205,11 +219,11 @@ realTest("DUMP of redis-server is read by RESTORE here, and the other way round"
     }
     const there = keys[0].map((key, i) => ["RESTORE", key, "0", dumped[i]!]);
     assertEquals(new Set(await batch(port, there)), new Set(["OK"]));
-    assertEquals(await digests(ours.port), await digests(port));
+    assertEquals(ourDigests(), await digests(port));
     const back = await batch(port, keys[0].map((key) => ["DUMP", key])) as string[];
     const restored = back.map((dump, i) => ["RESTORE", keys[0][i]!, "0", dump, "REPLACE"]);
     assertEquals(new Set(await batch(ours.port, restored)), new Set(["OK"]));
-    assertEquals(await digests(ours.port), await digests(port));
+    assertEquals(ourDigests(), await digests(port));
   } finally {
     child.kill();
     await child.status;
@@ -236,7 +250,7 @@ realTest("rdb/dumps: DEBUG DIGEST equals that of redis-server", async () => {
         dir,
         parameters: { save: "", "enable-debug-command": "yes" },
       });
-      assertEquals(await command(server.port, "debug", "digest"), expected[0], name);
+      assertEquals(ourDigest(server), expected[0], name);
     }
     await Deno.remove(dir, { recursive: true });
   }

@@ -10,7 +10,7 @@
  */
 import { bytesOf } from "./bitmap.ts";
 import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
-import { type BytesValue, CommandError, toByteString } from "../data/values.ts";
+import { type BytesValue, CommandError, toBytes, toByteString } from "../data/values.ts";
 
 const REGISTERS = 16_384;
 const DENSE_BYTES = 16 + REGISTERS * 6 / 8;
@@ -197,7 +197,12 @@ function estimate(registers: Uint8Array): number {
   return Math.round(REGISTERS / (2 * Math.LN2 * (ofEmpty + ofOthers + ofFull)));
 }
 
+/** Stores changed registers. The key's cached cardinality stays in the header, marked as stale. */
 function storeHll(client: Caller, key: string, bytes: Uint8Array): void {
+  const before = client.db.peek(key) as string | BytesValue | undefined;
+  if (typeof before === "string") bytes.set(toBytes(before.slice(8, 16)), 8);
+  else if (before !== undefined) bytes.set(before.buffer.subarray(8, 16), 8);
+
   bytes[15]! |= 0x80;
   client.db.put(key, toByteString(bytes), true);
 }
@@ -301,7 +306,10 @@ function pfmerge(client: Caller, args: string[]): void {
 /** Stores a sparse value as a dense one, and returns whether it was sparse. */
 function toDense(client: Caller, key: string, value: Uint8Array, registers: Uint8Array): boolean {
   if (value[4] === DENSE) return false;
-  storeHll(client, key, encode(registers, 0, true));
+
+  const bytes = encode(registers, 0, true);
+  bytes.set(value.subarray(8, 16), 8);
+  client.db.put(key, toByteString(bytes), true);
   client.db.touch(key);
   return true;
 }

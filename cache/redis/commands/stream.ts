@@ -394,7 +394,7 @@ function xsetid(client: Caller, args: string[]): void {
   // A MAXDELETEDID of 0-0 changes nothing.
   if (counters.maxDeletedId === 0n) delete counters.maxDeletedId;
   Object.assign(stream, counters);
-  db.touch(key, stream);
+  db.touchMetadata(key, stream);
   engine.pubsub.notify("t", "xsetid", key, db.index);
   client.ok();
 }
@@ -404,9 +404,9 @@ export function hasTombstones({ entries, maxDeletedId }: StreamValue, from: bigi
   return entries.size > 0 && maxDeletedId > 0n && maxDeletedId >= from;
 }
 
-/** Whether a group's counter of entries read is known, and holds from an id on. */
-export function isCounting(stream: StreamValue, group: Group, from: bigint): boolean {
-  return group.read !== -1 && !hasTombstones(stream, from);
+/** Whether a group's counter of entries read is known, and no deletion lies ahead of it. */
+export function isCounting(stream: StreamValue, group: Group): boolean {
+  return group.read !== -1 && !hasTombstones(stream, group.lastId);
 }
 
 /** Adds a new consumer to a group, with its event. */
@@ -499,7 +499,9 @@ function entriesAfter(stream: StreamValue, id: bigint, count: number): [bigint, 
 
 /** Moves a group to the next entry. Its counter goes on by one unless deletions make that unsafe. */
 function advanceGroup({ stream, group }: Seat, id: bigint): void {
-  group.read = isCounting(stream, group, id) ? group.read + 1 : counterAt(stream, id);
+  // Trimming leaves no tombstones, so any number of entries may have gone before the first.
+  const isNext = id !== stream.entries.first() && isCounting(stream, group);
+  group.read = isNext ? group.read + 1 : counterAt(stream, id);
   group.lastId = id;
 }
 
@@ -532,7 +534,7 @@ function newBatch(client: Caller, seat: Seat, request: ReadRequest): Batch | und
     }
 
     if (fresh.length > 0) propagate(client, positionEffect(key, seat.groupName, group));
-    client.db.touch(key, stream);
+    client.db.touchMetadata(key, stream);
   };
   return { key, write };
 }
@@ -793,7 +795,7 @@ function xack(client: Caller, args: string[]): void {
   if (group === undefined) return client.int(0);
   const ids = args.slice(3).map((text) => parseId(text, 0n));
   const count = ids.filter((id) => group.acknowledge(id)).length;
-  if (count > 0) db.touch(args[1]!, stream);
+  if (count > 0) db.touchMetadata(args[1]!, stream!);
   client.int(count);
 }
 
@@ -920,7 +922,9 @@ function xclaim(client: Caller, args: string[]): void {
 
   // The effect of a claimed entry carries the group's position with it.
   if (movesGroup && claimed.length === 0) propagate(client, positionEffect(key, groupName, group));
-  if (movesGroup || claimed.length > 0 || group.pending.size < pendingBefore) db.touch(key, stream);
+  if (movesGroup || claimed.length > 0 || group.pending.size < pendingBefore) {
+    db.touchMetadata(key, stream);
+  }
 
   if (claim.justId) client.bulks(claimed.map(formatId));
   else replyEntries(client, claimed.map((id) => [id, stream.entries.get(id)!]));
@@ -985,7 +989,7 @@ function xautoclaim(client: Caller, args: string[]): void {
 
   const claim = { ...parseClaim([], now), justId };
   const claimed = ids.filter((id) => claimEntry(client, seat, id, minIdleMs, claim));
-  if (ids.length > 0) client.db.touch(key, stream);
+  if (ids.length > 0) client.db.touchMetadata(key, stream);
 
   client.array(3);
   client.bulk(formatId(cursor));

@@ -26,18 +26,16 @@ const NO_KEY = new CommandError(
  * The number of entries that a group has yet to be given, if the counters can tell it. The rule is
  * Redis': see "Consumer group lag" in its page on XINFO GROUPS.
  */
-function lagOf({ engine }: Caller, stream: StreamValue, group: Group): number | undefined {
+function lagOf(stream: StreamValue, group: Group): number | undefined {
   const { added, entries } = stream;
 
-  // Since 7.4 trimmed entries do not count: a group behind all that are left has just those to read.
+  // Trimmed entries do not count: a group behind all that are left has just those to read.
   const start = entries.first() ?? MAX_ID + 1n;
   const isBehindAll = group.lastId < start && !hasTombstones(stream, start);
   if (added === 0) return 0;
-  if (isBehindAll && engine.config.version.has("7.4")) return entries.size;
+  if (isBehindAll) return entries.size;
 
-  const read = isCounting(stream, group, group.lastId)
-    ? group.read
-    : counterAt(stream, group.lastId);
+  const read = isCounting(stream, group) ? group.read : counterAt(stream, group.lastId);
   return read === -1 ? undefined : added - read;
 }
 
@@ -125,7 +123,7 @@ function afterChange(
   stream: StreamValue,
   event: string,
 ): void {
-  db.touch(key, stream);
+  db.touchMetadata(key, stream);
   engine.pubsub.notify("t", event, key, db.index);
 }
 
@@ -145,7 +143,10 @@ function createGroup(client: Caller, args: string[]): void {
   }
 
   stream.groups.set(name, new Group(lastId, entriesReadOf(client, stream, options)));
-  if (existing === undefined) db.put(key, stream);
+  if (existing === undefined) {
+    db.put(key, stream);
+    db.changed(key);
+  }
   afterChange(client, key, stream, "xgroup-create");
   client.ok();
 }
@@ -173,7 +174,7 @@ function createConsumer(client: Caller, args: string[]): void {
   if (group.consumers.has(args[4]!)) return client.int(0);
 
   addConsumer(client, group, key, args[4]!);
-  client.db.touch(key, stream);
+  client.db.touchMetadata(key, stream);
   client.int(1);
 }
 
@@ -284,11 +285,11 @@ function streamToInspect({ db }: Caller, key: string): StreamValue {
   return stream;
 }
 
-function progressOf(client: Caller, stream: StreamValue, group: Group): Fields {
+function progressOf(stream: StreamValue, group: Group): Fields {
   return {
     "last-delivered-id": formatId(group.lastId),
     "entries-read": group.read === UNKNOWN ? undefined : group.read,
-    lag: lagOf(client, stream, group),
+    lag: lagOf(stream, group),
   };
 }
 
@@ -298,7 +299,7 @@ function listGroups(client: Caller, args: string[]): void {
     name,
     consumers: group.consumers.size,
     pending: group.pending.size,
-    ...progressOf(client, stream, group),
+    ...progressOf(stream, group),
   }));
   reply(client, groups);
 }
@@ -364,7 +365,7 @@ function streamDetails(client: Caller, stream: StreamValue, limit: number): Fiel
     entries: () => replyEntries(client, collect(stream.entries.range(0n, MAX_ID), limit)),
     groups: byName(stream.groups).map(([name, group]) => ({
       name,
-      ...progressOf(client, stream, group),
+      ...progressOf(stream, group),
       ...groupDetails(client, group, limit),
     })),
   };

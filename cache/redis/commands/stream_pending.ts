@@ -78,7 +78,8 @@ function deleteEntries(client: Caller, key: string, words: string[], groupName?:
   for (const id of ids) client.int(deleteEntry(id));
 
   const hasDeleted = stream.entries.size < sizeBefore;
-  if (hasDeleted || hasChangedGroups) db.touch(key, stream);
+  if (hasDeleted) db.touch(key, stream);
+  else if (hasChangedGroups) db.touchMetadata(key, stream);
   if (hasDeleted) engine.pubsub.notify("t", "xdel", key, db.index);
 }
 
@@ -140,7 +141,7 @@ function xnack(client: Caller, args: string[]): void {
     group.release(id, countAfter(pending?.count ?? 0));
     released++;
   }
-  if (released > 0) client.db.touch(key, stream);
+  if (released > 0) client.db.touchMetadata(key, stream);
   client.int(released);
 }
 

@@ -119,7 +119,7 @@ function xcfgset(client: Caller, args: string[]): void {
 
   stream.producers ??= new StreamProducers(limits);
   if (!isSame(limits, before)) stream.producers.reset(limits);
-  client.db.touch(args[1]!, stream);
+  client.db.touchMetadata(args[1]!, stream);
   client.ok();
 }
 
@@ -136,7 +136,7 @@ function xidmprecord(client: Caller, args: string[]): void {
   if (known === undefined) {
     rememberMessage(client, stream, [producer, message], id);
     stream.producers!.reprieve(id, nowFor(client, stream));
-    client.db.touch(key, stream);
+    client.db.touchMetadata(key, stream);
   } else if (known !== id) {
     throw new CommandError("ERR IID already exists for this producer with a different stream ID");
   }

@@ -118,9 +118,20 @@ function setScore(
   member: string,
   score: number,
 ): void {
-  if (!zset.setAt(place, member, score)) return;
-  zset.big ||= zset.size > config.number("zset-max-listpack-entries") ||
-    member.length > config.number("zset-max-listpack-value");
+  if (zset.setAt(place, member, score)) {
+    zset.big ||= zset.size > config.number("zset-max-listpack-entries") ||
+      member.length > config.number("zset-max-listpack-value");
+  }
+  dropSignOfZero(zset, member, score);
+}
+
+/** In Redis, a sorted set with the encoding `listpack` turns a score of -0 into 0. */
+function dropSignOfZero(zset: ZSetValue, member: string, score: number): void {
+  if (zset.big || !Object.is(score, -0)) return;
+
+  // To `set()`, the two zeros are the same score.
+  zset.delete(member);
+  zset.set(member, 0);
 }
 
 function afterScoring(
@@ -384,6 +395,13 @@ export function storeResult(client: Caller, key: string, result: ZSetValue, even
   const { db, engine } = client;
   if (result.size > engine.config.number("zset-max-listpack-entries")) result.big = true;
   if (result.size === 0) return storeNothing(client, key);
+
+  if (!result.big) {
+    const { keys, values } = result.entries();
+    const signed = keys.filter((_, i) => Object.is(values[i], -0));
+    for (const member of signed) dropSignOfZero(result, member, -0);
+  }
+
   db.put(key, result);
   db.touch(key, result);
   engine.pubsub.notify("z", event, key, db.index);

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import type { Db } from "../_db.ts";
 import { JsonValue } from "./json.ts";
 import { formatId } from "./stream_id.ts";
-import { formatG17 } from "./numbers.ts";
+import { formatShortest } from "./numbers.ts";
 import {
   BytesValue,
   HashValue,
@@ -37,7 +37,14 @@ function number(value: number): Uint8Array {
   return bytes;
 }
 
-function addValue(digest: Uint8Array, value: Value, expires: boolean): void {
+type ScoreFormat = (score: number) => string;
+
+function addValue(
+  digest: Uint8Array,
+  value: Value,
+  expires: boolean,
+  formatScore: ScoreFormat,
+): void {
   const text = (part: string): Uint8Array => toBytes(part);
   if (typeof value === "string" || value instanceof BytesValue) {
     mix(digest, number(0));
@@ -54,7 +61,7 @@ function addValue(digest: Uint8Array, value: Value, expires: boolean): void {
     keys.forEach((member, i) => {
       const part = new Uint8Array(20);
       mix(part, text(member));
-      mix(part, text(formatG17(values[i]!)));
+      mix(part, text(formatScore(values[i]!)));
       xor(digest, part);
     });
   } else if (value instanceof HashValue) {
@@ -90,8 +97,8 @@ function hex(digest: Uint8Array): string {
   return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** Digest of all databases. */
-export function digestOf(dbs: readonly Db[]): string {
+/** Digest of all databases. To compare it with that of Redis 7.0, pass `formatG17`. */
+export function digestOf(dbs: readonly Db[], formatScore: ScoreFormat = formatShortest): string {
   const whole = new Uint8Array(20);
   for (const db of dbs) {
     if (db.size === 0) continue;
@@ -99,7 +106,7 @@ export function digestOf(dbs: readonly Db[]): string {
     db.dict.keys.forEach((key, i) => {
       const digest = new Uint8Array(20);
       mix(digest, toBytes(key));
-      addValue(digest, db.dict.values[i]!, db.expiry(key) !== -1);
+      addValue(digest, db.dict.values[i]!, db.expiry(key) !== -1, formatScore);
       xor(whole, digest);
     });
   }
@@ -107,9 +114,13 @@ export function digestOf(dbs: readonly Db[]): string {
 }
 
 /** Digest of the value of a key. */
-export function digestOfKey(db: Db, key: string): string {
+export function digestOfKey(
+  db: Db,
+  key: string,
+  formatScore: ScoreFormat = formatShortest,
+): string {
   const digest = new Uint8Array(20);
   const value = db.peek(key);
-  if (value !== undefined) addValue(digest, value, db.expiry(key) !== -1);
+  if (value !== undefined) addValue(digest, value, db.expiry(key) !== -1, formatScore);
   return hex(digest);
 }

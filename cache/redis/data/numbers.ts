@@ -99,6 +99,12 @@ export function formatDouble(value: number): string {
     if (Math.abs(value) < 1e15) return Object.is(value, -0) ? "-0" : "" + value;
     if (Math.abs(value) <= MAX_PLAIN_INTEGER) return BigInt(value).toString();
   }
+  return formatShortest(value);
+}
+
+/** The same without the rule for integers, so that 100000000 is `1e+8`. Digests have scores so. */
+export function formatShortest(value: number): string {
+  if (Object.is(value, -0)) return "-0";
   if (value === Infinity) return "inf";
   if (value === -Infinity) return "-inf";
   if (Number.isNaN(value)) return "nan";
