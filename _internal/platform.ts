@@ -6,6 +6,7 @@
  */
 import * as fs from "node:fs";
 import process from "node:process";
+import { isIgnored } from "./cli/ignored_signals.ts";
 import { absolutePath, renamePatiently } from "./disk/file_names.ts";
 import { skipsSyncs } from "./disk/throwaway.ts";
 import { isWindows, syncFolderWith } from "./platform_rules.ts";
@@ -41,20 +42,6 @@ export function homeFolder(): string | undefined {
 
 /** What comes within this time is the same signal by another way: the terminal's, and a parent's. */
 const SAME_SIGNAL_MS = 1_000;
-const SIGNAL_NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGTERM: 15 } as const;
-
-/** Whether the parent has this process ignore a signal, as `nohup` and shells do. */
-function isIgnored(signal: string): boolean {
-  const number = SIGNAL_NUMBERS[signal as keyof typeof SIGNAL_NUMBERS];
-  if (process.platform !== "linux" || number === undefined) return false;
-  try {
-    const status = fs.readFileSync("/proc/self/status", "utf8");
-    const mask = /^SigIgn:\s*([\da-f]+)/m.exec(status)?.[1] ?? "0";
-    return (BigInt(`0x${mask}`) >> BigInt(number - 1) & 1n) === 1n;
-  } catch {
-    return false;
-  }
-}
 
 /** The actions for signals other than the first request to stop; see {@linkcode onStopSignal}. */
 export interface SignalActions {

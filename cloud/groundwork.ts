@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { noteIgnoredSignals } from "../_internal/cli/ignored_signals.ts";
 import { systemClock } from "../_internal/time.ts";
 import { main } from "./_main.ts";
 
@@ -31,6 +32,7 @@ function stopWithParent(): void {
 }
 
 if (import.meta.main) {
+  noteIgnoredSignals();
   const typed = typedCommand();
   if (typed !== undefined) stopWithParent();
   Deno.exit(await main(Deno.args, typed));

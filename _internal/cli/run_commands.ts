@@ -14,6 +14,7 @@ import {
   shownEntries,
 } from "./commands.ts";
 import { commandHelp, groupHelp, optionIndex } from "./help.ts";
+import { noteIgnoredSignals } from "./ignored_signals.ts";
 
 /** The destinations of help and of errors. */
 export interface Output {
@@ -135,6 +136,8 @@ export function runCommands<Context>(
   context: Context,
   output: Output = CONSOLE,
 ): Promise<number> {
+  noteIgnoredSignals();
+
   let name = root.name ?? "";
   const show = async (text: string): Promise<number> => {
     await output.print(text);
