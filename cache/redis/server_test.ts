@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";
-import { randomFractions } from "../../_internal/testing/random.ts";
+import { VERSION } from "../../_internal/version.ts";
+import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { encodeRequest, RespErrorReply, type RespPush, type RespValue } from "./resp.ts";
@@ -21,7 +22,8 @@ Deno.test("`RedisServer` answers the session of the transcript", async () => {
   const info = await wire.call("INFO") as string;
   for (
     const field of [
-      "# Server\r\nminiredis_version:1.0.0",
+      `# Server\r\ngroundwork_version:${VERSION}`,
+      "miniredis_version:1.0.0",
       "uptime_in_seconds:",
       "connected_clients:1",
       "used_memory:",
@@ -276,7 +278,7 @@ Deno.test("members around a position come in the order of their scores, also acr
 Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
-  const seed = Math.floor(Math.random() * 2 ** 31);
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   const points: [number, number][] = [];
   const add = ["GEOADD", "g"];
@@ -428,7 +430,7 @@ Deno.test("a subscriber that never reads is closed at its limit, others are unaf
 
 Deno.test("random bytes are answered with an error or nothing, and the server lives on", async () => {
   await using server = await RedisServer.start({ port: 0 });
-  const seed = Date.now() % 100_000;
+  const seed = chooseSeed();
   const random = randomFractions(seed);
   for (let round = 0; round < (IS_SOAK ? 2000 : 60); round++) {
     using wire = await Wire.to(server);
