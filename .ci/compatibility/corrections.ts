@@ -93,4 +93,12 @@ export const CORRECTIONS: readonly Correction[] = [
     reason: "Messages for people had Git's wording, which this project may not copy. " +
       "Exit codes, refs and files are the same.",
   },
+  {
+    file: "cache/redis/cases_test.ts",
+    tests: [
+      "replies are those of Redis: values, HyperLogLog",
+      "replies are those of Redis: values, scores",
+    ],
+    reason: "These pin a known difference from Redis, where we now give Redis' reply.",
+  },
 ];
