@@ -15,7 +15,7 @@ const UPGRADES = [
   ["GROUNDWORK_LATEST", 100_000],
   ["GROUNDWORK_PREVIOUS", 20],
   ["GROUNDWORK_PREVIOUS", 100_000],
-  ["GROUNDWORK_WITHOUT_BIN", 20],
+  ["GROUNDWORK_LAST_RELEASE", 20],
 ] as const;
 
 for (const [index, [variable, snapshotCount]] of UPGRADES.entries()) {

@@ -6,7 +6,7 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { Engine } from "../mod.ts";
 
-const RELEASES = ["GROUNDWORK_PREVIOUS", "GROUNDWORK_WITHOUT_BIN"];
+const RELEASES = ["GROUNDWORK_PREVIOUS", "GROUNDWORK_LAST_RELEASE"];
 
 const MAKE_VIEWS = `DO $$ DECLARE one record; BEGIN
   FOR one IN SELECT oid, relname FROM pg_class WHERE oid < 16384 AND relkind IN ('r', 'v') LOOP
