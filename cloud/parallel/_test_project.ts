@@ -86,6 +86,9 @@ export function twoFiles(extension: string, textOf: (name: string) => string) {
   );
 }
 
+/** Whether this line appears depends on the machine's speed. `_summary_test.ts` checks it. */
+const WAIT_FOR_FORK = /^groundwork: \d+ workers? waited up to .*\n/gm;
+
 /**
  * Runs `groundwork run OPTIONS -- sh -c SCRIPT` in a new project.
  *
@@ -116,6 +119,6 @@ export async function runProject(
   const decoder = new TextDecoder();
   const texts = reads.filter((name) => existsSync(join(folder.path, name)))
     .map((name) => [name, Deno.readTextFileSync(join(folder.path, name))]);
-  const output = decoder.decode(stdout) + decoder.decode(stderr);
+  const output = decoder.decode(stdout) + decoder.decode(stderr).replaceAll(WAIT_FOR_FORK, "");
   return { code, output, texts: Object.fromEntries(texts) };
 }
