@@ -50,8 +50,8 @@ export function printTimings(timings: readonly Timing[]): void {
     console.log(`${figures.join("")}  ${indent}${name}`);
   };
 
-  console.log("   CPU s  wall s");
   const totals = totalsOf(timings).filter(({ seconds }) => seconds >= MIN_SECONDS);
+  console.log(totals.length > 0 ? "   CPU s  wall s" : `No file took ${MIN_SECONDS} seconds.`);
   for (const total of totals.sort((a, b) => b.cpuSeconds - a.cpuSeconds)) {
     print(total, "");
     for (const test of timings) {

@@ -2,17 +2,7 @@
  * Runs one kind of tests. It ends with the reasons for skips, the plain line
  * `N passed, N failed, N skipped`, and a line about outside suites that did not run.
  * `docs/contributing/tests.md` describes the kinds.
- *
- * The arguments are the kind, files and folders, flags of `deno test` with their value after `=`, and:
- *
- * - `--filter TEXT`: only the tests with this in their names.
- * - `--quick`: of some folders, only the unit tests that a run without any has.
- * - `--verbose`: shows the output of passing tests, as naming a single file does.
- * - `--times`: lists the slower files and tests. `--save-times` also records them for later plans.
- * - `--package=FOLDER`: the built package whose commands `e2e` starts, on `node` or on
- *   `--runtime=PROGRAM`. By default it builds one, and with `--source` it starts the clone's on Deno.
- * - `--shard=2/3`: the second of three parts that take about the same time.
- * - `--skip=SUITE,…`: published suites that `conformance` may lack.
+ * The first argument is the kind.
  */
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
@@ -26,6 +16,19 @@ import { filesOfShard, parseShard } from "./_shards.ts";
 import { writeStandIn } from "./_stand_in_command.ts";
 import { describeMissingSuites, findSuites } from "./_suites.ts";
 
+const USAGE = `Takes files and folders, flags of \`deno test\` with their value after "=", and:
+
+  --filter TEXT      Only the tests with this in their names
+  --quick            Leave out the slow unit tests, as a run without a folder does
+  --verbose          Show the output of passing tests, as naming a single file does
+  --times            List the slower files and tests
+  --save-times       Also record the files' times, for later plans
+  --shard=2/3        The second of three parts that take about the same time
+  --package=FOLDER   e2e: start the commands of this build, in place of a new one
+  --runtime=PROGRAM  e2e: start them with this program, in place of node
+  --source           e2e: start the clone's commands, on Deno
+  --skip=SUITE,…     conformance: the published suites that may be missing`;
+
 const OWN_FLAG = /^--(?:skip=|shard=|package=|runtime=|(?:source|quick|verbose|times|save-times)$)/;
 const FILE_NAME = /\.(?:ts|md)$/;
 
@@ -34,6 +37,7 @@ const filterAt = args.indexOf("--filter");
 if (filterAt >= 0) args.splice(filterAt, 2, `--filter=${args[filterAt + 1]}`);
 const flags = args.filter((argument) => argument.startsWith("--") && !OWN_FLAG.test(argument));
 const targets = args.filter((argument) => !argument.startsWith("--"));
+const isFiltered = flags.some((argument) => argument.startsWith("--filter="));
 const isQuick = kind === "unit" && !args.includes("--save-times") &&
   (targets.length === 0 || args.includes("--quick"));
 
@@ -60,12 +64,8 @@ function chooseFiles(): Map<Kind, string[]> {
   if (kind !== "unit" || args.includes("--save-times")) return new Map([[kind, files]]);
 
   if (isQuick) {
-    const quick = files.filter(hasQuickTests);
-    const slowCount = files.length - quick.length;
-    console.log(
-      `Leaving out ${slowCount} slow files and a share of the recorded cases; \`deno task test .\` runs them too.`,
-    );
-    return new Map([[kind, quick]]);
+    console.log("Leaving out the slow tests; `deno task test .` runs them too.");
+    return new Map([[kind, files.filter(hasQuickTests)]]);
   }
   const names = targets.filter((target) => FILE_NAME.test(target));
   const named = names.length > 0 ? selectFiles(names) : [];
@@ -89,6 +89,14 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
   return all;
 }
 
+if (args.includes("--help")) {
+  console.log(USAGE);
+  Deno.exit(0);
+}
+if (isFiltered && args.includes("--save-times")) {
+  console.error("--save-times records whole files, so it cannot go with --filter.");
+  Deno.exit(2);
+}
 const shard = parseShard(flag("shard") ?? "");
 if (shard === undefined && args.some((argument) => argument.startsWith("--shard"))) {
   console.error("Name a part and the number of parts, as in --shard=2/3.");
@@ -111,18 +119,19 @@ if (args.includes("--times") || args.includes("--save-times")) printTimings(timi
 if (args.includes("--save-times")) saveTimings(kind, timings);
 
 // Deno reports what a filter leaves out as skipped too.
-const isFiltered = flags.some((argument) => argument.startsWith("--filter="));
 for (const outcome of isFiltered ? ["failed"] : ["skipped", "failed"]) {
   for (const { file, name } of cases.filter((test) => test.outcome === outcome)) {
     console.log(`${outcome}: ${file}: ${name}`);
   }
 }
 const counts = count(cases);
-if (cases.length === 0) {
+// With few files, a shard may get none.
+const foundNone = shard === undefined && cases.length === (isFiltered ? counts.skipped : 0);
+if (foundNone) {
   const hint = kind === "unit" ? " `deno task e2e` runs a folder's end-to-end tests." : "";
   console.error(`No matching tests were found in ${targets.join(", ") || "the project"}.${hint}`);
 }
-if (counts.failed === 0 && (!hasSuites || cases.length === 0)) counts.failed = 1;
+if (counts.failed === 0 && (!hasSuites || foundNone)) counts.failed = 1;
 if (counts.skipped > 0 && !isFiltered) {
   console.log(["Skipped tests, by reason:", ...describeSkips(cases)].join("\n"));
 }
