@@ -15,6 +15,7 @@
 import { join } from "@std/path";
 import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
+import { redirectSourceLinks } from "./_source_links.ts";
 import { readPublished } from "./_browser_files.ts";
 import { bundle, type Chunk } from "./_bundle.ts";
 import { commonJsFiles, LOADER, redirectPrograms } from "./_common_js.ts";
@@ -22,7 +23,7 @@ import { compileCommonJs, compileScript, vendorStd, writeFile } from "./compile.
 import { writeDeclarations } from "./_declarations.ts";
 import { NPM, run } from "../_programs.ts";
 import { describeSize, measure } from "./package_size.ts";
-import { listPublished, readConfig, ROOT } from "../_project.ts";
+import { listFiles, listPublished, readConfig, ROOT } from "../_project.ts";
 import { NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 import { withoutCloning } from "./_spreads.ts";
 
@@ -258,6 +259,9 @@ async function makeTarball(std: string[]): Promise<string> {
     ) {
       cpSync(join(ROOT, path), join(out, path), { recursive: true });
     }
+    const manual = listFiles(join(ROOT, "docs")).filter((path) => path.endsWith(".md"));
+    for (const page of [...readmes, ...manual]) redirectSourceLinks(out, page);
+
     const command = [NPM, "pack", "--silent", "--pack-destination", ROOT];
     const printed = await step("Compressing", () => run(out, command));
     console.error(`The package installs ${describeSize(measure(out))}`);
