@@ -143,10 +143,15 @@ async function intoNewFolder(job: Job, commit: ObjectId): Promise<void> {
 
 async function intoFolder(job: Job, commit: ObjectId): Promise<void> {
   const { cli, o, directory } = job;
+  const { repo } = cli;
+  if (findInTree(repo, cli.treeOf(repo.head()), directory)?.mode !== MODE_TREE) {
+    die(`Cannot merge into '${directory}': the last commit has no such folder`, 1);
+  }
+
   const parent = o.flag("squash") ? await caughtUp(job, commit) : commit;
   await mustRun(cli, [
     "merge",
-    `-Xsubtree=${directory}`,
+    `-Xsubtree=./${directory}`,
     ...o.forward("message"),
     "--no-ff",
     parent,

@@ -18,17 +18,64 @@ interface Place {
 /** How many directories of a tree are tried, the outermost first, when none is named. */
 const MAX_PLACES = 2000;
 
+/** The trees of a merge. */
+type Trees = Readonly<Record<"base" | "ours" | "theirs", ObjectId>>;
+
+/** How one tree relates to another: it belongs in the other's directory, the reverse, or neither. */
+type Relation = "part" | "whole" | "peer";
+
 /**
- * Returns `tree` in the shape of `model`: put into a directory of `model`, reduced to one of its
- * own directories, or as it is, whichever fits best. Only `directory` is tried, unless it is "".
+ * Returns the trees of a merge in the shape of ours. An empty `directory` is guessed. A leading
+ * `./` says that their tree belongs in our directory, even if it has one of that name itself.
  */
-export function reshape(
+export function reshape(store: ObjectStore, trees: Trees, directory: ByteString): Trees {
+  const { base, ours, theirs } = trees;
+  const names = directory.split("/").filter((name) => name !== "" && name !== ".");
+  if (names.length === 0) {
+    return { base: guessShape(store, base, ours), ours, theirs: guessShape(store, theirs, ours) };
+  }
+
+  const inner = (tree: ObjectId) => namedPlace(store, tree, names)?.tree;
+  const relation = directory.startsWith("./") && inner(ours)
+    ? "part"
+    : relationOf(store, theirs, ours, inner);
+  if (relation === "peer") return trees;
+
+  // The base may come from either project, but it never moves the opposite way.
+  const movesBase = relationOf(store, base, ours, inner) === relation;
+  if (relation === "whole") {
+    return { base: movesBase ? inner(base)! : base, ours, theirs: inner(theirs)! };
+  }
+
+  const isBasePart = movesBase || relationOf(store, base, theirs, inner) !== "whole";
+  const inOurs = (tree: ObjectId) => graft(store, ours, names, tree);
+  return { base: isBasePart ? inOurs(base) : base, ours, theirs: inOurs(theirs) };
+}
+
+/** Relates `tree` to `other`. Their contents count only if `inner` finds the directory in both. */
+function relationOf(
   store: ObjectStore,
   tree: ObjectId,
-  model: ObjectId,
-  directory: ByteString,
-): ObjectId {
-  const names = directory.split("/").filter((name) => name !== "");
+  other: ObjectId,
+  inner: (tree: ObjectId) => ObjectId | undefined,
+): Relation {
+  const [inTree, inOther] = [inner(tree), inner(other)];
+  if (inTree === undefined) return inOther === undefined ? "peer" : "part";
+  if (inOther === undefined) return "whole";
+
+  const fits: { relation: Relation; fit: number }[] = [
+    { relation: "part", fit: likenessTo(store, tree)(inOther) },
+    { relation: "peer", fit: likenessTo(store, tree)(other) },
+    { relation: "whole", fit: likenessTo(store, inTree)(other) },
+  ];
+  return fits.sort((a, b) => b.fit - a.fit)[0]!.relation;
+}
+
+/**
+ * Returns `tree` in the shape of `model`: put into a directory of `model`, reduced to one of its
+ * own directories, or as it is, whichever fits best.
+ */
+function guessShape(store: ObjectStore, tree: ObjectId, model: ObjectId): ObjectId {
   const readings = [
     { host: model, guest: tree, shape: (place: Place) => graft(store, model, place.names, tree) },
     { host: tree, guest: model, shape: (place: Place) => place.tree },
@@ -37,8 +84,7 @@ export function reshape(
   // Every place of either reading is one guess, and all compete in a single ranking.
   const guesses = readings.flatMap(({ host, guest, shape }) => {
     const likeness = likenessTo(store, guest);
-    const inner = names.length === 0 ? outerPlaces(store, host) : namedPlace(store, host, names);
-    return [{ names: [], tree: host }, ...inner].map((place) => ({
+    return [{ names: [], tree: host }, ...outerPlaces(store, host)].map((place) => ({
       place,
       shape,
       fit: likeness(place.tree),
@@ -61,13 +107,17 @@ function outerPlaces(store: ObjectStore, tree: ObjectId): Place[] {
   return places;
 }
 
-function namedPlace(store: ObjectStore, tree: ObjectId, names: readonly ByteString[]): Place[] {
+function namedPlace(
+  store: ObjectStore,
+  tree: ObjectId,
+  names: readonly ByteString[],
+): Place | undefined {
   let place: Place | undefined = { names: [], tree };
   for (const name of names) {
     place = subdirectories(store, place).find((inner) => inner.names.at(-1) === name);
-    if (place === undefined) return [];
+    if (place === undefined) return undefined;
   }
-  return [place];
+  return place;
 }
 
 /**

@@ -144,8 +144,8 @@ function runMerge(
 ): MergeTreesResult {
   const { subtree } = options;
   if (subtree !== undefined) {
-    const likeOurs = (tree: ObjectId) => reshape(store, tree, trees.ours, subtree);
-    trees = { base: likeOurs(trees.base), ours: trees.ours, theirs: likeOurs(trees.theirs) };
+    // Between two merge bases, neither is known to be the larger project.
+    trees = reshape(store, trees, nesting === 0 ? subtree : subtree.replace(/^\.\//, ""));
   }
 
   const job = new MergeJob(store, trees, options, nesting);

@@ -139,6 +139,26 @@ Deno.test("`mergeCommits()` brings line ends into one form before it compares th
   assertEquals(result.files.f, TEN.replace("line 1", "ours").replace("line 8", "theirs"));
 });
 
+Deno.test("`mergeCommits()` keeps to `./lib` when their project has a `lib` and resembles ours", () => {
+  const repository = MemoryRepository.init();
+  const commit = (paths: string[]): string => {
+    for (const [path] of repository.entries()) repository.remove(path);
+    for (const path of paths) repository.add(path, fromByteString("x\n"));
+    return repository.commit({ author: WHO, message: "x\n" });
+  };
+  const base = commit(["lib/a"]);
+  const theirs = commit(["LICENSE", "README", "lib/a"]);
+  const ours = commit(["LICENSE", "README", "app", "lib/lib/a"]);
+
+  repository.readTree(
+    mergeCommits(repository.objects, ours, theirs, { subtree: "./lib" }, [base]).tree,
+  );
+  assertEquals(
+    repository.entries().map(([path]) => path),
+    ["LICENSE", "README", "app", "lib/LICENSE", "lib/README", "lib/lib/a"],
+  );
+});
+
 Deno.test("`mergeCommits()` finds the directory that another project is a part of", () => {
   const project = { "README": TEN, "src": "1\n" };
   const inside = Object.fromEntries(

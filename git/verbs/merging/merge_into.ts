@@ -153,8 +153,8 @@ function runStrategy(
     const result = mergeCommits(store, head, heads[0]!.id, {
       ours: "HEAD",
       theirs: heads[0]!.name,
-      ...mergeSettings(context, request.strategyOptions),
       ...(strategy === "subtree" && { subtree: "" }),
+      ...mergeSettings(context, request.strategyOptions),
       ...(strategy === "resolve" && { renames: false }),
     });
     applyMerge(context, index, ours, result);
