@@ -5,13 +5,39 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
+import { corrupt } from "../errors.ts";
 import { readIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
+import type { FileRefStore } from "../refs/ref_store.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";
 import { listWorktrees } from "../worktree_list.ts";
+
+/**
+ * The objects that a worktree's refs and `HEAD` name. Throws `GitError` ("corrupt") for a damaged
+ * ref, since any object might belong to its history. A symbolic ref without a target is not damaged.
+ */
+function soundTips({ objects }: Repository, refs: FileRefStore): ObjectId[] {
+  const tips = refs.list().filter(({ symbolic, broken }) => symbolic === undefined || !broken);
+  const head = refs.resolve("HEAD")?.id;
+  if (head !== undefined) tips.unshift({ name: "HEAD", id: head });
+
+  const damaged = tips.findLast(({ id, broken }) => broken || !objects.has(id));
+  if (damaged !== undefined) {
+    throw corrupt(`The ref '${damaged.name}' is damaged; repair or delete it first`);
+  }
+  return tips.map(({ id }) => id);
+}
+
+/** Throws `GitError` ("corrupt") if a ref of any worktree is damaged. */
+export function requireSoundRefs(repository: Repository): void {
+  const { algorithm, paths } = repository;
+  for (const { gitDir } of listWorktrees(repository)) {
+    soundTips(repository, openRefStore(gitDir, paths.commonDir, algorithm));
+  }
+}
 
 /** Objects from which everything that is in use can be reached, with the paths of those in an index. */
 export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteString }[] {
@@ -24,8 +50,7 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
 
   for (const worktree of listWorktrees(repository)) {
     const own = openRefStore(worktree.gitDir, repository.paths.commonDir, algorithm);
-    add(own.id("HEAD"));
-    for (const ref of own.list()) if (!ref.broken) add(ref.id);
+    for (const id of soundTips(repository, own)) add(id);
     for (const name of own.logNames()) {
       for (const entry of own.readLog(name) ?? []) {
         add(entry.oldId);

@@ -10,6 +10,7 @@ import { die } from "../verbs/context.ts";
 import { LockFile } from "../lock_file.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { requireSoundRefs } from "./_reachable.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as prune } from "./prune.ts";
 import { run as reflog } from "./reflog.ts";
@@ -135,6 +136,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const isDue = !o.flag("auto") || (clutter(cli) > 1 && cli.runHook("pre-auto-gc") === 0);
   if (!isDue) return 0;
 
+  // Before reflogs expire: they are the means to repair a ref.
+  requireSoundRefs(cli.repo);
   using _claim = claim(`${paths.commonDir}/gc.pid`, o.flag("force"));
   if (o.flag("auto") && !o.flag("quiet")) {
     cli.err("Packing the repository's objects. Set gc.auto to 0 to turn this off.\n");

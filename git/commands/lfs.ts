@@ -28,6 +28,7 @@ import {
   transferLfs,
 } from "../verbs/lfs.ts";
 import { die } from "../verbs/context.ts";
+import { requireSoundRefs } from "./_reachable.ts";
 import type { Cli } from "./cli.ts";
 import {
   type Options,
@@ -121,6 +122,8 @@ function showStatus(cli: Cli): void {
 /** Deletes the local copies of old versions that the remote has. */
 function prune(cli: Cli, o: Options): void {
   const { repo } = cli;
+  requireSoundRefs(repo);
+
   const { commonDir } = repo.paths;
   const commitsOf = (prefix: ByteString) =>
     repo.refs.list(prefix).flatMap(({ name }) => cli.tryCommit(name) ?? []);

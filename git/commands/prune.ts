@@ -50,6 +50,8 @@ function garbageAmong(
   kept: ObjectId[],
 ): Map<ObjectId, ByteString> {
   const garbage = new Map(files.map((file) => [file.replace("/", ""), file]));
+  if (garbage.size === 0) return garbage;
+
   const spare = (ids: ObjectId[]): void => {
     for (const { id } of walkObjects(cli.repo.objects, { include: ids.map((id) => ({ id })) })) {
       garbage.delete(id);

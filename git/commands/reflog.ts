@@ -5,6 +5,7 @@
  */
 import { systemClock } from "../../_internal/time.ts";
 import type { ByteString } from "../_bytes.ts";
+import { unlessFailing } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
@@ -156,10 +157,23 @@ function abandonedAmong(
   return sought;
 }
 
+/** Whether a ref cannot be read, or names a missing object. */
+function isDamaged({ repo }: Cli, refs: FileRefStore, name: ByteString): boolean {
+  return unlessFailing(() => {
+    const id = refs.resolve(name)?.id;
+    return id !== undefined && !repo.objects.has(id);
+  }) ?? true;
+}
+
 /**
  * Sorts a log's entries by age, and searches the history once for those whose age leaves a doubt.
  */
 function expireLog(cli: Cli, o: Options, refs: FileRefStore, name: ByteString): void {
+  // The log of a damaged ref is the only record of where it pointed.
+  if (isDamaged(cli, refs, name)) {
+    return void cli.error(`Keeping the log of the damaged ref '${name}'`);
+  }
+
   const entries = (refs.readLog(name) ?? []).map(({ who, oldId, newId }, at) => ({
     at,
     time: parseSignature(who).time,

@@ -22,6 +22,7 @@ import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { idsInPacks } from "./_pack_ids.ts";
 import { rootsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";
+import { run as multiPackIndex } from "./multi_pack_index.ts";
 import { run as prunePacked } from "./prune_packed.ts";
 import { run as updateServerInfo } from "./update_server_info.ts";
 
@@ -92,6 +93,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["window"], kind: "value" },
   { names: ["window-memory"], kind: "value", unread: "harmless" },
   { names: ["b", "write-bitmap-index"], unread: "ignored" },
+  { names: ["m", "write-midx"] },
 ];
 
 /** `git repack` */
@@ -104,8 +106,16 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git repack [options]",
   );
   carryOut(cli, o, planOf(cli, o));
+  if (o.flag("write-midx")) indexAllPacks(cli);
   if (!o.flag("n") && cli.config.bool("repack.updateserverinfo", true)) updateServerInfo(cli, []);
   return 0;
+}
+
+/** Writes the multi-pack index, if the repository has packs of its own. */
+function indexAllPacks(cli: Cli): void {
+  const { objects } = cli.reopen();
+  const hasPacks = objects.packs().some(({ path }) => path.startsWith(`${objects.directory}/`));
+  if (hasPacks) multiPackIndex(cli, ["write"]);
 }
 
 /** The outcome of a repack, decided before any file changes. */
