@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, trimSpace } from "./_bytes.ts";
-import { absolutePath, readTextIfAny } from "./_files.ts";
+import { absolutePath, readTextIfAny, realPath } from "./_files.ts";
 import { NO_ENVIRONMENT } from "./_git_directory.ts";
 import {
   canonicalKey,
@@ -57,6 +57,32 @@ export function configPaths(
   return { system, global };
 }
 
+/** The absolute path of a Git directory, through the symbolic links of `PWD` if it is right there. */
+function asEntered(gitDir: ByteString, environment: Environment): ByteString {
+  const entered = environment.get("PWD");
+  const path = absolutePath(gitDir);
+  if (!entered || path === `${entered}/.git`) return path;
+
+  const real = realPath(entered);
+  const suffix = ["/.git", ""].find((suffix) => real + suffix === path);
+  return suffix === undefined ? path : entered + suffix;
+}
+
+/** The facts about a user and a repository that `includeIf` can ask for. */
+export function includeFacts(
+  environment: Environment,
+  paths: RepositoryPaths | undefined,
+): IncludeContext {
+  return {
+    gitDir: paths && asEntered(paths.gitDir, environment),
+    home: environment.get("HOME"),
+    branch: (): ByteString | undefined => {
+      const text = paths === undefined ? undefined : readTextIfAny(`${paths.gitDir}/HEAD`);
+      return text?.startsWith("ref: refs/heads/") ? trimSpace(text.slice(16)) : undefined;
+    },
+  };
+}
+
 /** Reads system, global, repository, worktree and command-line settings. */
 export function loadConfig(options: LoadConfigOptions = {}): Config {
   const environment = options.environment ?? NO_ENVIRONMENT;
@@ -64,13 +90,8 @@ export function loadConfig(options: LoadConfigOptions = {}): Config {
   const paths = options.paths;
   let urls: ByteString[] | undefined;
   const context: IncludeContext = {
-    gitDir: paths === undefined ? undefined : absolutePath(paths.gitDir),
-    home: environment.get("HOME"),
+    ...includeFacts(environment, paths),
     includes: options.includes ?? true,
-    branch: (): ByteString | undefined => {
-      const text = paths === undefined ? undefined : readTextIfAny(`${paths.gitDir}/HEAD`);
-      return text?.startsWith("ref: refs/heads/") ? trimSpace(text.slice(16)) : undefined;
-    },
     remoteUrls: () => urls ??= collectRemoteUrls(options),
     collecting: options.collecting ?? false,
   };

@@ -12,7 +12,7 @@ import {
   type ConfigSource,
   readConfigText,
 } from "../config.ts";
-import { configPaths, loadConfig } from "../config_files.ts";
+import { configPaths, includeFacts, loadConfig } from "../config_files.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { die } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
@@ -36,7 +36,9 @@ export function localFile({ repo: { paths }, startDirectory }: Cli): ByteString 
 
 function parsed(cli: Cli, o: Options, texts: readonly [ByteString, ConfigSource][]): Config {
   const entries: ConfigEntry[] = [];
-  const context = { includes: o.flag("includes"), home: cli.env.get("HOME") };
+  const includes = o.flag("includes");
+  const paths = includes ? cli.findRepository()?.paths : undefined;
+  const context = { ...includeFacts(cli.env, paths), includes };
   for (const [text, source] of texts) readConfigText(text, source, context, entries);
   return new Config(entries);
 }

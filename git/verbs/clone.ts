@@ -6,9 +6,12 @@
 import { type ByteString, encodeText, trimSpace } from "../_bytes.ts";
 import {
   absolutePath,
+  baseName,
+  directoryName,
   isAbsolute,
   makeDirectories,
   nativePath,
+  realPath,
   removeFile,
   stat,
 } from "../_files.ts";
@@ -28,7 +31,7 @@ import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
 import { type ClonePlan, type CloneShape, planClone } from "./cloning/plan.ts";
-import { claimSite, type Site } from "./cloning/site.ts";
+import { prepareSite, type Site } from "./cloning/site.ts";
 import { stock, type Supply, type Use, wholeStoreAt } from "./cloning/supply.ts";
 import { connect, type Exchange, protocolVersion, remoteMessages } from "./connect.ts";
 import { recordUpstream } from "./create_branch.ts";
@@ -131,7 +134,7 @@ interface CloneJob {
   readonly site: Site;
 }
 
-/** Checks the options, and takes the places on disk. */
+/** Checks the options, and prepares the places on disk. */
 function openJob(
   context: Context,
   name: ByteString,
@@ -147,10 +150,28 @@ function openJob(
   const bare = shape.kind !== "normal";
   const folder = into ?? cloneDirectory(name, bare);
   const { quiet, separateGitDir, workTree } = options;
-  const site = claimSite({ folder, separateGitDir, workTree: bare ? undefined : workTree });
+  const site = prepareSite({ folder, separateGitDir, workTree: bare ? undefined : workTree });
 
   if (!quiet) context.err(`Cloning into ${bare ? "bare repository " : ""}'${folder}'...\n`);
   return { options, settings, config, shape, source, site };
+}
+
+/** Reads the settings again, with those that `includeIf` adds for the new repository and its remote. */
+function withConditionalSettings(context: Context, job: CloneJob): CloneJob {
+  const { folder, separateGitDir, workTree } = job.site;
+  const isInside = job.shape.kind === "normal" && workTree === undefined;
+  const gitDir = separateGitDir === undefined
+    ? realPath(folder) + (isInside ? "/.git" : "")
+    : `${realPath(directoryName(separateGitDir))}/${baseName(separateGitDir)}`;
+  const configWith = (extra: CloneJob["settings"]) =>
+    loadConfig({
+      environment: context.env,
+      overrides: [...context.global.overrides, ...job.settings, ...extra],
+      paths: { gitDir, commonDir: gitDir, workTree },
+    });
+
+  const shape = readShape(context, configWith([]), job.options);
+  return { ...job, shape, config: configWith([[`remote.${shape.origin}.url`, job.source.url]]) };
 }
 
 /**
@@ -163,8 +184,9 @@ export async function copyRepository(
   into: ByteString | undefined,
   options: CloneRequest,
 ): Promise<ByteString> {
-  const job = openJob(context, name, into, options);
+  const opened = openJob(context, name, into, options);
   try {
+    const job = withConditionalSettings(context, opened);
     const supplies = suppliesOf(context, job);
     const plan = await withSession(
       context,
@@ -179,7 +201,7 @@ export async function copyRepository(
     return job.shape.origin;
   } catch (error) {
     context.repositoryIfAny()?.close();
-    job.site.vacate();
+    opened.site.vacate();
     throw error;
   }
 }
@@ -310,8 +332,8 @@ export async function cloneAndCheckOut(
 
   // From here on a failure leaves the repository in place.
   await writeFiles(context, origin, head);
-  const isAccepted = context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) === 0;
-  const code = isAccepted ? await cloneSubmodules(context, options) : 1;
+  const code = context.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) ||
+    await cloneSubmodules(context, options);
   if (repo.headBranch() === undefined && !options.quiet) adviseDetached(context, head);
   return code;
 }
@@ -383,7 +405,7 @@ async function build(
     await session.listRefs(["HEAD", ...prefixes, ...refPrefixes(shape.refspecs)]),
   );
 
-  createRepository(context, job, session.objectFormat);
+  job.site.claim(() => createRepository(context, job, session.objectFormat));
   writeSettings(context, job, plan);
   context.reopen();
   if (options.sparse && !await succeeds(context, ["sparse-checkout", "set"])) {

@@ -6,11 +6,14 @@
 import type { ByteString } from "../../_bytes.ts";
 import {
   absolutePath,
+  exists,
   isDirectory,
   listDirectory,
-  lstat,
   makeDirectories,
+  removeEmptyDirectory,
+  removeFile,
   removeTree,
+  writeFile,
 } from "../../_files.ts";
 import { die, refuse } from "../context.ts";
 
@@ -25,43 +28,90 @@ export interface Places {
 
 /** Absolute paths that held nothing when the clone began. */
 export interface Site extends Places {
-  /** Deletes all that has been put there since. */
+  /**
+   * Takes the places for this clone alone, and runs `fill`, which must put something into them.
+   * Fails with "exists" if another clone was first.
+   */
+  claim(fill: () => void): void;
+  /** Deletes what this clone has put there. */
   vacate(): void;
 }
 
+/** The file that keeps other clones out of a place until it has contents. */
+const MARKER = ".clone.lock";
+
 /**
- * Takes some places for a clone, and makes the folder. A place is free exactly if cleaning up after
- * a failure would delete nothing from it now.
+ * Checks that some places are free, and makes the folder. It stays empty until it is claimed, so a
+ * clone that is interrupted while it connects can be started again.
  */
-export function claimSite(named: Places): Site {
+export function prepareSite(named: Places): Site {
   const places = {
     folder: absolutePath(named.folder),
     separateGitDir: named.separateGitDir && absolutePath(named.separateGitDir),
     workTree: named.workTree && absolutePath(named.workTree),
   };
-  const paths = Object.values(places).flatMap((path) => path || []);
+  // A place comes before any that is inside it.
+  const paths = [...new Set(Object.values(places).flatMap((path) => path || []))].sort();
   // A folder that the user has prepared stays. A working tree elsewhere must be new.
   const prepared = new Set(paths.filter((path) => path !== places.workTree && isDirectory(path)));
-  const contentOf = (path: ByteString): ByteString[] =>
-    prepared.has(path)
-      ? listDirectory(path).map(({ name }) => `${path}/${name}`)
-      : [path].filter((path) => lstat(path) !== undefined);
-
-  const taken = paths.find((path) => contentOf(path).length > 0);
-  if (taken !== undefined) {
-    const detail = prepared.has(taken) ? " and is not empty" : "";
-    refuse("exists", `Cannot clone into '${taken}': it already exists${detail}`);
+  for (const path of paths) {
+    if (prepared.has(path) ? listDirectory(path).length > 0 : exists(path)) refuseTaken(path);
   }
-
   createFolder(named.folder);
+
+  let isClaimed = false;
   return {
     ...places,
+    claim(fill) {
+      whileMarked(paths, () => {
+        isClaimed = true;
+        fill();
+      });
+    },
     vacate() {
-      for (const path of paths) {
-        for (const made of isDirectory(path) ? contentOf(path) : []) removeTree(made);
+      for (const made of isClaimed ? paths.flatMap(contentsOf) : []) removeTree(made);
+      for (const path of paths.toReversed()) {
+        if (!prepared.has(path)) removeEmptyDirectory(path);
       }
     },
   };
+}
+
+function contentsOf(folder: ByteString): ByteString[] {
+  return listDirectory(folder).filter(({ name }) => name !== MARKER)
+    .map(({ name }) => `${folder}/${name}`);
+}
+
+function refuseTaken(path: ByteString): never {
+  const detail = listDirectory(path).length > 0 ? " and is not empty" : "";
+  refuse("exists", `Cannot clone into '${path}': it already exists${detail}`);
+}
+
+/** Runs a function if the folders hold nothing but each other, and keeps other clones out meanwhile. */
+function whileMarked(folders: readonly ByteString[], run: () => void): void {
+  const isOnTheWay = (path: ByteString) => folders.some((to) => `${to}/`.startsWith(`${path}/`));
+  const markers: ByteString[] = [];
+  try {
+    for (const folder of folders) {
+      markers.push(createMarker(folder));
+      if (!contentsOf(folder).every(isOnTheWay)) refuseTaken(folder);
+    }
+    run();
+  } finally {
+    for (const marker of markers) removeFile(marker);
+  }
+}
+
+function createMarker(folder: ByteString): ByteString {
+  const marker = `${folder}/${MARKER}`;
+  createFolder(folder);
+  try {
+    writeFile(marker, "", { createNew: true });
+    return marker;
+  } catch (error) {
+    if (error instanceof Deno.errors.AlreadyExists) refuseTaken(folder);
+    throw error;
+  }
 }
 
 function createFolder(directory: ByteString): void {
