@@ -145,3 +145,25 @@ for (const [name, { cause, prepare, exact, refused = [] }] of Object.entries(CAU
     assertEquals(wrong, []);
   });
 }
+
+Deno.test("`continue()` in a rebase with open conflicts is `conflict` beside its code", async () => {
+  using place = await scene();
+  await place.git.rebase("rival");
+
+  const error = await assertRejects(() => place.git.continue(), GitError);
+  assertEquals([error.code, error.is("conflict")], ["refused", true]);
+});
+
+Deno.test("of concurrent clones into one folder, one succeeds and keeps its files", async () => {
+  using place = await scene();
+  for (const branches of [["main", "no"], ["no", "main"], ["main", "main"]]) {
+    const folder = `${place.root}/${branches.join("-")}`;
+    const results = await Promise.allSettled(
+      branches.map((branch) => Git.clone(place.git.directory, folder, { branch })),
+    );
+
+    const codes = results.flatMap((result) => "reason" in result ? result.reason.code : []);
+    assertEquals(codes, [branches.includes("no") ? "not_found" : "exists"]);
+    assertEquals(Array.from(Deno.readDirSync(folder), ({ name }) => name).sort(), [".git", "a"]);
+  }
+});

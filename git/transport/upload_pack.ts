@@ -350,12 +350,13 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
     const seen = new Set<ObjectId>();
     const stack = [...wanted];
     level = [];
-    while (stack.length > 0) {
+    while (stack.length > 0 && level.length < client.size) {
       const id = stack.pop()!;
       if (seen.has(id)) continue;
       seen.add(id);
       if (client.has(id)) level.push(id);
-      else stack.push(...commitLinks(store, id).parents);
+      // Another end may lie behind this commit.
+      stack.push(...commitLinks(store, id).parents);
     }
     limit++;
   }

@@ -426,7 +426,7 @@ class Picker {
     if (result.clean) {
       this.#leaveDraft(id, message, marked);
       // An empty commit is refused, with the status and the user's choices.
-      return halt === "empty" ? makeCommit(context, { edit: false }) : 0;
+      return halt === "empty" ? makeCommit(context, { edit: false, noVerify: true }) : 0;
     }
 
     const subject = firstLineOf(readCommit(context.repo.objects, id).message);

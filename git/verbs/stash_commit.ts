@@ -181,17 +181,31 @@ export function reportConflicts(context: Context, index: GitIndex): string | und
   return index.unmerged ? "The index has conflicts; resolve them first" : undefined;
 }
 
+/** The files of `git add -N` that a stash would take. It has no way to record that state. */
+function intendedFiles(
+  repo: Repository,
+  index: GitIndex,
+  spec?: StashContent["spec"],
+): ByteString[] {
+  return index.entries.filter(({ intentToAdd }) => intentToAdd).map(({ path }) => path)
+    .filter((path) => (spec?.matches(path) ?? true) && exists(repo.worktreePath(path)));
+}
+
 /** Fails with all the reasons why the content cannot be stashed. */
 function refuseUnstashable(context: Context, index: GitIndex, content: StashContent): void {
   const tracked = content.untracked === undefined ? content.spec : undefined;
   for (const { path } of index.entries) tracked?.matches(path);
 
   const conflicts = reportConflicts(context, index);
+  const intended = content.chooseTree ? [] : intendedFiles(context.repo, index, content.spec);
   const reasons = [
     conflicts ? [`error: ${conflicts}`] : [],
     context.repo.head() ? [] : ["Cannot stash before the first commit"],
     (tracked?.unmatched() ?? []).map((path) =>
       `error: '${path}' did not match any file that is tracked; pass -u to stash untracked files`
+    ),
+    intended.map((path) =>
+      `error: Cannot stash '${path}' after 'git add -N'; add or reset it first`
     ),
   ].flat();
   if (reasons.length > 0) throw new Exit(1, joinLines(reasons));

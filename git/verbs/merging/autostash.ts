@@ -11,7 +11,7 @@ import {
   writeFile,
 } from "../../_files.ts";
 import { applyStash, hasLocalChanges, makeStash, storeStash } from "../stash_commit.ts";
-import { type Context, die } from "../context.ts";
+import { type Context, die, Exit } from "../context.ts";
 import { switchTree } from "../../worktree.ts";
 import { headTree } from "../head_tree.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
@@ -62,12 +62,23 @@ function exchange(
   writeFile(path, `${next}\n`);
 }
 
+/** Writes the commit of an autostash. Any refusal is fatal. */
+function stashChanges(context: Context): ObjectId {
+  try {
+    const stash = context.repo.readIndex().unmerged ? undefined : makeStash(context, "autostash");
+    if (stash !== undefined) return stash.id;
+  } catch (error) {
+    if (!(error instanceof Exit) || error.code !== 1) throw error;
+    context.err(error.text);
+  }
+  die("Cannot stash your uncommitted changes");
+}
+
 /** Puts local changes away, if there are any, and names their commit in `file`. */
 export function beginAutostash(context: Context, file = FILE): void {
   const { repo } = context;
   if (!hasLocalChanges(repo)) return;
-  const stash = repo.readIndex().unmerged ? undefined : makeStash(context, "autostash");
-  const { id } = stash ?? die("Cannot stash your uncommitted changes");
+  const id = stashChanges(context);
 
   repo.updateIndex((index) => {
     exchange(context, file, id, SHELVE);

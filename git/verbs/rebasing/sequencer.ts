@@ -267,6 +267,7 @@ function goOn(folder: RebaseFolder): number {
     context.out(
       "You must edit all merge conflicts and then\nmark them as resolved using git add\n",
     );
+    context.failureReason = "conflict";
     return 1;
   }
 
