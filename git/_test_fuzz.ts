@@ -60,7 +60,7 @@ import { readAdvertisement } from "./transport/fetch_pack.ts";
 import { PackReceiver } from "./transport/pack_receiver.ts";
 import { PacketStream } from "./transport/packet_stream.ts";
 import { PacketReader } from "./transport/pkt_line.ts";
-import { wildmatch } from "./wildmatch.ts";
+import { matchesGlob } from "./glob.ts";
 
 /** How many lines of an input are tried by the parsers of single lines. */
 const MAX_LINES = 200;
@@ -384,7 +384,7 @@ export const OTHER_PARSERS: readonly (readonly [name: string, parse: Parser])[] 
         isSafePath(line);
         parseDate(line);
         approximateDate(line, 0);
-        wildmatch(line, all[0]!, { pathname: true });
+        matchesGlob(line, all[0]!, { pathname: true });
         attempt(() => new Pathspec([line], "", "/").matches("a/b"));
         attempt(() => new PosixRegex(line, { extended: true }).test(all[0]!, 0));
         attempt(() => new PosixRegex(line, {}).test("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0));

@@ -20,7 +20,7 @@ import {
 import { currentProcess } from "./_process.ts";
 import { GitError } from "./errors.ts";
 import { LockFile } from "./lock_file.ts";
-import { wildmatch } from "./wildmatch.ts";
+import { matchesGlob } from "./glob.ts";
 
 /** Where a value came from. */
 export type ConfigScope = "system" | "global" | "local" | "worktree" | "command" | "unknown";
@@ -250,13 +250,13 @@ function conditionHolds(
   const { keyword, glob = "" } = CONDITION.exec(condition)?.groups ?? {};
   const flags = { pathname: true, fold: keyword === "gitdir/i" };
   const covers = (pattern: ByteString, fact: ByteString | undefined) =>
-    fact !== undefined && wildmatch(pattern.replace(/\/$/, "/**"), fact, flags);
+    fact !== undefined && matchesGlob(pattern.replace(/\/$/, "/**"), fact, flags);
 
   switch (keyword) {
     case undefined:
       return false;
     case "hasconfig:remote.*.url":
-      return collecting || (remoteUrls?.() ?? []).some((url) => wildmatch(glob, url, flags));
+      return collecting || (remoteUrls?.() ?? []).some((url) => matchesGlob(glob, url, flags));
     case "onbranch":
       return covers(glob, branch?.());
     default:

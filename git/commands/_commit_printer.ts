@@ -20,7 +20,7 @@ import { appendTrailer } from "../trailers.ts";
 import { LogColors } from "../verbs/colors.ts";
 import { type DiffOutput, terminalColumns } from "../verbs/diff_output.ts";
 import { signatureField, type Verification, verifyObject } from "../verbs/signing.ts";
-import { hasWildcard, wildmatch } from "../wildmatch.ts";
+import { hasWildcard, matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { combinedDiff } from "./_combined_output.ts";
 import {
@@ -102,7 +102,7 @@ function notebooks(cli: Cli, { defaultNotes, notesRefs }: LogSettings): Notebook
     ...defaultNotes || notesRefs.length === 0 ? configuredNotes(cli) : [],
     ...notesRefs,
   ];
-  const rank = (name: ByteString) => patterns.findIndex((pattern) => wildmatch(pattern, name));
+  const rank = (name: ByteString) => patterns.findIndex((pattern) => matchesGlob(pattern, name));
   const listed = patterns.some(hasWildcard) ? refs.list("refs/").map(({ name }) => name) : [];
   const names = new Set([
     ...listed,

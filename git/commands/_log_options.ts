@@ -12,7 +12,7 @@ import type { Commit } from "../objects/objects.ts";
 import type { RevListOptions } from "../rev_list.ts";
 import type { LogColors } from "../verbs/colors.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard, wildmatch } from "../wildmatch.ts";
+import { hasWildcard, matchesGlob } from "../glob.ts";
 import type { Mailmap } from "../mailmap.ts";
 import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";
@@ -393,7 +393,7 @@ function decorationPatterns(
 function covers(patterns: readonly ByteString[], ref: ByteString): boolean {
   return patterns.map((pattern) => pattern.replace(/^(?!HEAD$|refs\/)/, "refs/")).some((pattern) =>
     hasWildcard(pattern)
-      ? wildmatch(pattern, ref)
+      ? matchesGlob(pattern, ref)
       : `${ref}/`.startsWith(pattern.replace(/\/?$/, "/"))
   );
 }

@@ -28,7 +28,7 @@ import { DiffOutput } from "../verbs/diff_output.ts";
 import { ruleForPath } from "../verbs/whitespace.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import { switchTree } from "../worktree.ts";
 import { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
@@ -313,7 +313,9 @@ function readPatches(o: Options, text: ByteString, prefix: ByteString): FilePatc
     (key === "include" || key === "exclude") && typeof value === "string"
   );
   const isChosen = (path: ByteString): boolean => {
-    const rule = rules.find(([, pattern]) => wildmatch(String(pattern), path, { pathname: false }));
+    const rule = rules.find(([, pattern]) =>
+      matchesGlob(String(pattern), path, { pathname: false })
+    );
     return rule === undefined ? !rules.some(([key]) => key === "include") : rule[0] === "include";
   };
   // In a subdirectory, Git's own patches name paths from the top, and others from there.

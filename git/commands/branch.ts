@@ -25,7 +25,7 @@ import { cleanupMessage, commentCharacter } from "../verbs/message.ts";
 import { aheadBehind } from "../verbs/status_text.ts";
 import { deleteBranches, detachedName, renameBranch } from "../verbs/branch.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
@@ -116,7 +116,7 @@ function listBranches(cli: Cli, o: Options): void {
   if (o.rest.length > 0) {
     rows = rows.filter((row) =>
       o.rest.some((pattern) =>
-        wildmatch(pattern, row.name.replace(/^refs\/(heads|remotes)\//, ""), {
+        matchesGlob(pattern, row.name.replace(/^refs\/(heads|remotes)\//, ""), {
           fold: o.flag("ignore-case"),
         })
       )
@@ -133,7 +133,7 @@ function listBranches(cli: Cli, o: Options): void {
   const detached = head === undefined && headId !== undefined && !remote;
   const label = detached ? detachedName(cli) : "";
   const showDetached = detached &&
-    (o.rest.length === 0 || o.rest.some((pattern) => wildmatch(pattern, label))) &&
+    (o.rest.length === 0 || o.rest.some((pattern) => matchesGlob(pattern, label))) &&
     (!hasFilter(o) || filterRows(cli, [{ name: "HEAD", id: headId }], o).length > 0);
   const format = o.text("format");
   if (format !== undefined) {

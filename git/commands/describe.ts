@@ -12,7 +12,7 @@ import { type ObjectStore, peelTo, readTag } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import { diffTreeIndex } from "../status.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Landmark, landmarksOf } from "./_commit_names.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
@@ -48,7 +48,7 @@ function landmarksByCommit(cli: Cli, o: Options): Map<ObjectId, Landmark> {
     if (wanted.length + unwanted.length === 0) return true;
     const short = /^refs\/(?:tags|heads|remotes)\/(.*)/s.exec(name)?.[1];
     if (short === undefined) return false;
-    const fits = (pattern: ByteString) => wildmatch(pattern, short);
+    const fits = (pattern: ByteString) => matchesGlob(pattern, short);
     return (wanted.length === 0 || wanted.some(fits)) && !unwanted.some(fits);
   };
 

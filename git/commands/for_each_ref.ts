@@ -6,7 +6,7 @@
 import { type ByteString, shellQuote } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { die } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import {
@@ -63,7 +63,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         const full = fold ? ref.name.toLowerCase() : ref.name;
         const wanted = fold ? bare.toLowerCase() : bare;
         return full === wanted || full.startsWith(`${wanted}/`) ||
-          wildmatch(pattern, ref.name, { pathname: true, fold });
+          matchesGlob(pattern, ref.name, { pathname: true, fold });
       })
     ) continue;
     if (ref.broken) {

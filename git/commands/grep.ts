@@ -15,7 +15,7 @@ import { quotePath, relativeToPrefix } from "../quote.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { makePathspec, refuseFileName } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard } from "../wildmatch.ts";
+import { hasWildcard } from "../glob.ts";
 import { attributesOf } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Candidate, indexFiles, type Scope, splitLines, treeFiles } from "./_grep_files.ts";

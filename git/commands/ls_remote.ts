@@ -10,7 +10,7 @@ import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, rewriteUrl } from "../transport/remote.ts";
 import { connect, protocolVersion } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 
@@ -68,7 +68,7 @@ function compileQuery(o: Options): { prefixes: ByteString[]; view(refs: RemoteRe
   const isListed = (row: RemoteRef): row is Row =>
     row.id !== undefined &&
     groups.every((globs) =>
-      globs.some((glob) => wildmatch(glob, `/${row.name}`, { pathname: false }))
+      globs.some((glob) => matchesGlob(glob, `/${row.name}`, { pathname: false }))
     );
   const rowsOf = (ref: RemoteRef): RemoteRef[] =>
     o.flag("refs") ? [ref] : [ref, { name: `${ref.name}^{}`, id: ref.peeled }];

@@ -9,7 +9,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { die } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { landmarksOf, nameCommits, type NamedRef } from "./_commit_names.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
@@ -55,7 +55,7 @@ export function selectRefs(
       }))
     );
   const lookUp = (patterns: readonly ByteString[]) =>
-    spellings.filter(({ text }) => patterns.some((pattern) => wildmatch(pattern, text)));
+    spellings.filter(({ text }) => patterns.some((pattern) => matchesGlob(pattern, text)));
 
   // The shortest spelling of a ref comes last, so it is the one that the map keeps.
   const hits = only.length > 0 ? lookUp(only) : refs.map((ref) => ({ ref, omitted: 0 }));

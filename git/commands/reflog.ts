@@ -16,7 +16,7 @@ import { openRefStore } from "../refs/reftable_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import { refsCalled } from "../revision.ts";
 import { isConnected } from "../transport/fetch_pack.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
@@ -130,7 +130,7 @@ function cutoffOf(
   // A log that has a section of its own keeps what that section does not mention. Stashes count as
   // having one.
   const section = [...cli.config.subsections("gc"), "refs/stash"].find((glob) =>
-    wildmatch(glob, name)
+    matchesGlob(glob, name)
   );
   const key = ["gc", section ?? [], setting].flat().join(".");
   const text = o.text(option) ?? cli.config.get(key) ?? (section && "never");

@@ -8,7 +8,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
 import { Exit } from "../verbs/context.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { type Form, performForm } from "./_forms.ts";
@@ -98,7 +98,7 @@ function list(cli: Cli, o: Options): void {
   const spell = (id: ObjectId) => hasTypes ? `${id} (${typeOf(cli, id)})` : id;
 
   const pairs = cli.repo.refs.list(PREFIX).map(({ name, id }) => [name.slice(PREFIX.length), id])
-    .filter(([original]) => wildmatch(o.rest[0] ?? "*", original!));
+    .filter(([original]) => matchesGlob(o.rest[0] ?? "*", original!));
   cli.out(joinLines(pairs.map((pair) => pair.slice(0, count).map(spell).join(" -> "))));
 }
 

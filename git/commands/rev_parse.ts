@@ -24,7 +24,7 @@ import { discoverRepository } from "../discovery.ts";
 import { abbreviate, refsCalled, spellOutBranch } from "../revision.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard } from "../wildmatch.ts";
+import { hasWildcard } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";
 import { timeArgument } from "./_revision_arguments.ts";

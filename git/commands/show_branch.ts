@@ -13,7 +13,7 @@ import { subjectOf } from "../pretty.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard, wildmatch } from "../wildmatch.ts";
+import { hasWildcard, matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 
@@ -43,7 +43,7 @@ function columnsOf(cli: Cli, o: Options): Branch[] {
   const refs = cli.repo.refs.list("refs/").filter(({ broken }) => !broken).map(({ name }) => name);
   const matching = (glob: ByteString) =>
     refs.filter((ref) =>
-      wildmatch(glob.replace(/^heads\//, ""), glob.startsWith("refs/") ? ref : prettyRef(ref))
+      matchesGlob(glob.replace(/^heads\//, ""), glob.startsWith("refs/") ? ref : prettyRef(ref))
     );
 
   const names = [...o.rest, ...impliedOperands(o, current ?? "HEAD")].flatMap((word) =>

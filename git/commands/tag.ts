@@ -8,7 +8,7 @@ import { columnLayout } from "../verbs/column_layout.ts";
 import { reportSignature } from "../verbs/signing.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { deleteTags, makeTag, type TagOptions } from "../verbs/tag.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
 import {
@@ -111,7 +111,7 @@ function shortName({ name }: RefRow): ByteString {
 function chosenTags(cli: Cli, o: Options): RefRow[] {
   const fold = o.flag("ignore-case");
   const isWanted = (ref: RefRow) =>
-    o.rest.length === 0 || o.rest.some((pattern) => wildmatch(pattern, shortName(ref), { fold }));
+    o.rest.length === 0 || o.rest.some((pattern) => matchesGlob(pattern, shortName(ref), { fold }));
   const rows = filterRows(
     cli,
     cli.repo.refs.list("refs/tags/").filter((ref) => !ref.broken && isWanted(ref)),

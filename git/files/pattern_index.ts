@@ -6,7 +6,7 @@
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { ByteString } from "../_bytes.ts";
-import { compileGlob, type Glob } from "../wildmatch.ts";
+import { compileGlob, type Glob } from "../glob.ts";
 import { directoriesAbove } from "../_files.ts";
 
 /** The key of the patterns that end in a wildcard. */

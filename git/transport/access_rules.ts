@@ -7,7 +7,7 @@ import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/s
 import { fromHex } from "../_bytes.ts";
 import { splitWords } from "../_program.ts";
 import { GitError } from "../errors.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { HostAccess } from "./host.ts";
 
 interface Rule {
@@ -79,7 +79,7 @@ export function accessRules(text: string): (access: HostAccess) => boolean | "ch
     const grants = (rule: Rule) =>
       (rule.write || !write) &&
       rule.patterns.some((pattern) =>
-        wildmatch(pattern, repository) || wildmatch(`${pattern}.git`, repository)
+        matchesGlob(pattern, repository) || matchesGlob(`${pattern}.git`, repository)
       );
     if (rules.some((rule) => (rule.name === "*" || own.includes(rule)) && grants(rule))) {
       return true;

@@ -8,7 +8,7 @@ import { listNotes, writeNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 import type { Context } from "./context.ts";
 
 /** Makes one note of the one that a commit has and the one that it gets. */
@@ -83,7 +83,7 @@ export function copyRewrittenNotes(
 
   const by = command === "amend" ? "git commit --amend" : "git notes copy";
   for (const { name, id } of refs.list("refs/notes/")) {
-    if (!patterns.some((pattern) => wildmatch(pattern, name))) continue;
+    if (!patterns.some((pattern) => matchesGlob(pattern, name))) continue;
     const notes = listNotes(objects, peelTo(objects, id, "tree"));
     let changed = false;
     for (const [from, to] of rewritten) {

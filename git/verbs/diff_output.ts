@@ -39,7 +39,7 @@ import { isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { quotePath } from "../quote.ts";
 import { readSubmodules, submoduleSetting } from "../submodules.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { matchesGlob } from "../glob.ts";
 
 /** How often an expression matches, one match behind the other. */
 function countMatches(pattern: PosixRegex, text: ByteString): number {
@@ -330,7 +330,7 @@ export class DiffOutput {
       ];
       const rank = ({ new: { path } }: DiffPair) =>
         patterns.findIndex((pattern) =>
-          [path, ...directoriesAbove(path)].some((one) => wildmatch(pattern, one))
+          [path, ...directoriesAbove(path)].some((one) => matchesGlob(pattern, one))
         );
       out.sort((a, b) => rank(a) - rank(b));
     }

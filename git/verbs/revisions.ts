@@ -13,7 +13,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { Pathspec, type PathspecSettings } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
-import { hasWildcard, wildmatch } from "../wildmatch.ts";
+import { hasWildcard, matchesGlob } from "../glob.ts";
 import { listWorktrees } from "../worktree_list.ts";
 
 const PATHSPEC_MAGIC = /^:(?:[/!^(:]|$)/;
@@ -234,8 +234,8 @@ function matchingRefs(
   }
 
   return refs.list(glob === undefined ? prefix : "refs/").filter(({ name, broken }) =>
-    !broken && (glob === undefined || wildmatch(glob, name)) &&
-    !excludes.some((one) => wildmatch(one, name) || wildmatch(prefix + one, name))
+    !broken && (glob === undefined || matchesGlob(glob, name)) &&
+    !excludes.some((one) => matchesGlob(one, name) || matchesGlob(prefix + one, name))
   );
 }
 

@@ -18,7 +18,7 @@ import {
 import type { NegotiationAlgorithm } from "../../transport/negotiator.ts";
 import { anonymousUrl, type Remote } from "../../transport/remote.ts";
 import { newShallowRoots } from "../../transport/shallow_roots.ts";
-import { hasWildcard } from "../../wildmatch.ts";
+import { hasWildcard } from "../../glob.ts";
 import { connect, protocolVersion, remoteMessages } from "../connect.ts";
 import { hasPromisor } from "../promisor.ts";
 import { parseRevs } from "../revisions.ts";

@@ -13,7 +13,7 @@ import { walkCommits } from "../../rev_list.ts";
 import { refsCalled } from "../../revision.ts";
 import { verifyObject } from "../signing.ts";
 import type { MergeRevisionsOptions } from "../merge.ts";
-import { wildmatch } from "../../wildmatch.ts";
+import { matchesGlob } from "../../glob.ts";
 import { type Context, die } from "../context.ts";
 
 /** Commits that a summary lists for each branch. */
@@ -134,7 +134,7 @@ function goesWithoutSaying({ config }: Context, branch: ByteString): boolean {
   const patterns = values.length === 0
     ? ["main", "master"]
     : values.slice(values.lastIndexOf("") + 1);
-  return patterns.some((pattern) => wildmatch(pattern, branch));
+  return patterns.some((pattern) => matchesGlob(pattern, branch));
 }
 
 /** The first line of a merge's message. */

@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { bytesWhere, POSIX_CLASSES } from "./_test_classes.ts";
-import { wildmatch } from "./wildmatch.ts";
+import { matchesGlob } from "./glob.ts";
 
-Deno.test("`wildmatch()` knows stars, double stars, classes and escapes", () => {
+Deno.test("`matchesGlob()` knows stars, double stars, classes and escapes", () => {
   for (
     const [pattern, text, plain, pathname] of [
       ["*.ts", "a.ts", true, true],
@@ -25,21 +25,25 @@ Deno.test("`wildmatch()` knows stars, double stars, classes and escapes", () => 
       ["*", "", true, true],
     ] as const
   ) {
-    assertEquals(wildmatch(pattern, text), plain, `${pattern} ${text}`);
-    assertEquals(wildmatch(pattern, text, { pathname: true }), pathname, `${pattern} ${text} path`);
+    assertEquals(matchesGlob(pattern, text), plain, `${pattern} ${text}`);
+    assertEquals(
+      matchesGlob(pattern, text, { pathname: true }),
+      pathname,
+      `${pattern} ${text} path`,
+    );
   }
-  assert(wildmatch("A*", "abc", { fold: true }));
-  assert(wildmatch("*.TS", "a.ts", { fold: true }));
+  assert(matchesGlob("A*", "abc", { fold: true }));
+  assert(matchesGlob("*.TS", "a.ts", { fold: true }));
 });
 
-Deno.test("`wildmatch()` knows the members of each class", () => {
+Deno.test("`matchesGlob()` knows the members of each class", () => {
   for (const [name, members] of Object.entries(POSIX_CLASSES)) {
-    const matched = bytesWhere((character) => wildmatch(`[[:${name}:]]`, character));
+    const matched = bytesWhere((character) => matchesGlob(`[[:${name}:]]`, character));
     assertEquals(matched, bytesWhere((character) => members.test(character)), name);
   }
 });
 
-Deno.test("`wildmatch()` reads escapes, ranges and broken classes in brackets", () => {
+Deno.test("`matchesGlob()` reads escapes, ranges and broken classes in brackets", () => {
   const cases: [pattern: string, fold: boolean, members: string][] = [
     ["[\\]a]", false, "]a"],
     ["[X-\\]]", false, "XYZ[\\]"],
@@ -56,7 +60,7 @@ Deno.test("`wildmatch()` reads escapes, ranges and broken classes in brackets", 
     ["[[:digit:]]", true, "0123456789"],
   ];
   for (const [pattern, fold, members] of cases) {
-    const matched = bytesWhere((character) => wildmatch(pattern, character, { fold }));
+    const matched = bytesWhere((character) => matchesGlob(pattern, character, { fold }));
     assertEquals(matched, members, pattern);
   }
 });
@@ -82,24 +86,24 @@ function slowly(pattern: string, text: string, p = 0, t = 0): boolean {
   return slowly(pattern, text, p + 1, t + 1);
 }
 
-Deno.test("`wildmatch()` agrees with trying everything", () => {
+Deno.test("`matchesGlob()` agrees with trying everything", () => {
   const random = randomIntegers(1);
   const word = (letters: string, length: number): string =>
     Array.from({ length: random(length) }, () => letters[random(letters.length)]).join("");
   for (let i = 0; i < 30_000; i++) {
     const pattern = word("ab/*?**", 10), text = word("aab/", 9);
     assertEquals(
-      wildmatch(pattern, text, { pathname: true }),
+      matchesGlob(pattern, text, { pathname: true }),
       slowly(pattern, text),
       `${pattern} on ${text}, number ${i}`,
     );
   }
 });
 
-Deno.test("`wildmatch()` takes no exponential time, no deep stack and no more than 1024 runs of stars", () => {
+Deno.test("`matchesGlob()` takes no exponential time, no deep stack and no more than 1024 runs of stars", () => {
   const text = "a".repeat(3000);
-  assertEquals(wildmatch(`${"*a".repeat(500)}b`, text), false);
-  assertEquals(wildmatch(`${"**/".repeat(500)}b`, "a/".repeat(1500), { pathname: true }), false);
-  assertEquals(wildmatch("*?".repeat(1024), text), true);
-  assertEquals(wildmatch("*?".repeat(100_000), "a".repeat(200_000)), false);
+  assertEquals(matchesGlob(`${"*a".repeat(500)}b`, text), false);
+  assertEquals(matchesGlob(`${"**/".repeat(500)}b`, "a/".repeat(1500), { pathname: true }), false);
+  assertEquals(matchesGlob("*?".repeat(1024), text), true);
+  assertEquals(matchesGlob("*?".repeat(100_000), "a".repeat(200_000)), false);
 });

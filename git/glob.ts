@@ -12,8 +12,8 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import type { ByteString } from "./_bytes.ts";
 
-/** Flags of {@linkcode wildmatch}. */
-export interface WildmatchFlags {
+/** Flags of {@linkcode matchesGlob}. */
+export interface GlobFlags {
   /** `*` and `?` do not match a slash, `**` does. Default false. */
   pathname?: boolean;
   /** Ignore the case of ASCII letters. Default false. */
@@ -54,7 +54,7 @@ const ANY_BYTE = new Uint8Array(256).fill(1);
 const TOKEN = /(?<stars>\*+)|(?<slash>\\?\/)|\\.|[^\\]/sy;
 
 /** Splits a pattern into tokens; `undefined` if it is malformed or has too many stars. */
-function tokenize(pattern: ByteString, flags: WildmatchFlags): Token[] | undefined {
+function tokenize(pattern: ByteString, flags: GlobFlags): Token[] | undefined {
   const { pathname = false, fold = false } = flags;
   const tokens: Token[] = [];
 
@@ -148,7 +148,7 @@ function pathGlob(tokens: readonly Token[], fold: boolean): Glob {
  * Compiles a pattern. The time of a match is bounded by the product of the two lengths. A pattern
  * that is malformed, or has more than 1024 runs of stars, matches nothing.
  */
-export function compileGlob(pattern: ByteString, flags: WildmatchFlags = {}): Glob {
+export function compileGlob(pattern: ByteString, flags: GlobFlags = {}): Glob {
   const tokens = tokenize(pattern, flags);
   if (tokens === undefined) return () => false;
   if (!flags.pathname) return nameGlob(tokens, flags.fold ?? false);
@@ -164,10 +164,10 @@ const MAX_COMPILED_BYTES = 65_536;
 let compiledBytes = 0;
 
 /** Whether `text` matches `pattern`. See {@linkcode compileGlob} for the limits. */
-export function wildmatch(
+export function matchesGlob(
   pattern: ByteString,
   text: ByteString,
-  flags: WildmatchFlags = {},
+  flags: GlobFlags = {},
 ): boolean {
   const variants = getOrInsert(compiled, pattern, () => {
     compiledBytes += pattern.length;
