@@ -39,7 +39,7 @@ export class Annotations {
   readonly #offsets = new Map<Message, number>();
   readonly #repairs = new Map<Message, Repair & { minMs: number; maxMs: number; count: number }>();
   /** Warnings of the storage, which have no place in the query. */
-  readonly plain = new Set<string>();
+  readonly plain: Set<string> = new Set();
 
   add(message: Message, at: Span): void {
     if (this.#offsets.size < MAX_KEPT) this.#offsets.set(message, at.start);
