@@ -1,6 +1,7 @@
 /** A server that starts empty beside data says so first, and why, and what to do. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { chmodSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { until } from "../../_internal/testing/until.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { describeUnusedData } from "../host/unused_data.ts";
 import { shellWord } from "../stack/program.ts";
@@ -189,8 +190,15 @@ Deno.test("both remedies for a folder that is gone work", async () => {
   const url = await machine.up(".");
   await countVisit(url);
   renameSync("rd", "rd.moved");
-  assertEquals((await machine.run(".", "up -d")).code, 1);
+  const refused = await machine.run(".", "up -d");
+  assertEquals(refused.code, 1);
+  // Once a server has missed its folder, it writes nothing more.
+  await until("a refused write", async () => {
+    const { stdout, stderr } = await machine.run(".", "exec db redis-cli SET probe 1");
+    return (stdout + stderr).includes("MISCONF");
+  });
   renameSync("rd.moved", "rd");
+  await machine.ok(".", /(?<=in either case run ".*)restart db[^"]*/.exec(refused.stderr)![0]);
   assertEquals(await countVisit(await machine.up(".")), 2);
 
   rmSync("rd", { recursive: true });

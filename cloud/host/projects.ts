@@ -420,8 +420,8 @@ export class Projects implements ProjectOperations {
       if (problem === undefined) return [];
       const { project, service } = container.spec;
       const restart = commandLine(`restart ${service} --project-name ${project}`);
-      return `${problem}. If you have moved it, move it back. Otherwise read what you still need ` +
-        `with a client, and then run "${restart}", which drops the data in memory`;
+      return `${problem}. If you have moved it, move it back. Read what you still need with a ` +
+        `client, and in either case run "${restart}", which drops the data in memory`;
     });
     if (problems.length > 0) throw new Error(problems.join("\n"));
   }
