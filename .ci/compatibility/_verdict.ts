@@ -39,8 +39,10 @@ export function judge({ part, files, output }: Run, corrections: readonly Correc
     tests.filter((name) => partOf(file, name) === part).map((name) => `${file}: ${name}`)
   );
   const broken = failures.filter((test) => !listed.includes(test));
-  const outdated = listed
-    .filter((test) => !failures.includes(test) && !lines.includes(`skipped: ${test}`));
+  // The name of a skipped test may end with the reason.
+  const isSkipped = (test: string): boolean =>
+    lines.some((line) => line === `skipped: ${test}` || line.startsWith(`skipped: ${test} (`));
+  const outdated = listed.filter((test) => !failures.includes(test) && !isSkipped(test));
 
   return {
     summary: `${part}: ${counts["passed"]} passed, ${broken.length} failed, ` +

@@ -101,4 +101,19 @@ export const CORRECTIONS: readonly Correction[] = [
     ],
     reason: "These pin a known difference from Redis, where we now give Redis' reply.",
   },
+  {
+    file: "cache/redis/server_test.ts",
+    tests: ["`RedisServer` answers the session of the transcript"],
+    reason: "INFO began with another product's name. That field is still there, further down.",
+  },
+  {
+    file: "cache/redis/real_redis_e2e_test.ts",
+    tests: [
+      "a dump with every type loads in redis-server with equal DEBUG DIGEST, and passes redis-check-rdb",
+      "DUMP of redis-server is read by RESTORE here, and the other way round",
+      "rdb/dumps: DEBUG DIGEST equals that of redis-server",
+    ],
+    reason: "A server of version 7.2 digested scores as 7.0 does. These fail beside Redis 7.0, " +
+      "which Debian 12 and Ubuntu 24.04 have.",
+  },
 ];
