@@ -236,7 +236,7 @@ Deno.test(
   },
 );
 
-const FULL_DISK = "a member with a full disk uses the others, and then its own again";
+const FULL_DISK = "a member with a full disk uses the others, and then its own again (soak)";
 
 Deno.test(
   { name: FULL_DISK, ignore: !IS_SOAK || !canMountSmallDisk() },
