@@ -139,7 +139,8 @@ class HeapGuard {
     const unnoticedBytes = expectedBytes - Math.max(this.limitBytes, this.#liveBytes);
     if (unnoticedBytes > heapBytes * OVERSHOOT_SHARE) return true;
 
-    return systemClock.monotonic() >= this.#collectAtMs;
+    // On a clock that stands still, a pause takes no time, and every call would collect.
+    return systemClock.monotonic() > this.#collectAtMs;
   }
 
   #collect(growthBytes: number): void {
