@@ -148,7 +148,10 @@ export class Connection implements Transport {
     const ms = timing.endBatch(start, stats.commands - before);
     this.#turnMs += ms;
     this.#turnEnd = start + ms;
-    if (this.#turnMs > TURN_MS && !this.client.paused) this.#giveWay();
+
+    // A blocked client runs nothing, and only a read shows that it has left and must get no element.
+    const isWaiting = this.client.paused || this.client.blocked !== null;
+    if (this.#turnMs > TURN_MS && !isWaiting) this.#giveWay();
   }
 
   /** Lets others have a turn before this client goes on. */
@@ -199,7 +202,7 @@ export class Connection implements Transport {
         }
         if (engine.activity?.isWatched) executeWatched(engine, engine.activity, client, args);
         else engine.dispatcher.execute(client, args);
-        if (--left === 0) {
+        if (--left === 0 && client.blocked === null) {
           left = CLOCK_INTERVAL;
           if (this.#turnMs + systemClock.monotonic() - start > TURN_MS) return this.#giveWay();
         }

@@ -1,8 +1,10 @@
 import { assertEquals } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { sleep } from "../../_internal/time.ts";
+import { turn } from "../../_internal/event_loop.ts";
+import { immediate, sleep, systemClock } from "../../_internal/time.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { RedisServer } from "./mod.ts";
 
@@ -36,6 +38,29 @@ Deno.test("a job does not go to a client that has left right after it blocked", 
   producer.destroy();
   await once(producer, "close");
   assertEquals(lengths, lengths.map(() => 1));
+});
+
+Deno.test("a job does not go to a client that has left after using up its turn", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  await using producer = await RedisClient.connect(server.url);
+  const worker = await greeted(server.port);
+  await turn();
+
+  // A busy machine: each batch of requests takes long, and so does each round of the event loop.
+  let nowMs = systemClock.monotonic();
+  using _slow = stub(systemClock, "monotonic", () => nowMs += 5);
+  worker.end("PING\r\nBLPOP q 0\r\n");
+  const closed = once(worker, "close");
+  await once(worker, "data");
+  for (let round = 0; round < 5; round++) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+    await new Promise<void>(immediate);
+  }
+
+  await producer.rpush("q", "job");
+  await closed;
+  assertEquals(await producer.llen("q"), 1);
+  await turn();
 });
 
 Deno.test("nobody sees an element that is owed to a client that has only just blocked", async () => {
