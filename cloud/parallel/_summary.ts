@@ -212,7 +212,7 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
   if (isParallel && crashes.length === 0 && !hasAsked) {
     lines.push("No worker used a service that we could fork.");
   }
-  lines.push(...listWaits(events, run));
+  if (run.hasFailed) lines.push(...listWaits(events, run));
   lines.push(...listWarnings(events, run), ...listReuseLines(events, run.isGlobalSetup));
   // Even one worker stops at another place than a runner that had all files in one process.
   if (run.hasFailed && mostWorkers(events) > 0 && eventsOf(events, "bail").length > 0) {
@@ -240,6 +240,8 @@ export function summarize(events: readonly RunEvent[], run: Circumstances): stri
     ...listUnfinished(events),
     ...isExplained ? [] : listFindings(events, run),
     `${workers}${forks}, ${seconds(run.elapsedMs)}`,
+    // Where a wait has failed nothing, it only explains the time.
+    ...isExplained || run.hasFailed ? [] : listWaits(events, run),
     ...hint === undefined ? [] : [hint],
   ];
   return [...new Set(lines)].map((line) => `groundwork: ${line}`);

@@ -195,7 +195,7 @@ Deno.test("a wait for a fork is named with its length, in place of the busy core
     )),
   ];
   const line = "2 workers waited up to 3.8 s for a fork of db while connecting";
-  assertStringIncludes(textOf(waits(3_800, 1_500)), line);
+  assertStringIncludes(textOf(waits(3_800, 1_500)), `${LAST_LINE}\ngroundwork: ${line}`);
   assertNotMatch(textOf(waits(3_800), { ...FAILED, idleShare: 0 }), /cores/);
   assertEquals(textOf(waits(300)), LAST_LINE);
   assertStringIncludes(textOf(waits(300), FAILED), "1 worker waited up to 0.3 s");
