@@ -112,26 +112,30 @@ Deno.test("our data in a folder that is mounted read-only is named, and comes ba
   assertEquals(await countVisit(await machine.up(".")), 2);
 });
 
-Deno.test("our data in a folder of another user is named, and comes back with the folder", {
-  ignore: readsAnyFolder(),
-}, async () => {
-  for (const [mode, reason] of [[0, "read state"], [0o500, "write to its data"]] as const) {
-    const file = `name: shop\n${redisWith("./state:/data", "")}`;
-    await using machine = await TestMachine.start(["shop"], { "compose.yaml": file });
-    await countVisit(await machine.up("."));
-    await machine.ok(".", "down");
-    {
-      using _ = withMode(machine.at("state"), mode);
-      const line = await firstLineOfUp(machine);
-      assertStringIncludes(line, `db starts empty, since you may not ${reason}`);
-      assertStringIncludes(line, `sudo chown -R $USER ${shellWord(machine.at("state"))}`);
+Deno.test(
+  "our data in a folder of another user is named, and comes back with the folder (not as root)",
+  {
+    ignore: readsAnyFolder(),
+  },
+  async () => {
+    for (const [mode, reason] of [[0, "read state"], [0o500, "write to its data"]] as const) {
+      const file = `name: shop\n${redisWith("./state:/data", "")}`;
+      await using machine = await TestMachine.start(["shop"], { "compose.yaml": file });
+      await countVisit(await machine.up("."));
+      await machine.ok(".", "down");
+      {
+        using _ = withMode(machine.at("state"), mode);
+        const line = await firstLineOfUp(machine);
+        assertStringIncludes(line, `db starts empty, since you may not ${reason}`);
+        assertStringIncludes(line, `sudo chown -R $USER ${shellWord(machine.at("state"))}`);
+      }
+      await machine.ok(".", "restart db");
+      assertEquals(await countVisit(await machine.up(".")), 2);
     }
-    await machine.ok(".", "restart db");
-    assertEquals(await countVisit(await machine.up(".")), 2);
-  }
-});
+  },
+);
 
-Deno.test("a command that may not read our own folder says how to get it back", {
+Deno.test("a command that may not read our own folder says how to get it back (not as root)", {
   ignore: readsAnyFolder(),
 }, async () => {
   using folder = enterFolder({ "compose.yaml": redisWith("data:/data"), ".groundwork/shop/a": "" });

@@ -5,7 +5,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { DEBIAN_FOLDER, learn } from "./examples/fashion_mnist.ts";
 
 const reason = !IS_SOAK
-  ? "it runs in soak"
+  ? "only `deno task soak` runs it"
   : !existsSync(DEBIAN_FOLDER) && "dataset-fashion-mnist is not installed";
 
 for (const [kind, goal] of [["dense", 0.88], ["convolutional", 0.9]]) {

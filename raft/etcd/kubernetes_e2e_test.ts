@@ -13,7 +13,7 @@ const obstacle = program === undefined
   ? "kube-apiserver is not in PATH"
   : IS_SOAK
   ? undefined
-  : "it is a soak test";
+  : "only `deno task soak` runs it";
 const MAPS = "/api/v1/namespaces/default/configmaps";
 const STREAMING_LIST = `${MAPS}?labelSelector=app%3Dtest&watch=1&sendInitialEvents=true` +
   "&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true";

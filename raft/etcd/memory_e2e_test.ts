@@ -11,7 +11,7 @@ const DATA_BYTES = 1e9;
 const MAX_RESIDENT_BYTES = 400e6;
 const etcdctl = findProgram("etcdctl");
 const obstacle = !IS_SOAK
-  ? "it is a soak test"
+  ? "only `deno task soak` runs it"
   : etcdctl === undefined || Deno.build.os !== "linux"
   ? "it needs etcdctl and Linux"
   : undefined;

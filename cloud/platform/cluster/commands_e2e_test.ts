@@ -95,7 +95,7 @@ Deno.test("init starts a node that other programs can use, and stop ends it", as
 });
 
 Deno.test({
-  name: "replicas outlive an upgrade and a kill, and come back from a backup",
+  name: "replicas outlive an upgrade and a kill, and come back from a backup (soak)",
   ignore: !IS_SOAK,
 }, async () => {
   await using work = workFolder();
@@ -136,7 +136,7 @@ Deno.test({
   assertEquals([name, greeting], ["shop-1", "hello"]);
 });
 
-Deno.test({ name: "init --nodes 3 starts the dead ones again", ignore: !IS_SOAK }, async () => {
+Deno.test("init --nodes 3 starts the dead ones again (soak)", { ignore: !IS_SOAK }, async () => {
   await using work = workFolder();
   const data = `${work.path}/three`;
   assertMatch(

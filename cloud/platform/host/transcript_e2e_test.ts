@@ -15,7 +15,7 @@ const LAYERS = resolve(
   SUITES,
   "../portability",
 );
-const ONLY_IN_SOAK = IS_SOAK ? undefined : "runs under GROUNDWORK_SOAK";
+const ONLY_IN_SOAK = IS_SOAK ? undefined : "only `deno task soak` runs it";
 
 function test(
   how: string,

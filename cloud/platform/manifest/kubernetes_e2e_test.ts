@@ -11,7 +11,7 @@ import { writeTree } from "./_test_projects.ts";
 import { CASES, exportOf, ODD_TEXTS } from "./_test_releases.ts";
 
 const obstacle = !IS_SOAK
-  ? "it is a soak test"
+  ? "only `deno task soak` runs it"
   : succeeds("kube-apiserver", "--version") && succeeds("kubectl", "version", "--client")
   ? undefined
   : "kube-apiserver or kubectl is not in PATH";

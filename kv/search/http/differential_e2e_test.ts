@@ -6,7 +6,9 @@ import { Client, open } from "./_test_client.ts";
 import { startOpenSearch } from "./_test_programs.ts";
 import { compareSearches, makeDocuments, MAPPINGS, OPENSEARCH_INDEX } from "./_test_random.ts";
 
-const obstacle = !IS_SOAK ? "runs in soak" : !findProgram("opensearch") && "needs opensearch";
+const obstacle = !IS_SOAK
+  ? "only `deno task soak` runs it"
+  : !findProgram("opensearch") && "needs opensearch";
 
 Deno.test(
   `10,000 random searches have OpenSearch's hits, scores and buckets${
