@@ -73,7 +73,7 @@ export class LockFile {
             "locked",
             `Cannot lock '${path}': '${path}.lock' exists\n` +
               "Another git process seems to be running in this repository, e.g. a slow hook.\n" +
-              "The lock is safe to delete once no such process is left.",
+              "If the lock stays when no such process is left, you can delete it.",
           );
         }
         if (error instanceof Deno.errors.PermissionDenied) {

@@ -91,6 +91,7 @@ Deno.test("`LockFile` is held by one, and gives up what it wrote unless committe
       using lock = LockFile.take(path);
       lock.write("new");
       const error = assertThrows(() => LockFile.take(path), GitError, ".lock' exists");
+      assertStringIncludes(error.message, "you can delete it.");
       assertEquals(error.code, "locked");
     }
     assertEquals(Deno.readTextFileSync(`${root}/x`), "old");
