@@ -21,7 +21,8 @@ function lacksRoom(folder: string, sizeBytes: number): boolean {
 /** Tells whether a line of a server's log is about a write for which its folder had no room. */
 export function showsFullDisk(line: string, folder: string): boolean {
   try {
-    return FAILURE.test(line) && (NO_SPACE.test(line) || lacksRoom(folder, 1));
+    // By the time that a line is read, the server may have freed a few blocks, as it does when it stops.
+    return FAILURE.test(line) && (NO_SPACE.test(line) || lacksRoom(folder, MEGABYTE));
   } catch {
     // The folder is gone.
     return false;

@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -18,6 +19,7 @@ import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { override } from "../testing/projects.ts";
 import { folderWith } from "../testing/_test_folder.ts";
+import { showsFullDisk } from "./_full_disk.ts";
 import { startDecoys } from "./_test_decoys.ts";
 import { testInNamespaces } from "./_test_namespaces.ts";
 import { PROGRAMS, rowsOf, startInstalled, valueOf } from "./_test_programs.ts";
@@ -222,6 +224,17 @@ testInNamespaces("An installed server is independent of its machine", async (t) 
       stderr,
       /end\ngroundwork: postgres has run out of space in \/run\/small\. .*TMPDIR/,
     );
+  });
+
+  await t.step("a disk is still full when a server's end has freed a few blocks", () => {
+    using _disk = mountEmpty("/run/small");
+    const line = "FATAL:  could not write init file";
+    writeFileSync("/run/small/postmaster.pid", "1");
+    assertEquals(showsFullDisk(line, "/run/small"), false);
+
+    using _ballast = fillDisk("/run/small");
+    rmSync("/run/small/postmaster.pid");
+    assertEquals(showsFullDisk(line, "/run/small"), true);
   });
 
   await t.step("a crash is named with the lines that tell its cause", async () => {
