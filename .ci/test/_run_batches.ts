@@ -17,8 +17,8 @@ export interface RunOptions {
   standIn?: string | undefined;
   /** Runs one batch at a time, and shows its output as it comes. Otherwise only a failure shows it. */
   isVerbose?: boolean;
-  /** Of a slow file, runs only the tests that are marked as quick. */
-  isQuick?: boolean;
+  /** Of a slow file, runs only the tests that are marked as quick, or only the others. */
+  share?: "quick" | "slow" | undefined;
 }
 
 export interface Results {
@@ -75,7 +75,7 @@ async function watch(child: Deno.ChildProcess, kind: Kind, batch: Batch): Promis
 
 async function runBatch(
   batch: Batch,
-  { kind, flags, standIn, isVerbose, isQuick }: RunOptions,
+  { kind, flags, standIn, isVerbose, share }: RunOptions,
 ): Promise<Results> {
   using scratch = temporaryFolder();
   using home = temporaryFolder();
@@ -96,7 +96,10 @@ async function runBatch(
     env: {
       ...fixedEnvironment(home.path),
       GROUNDWORK_SUITES: SUITES,
-      ...isQuick && { GROUNDWORK_QUICK_SHARE_OF: batch.files.filter(isSlow).join() },
+      ...share && {
+        GROUNDWORK_SHARE: share,
+        GROUNDWORK_SHARE_OF: batch.files.filter(isSlow).join(),
+      },
       ...standIn && { GROUNDWORK_STAND_IN: standIn },
       ...kind === "soak" ? { GROUNDWORK_SOAK: "1" } : { DENO_V8_FLAGS: SHORT_RUN_FLAGS.join() },
     },

@@ -78,11 +78,12 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
   const standIn = root && writeStandIn(folder.path, flag("runtime") ?? "node", root);
   const isVerbose = args.includes("--verbose") ||
     (targets.length === 1 && FILE_NAME.test(targets[0]!));
+  const share = isQuick ? "quick" : undefined;
 
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
     const batches = planTests(kind, shard ? filesOfShard(kind, files, shard) : files);
-    const results = await runBatches(batches, { kind, flags, standIn, isVerbose, isQuick });
+    const results = await runBatches(batches, { kind, flags, standIn, isVerbose, share });
     all.cases.push(...results.cases);
     all.timings.push(...results.timings);
   }

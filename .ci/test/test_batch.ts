@@ -29,7 +29,8 @@ const register = Deno.test;
 const stopwatch = new Stopwatch(join(scratch, "timings.jsonl"));
 const realDeno = Deno.execPath();
 const standIn = Deno.env.get("GROUNDWORK_STAND_IN");
-const slowFiles = Deno.env.get("GROUNDWORK_QUICK_SHARE_OF")?.split(",") ?? [];
+const wantsQuick = Deno.env.get("GROUNDWORK_SHARE") === "quick";
+const slowFiles = Deno.env.get("GROUNDWORK_SHARE_OF")?.split(",") ?? [];
 /** The specifiers that depend on where the importing file is. */
 const LOCAL_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")[@.][^"]*/g;
 
@@ -38,7 +39,7 @@ function urlOf(file: string): string {
 }
 
 function isWanted(file: string, name: string): boolean {
-  if (slowFiles.includes(file) && !name.includes(QUICK_MARK)) return false;
+  if (slowFiles.includes(file) && name.includes(QUICK_MARK) !== wantsQuick) return false;
   if (kind !== "unit" && kind !== "e2e") return true;
   return (E2E_FILE.test(file) || name.includes(E2E_MARK)) === (kind === "e2e");
 }

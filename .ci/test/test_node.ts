@@ -20,7 +20,7 @@ import { findNode, NODE_VERSIONS } from "../_programs.ts";
 import { addTests, compileTests } from "./_node_tree.ts";
 import { readConfig, ROOT } from "../_project.ts";
 import { NODE_FOLDER } from "../build/rewrite.ts";
-import { DEADLINES_MS, NEEDS_DENO_COMMENT } from "./_kinds.ts";
+import { DEADLINES_MS, NEEDS_DENO_COMMENT, QUICK_MARK } from "./_kinds.ts";
 import { expectedSeconds } from "./_durations.ts";
 import { groupByTime, isSlow, planTests, PROCESSES, selectFiles, testsAmong } from "./_plan.ts";
 import { runBatches } from "./_run_batches.ts";
@@ -172,15 +172,17 @@ async function runBriefly(
   return new Map([...results, ...await runAll(tree, later, chosen)]);
 }
 
-/** `deno task test` leaves out the slow files, so this runs what Node.js has not run of them. */
+/** `deno task test` has only the quick tests of slow files. This runs the others, unless Node.js has. */
 async function runRestOnDeno(results: Result[], std: string[]): Promise<Case[]> {
-  const skipped = results.filter(({ file, outcome }) => outcome === "skipped" && isSlow(file));
+  const skipped = results.filter(({ file, name, outcome }) =>
+    outcome === "skipped" && isSlow(file) && !name.includes(QUICK_MARK)
+  );
   const starts = skipped.map(({ file, name }) => `${file}: ${name === WHOLE_FILE ? "" : name}`);
   const filter = starts.map((start) => start.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("|");
   const batches = planTests("unit", [...new Set(skipped.map(({ file }) => file))].sort());
 
   const flags = [...std, `--filter=/^(?:${filter})/`];
-  const { cases } = await runBatches(batches, { kind: "unit", flags });
+  const { cases } = await runBatches(batches, { kind: "unit", flags, share: "slow" });
   for (const [index, start] of starts.entries()) {
     const hasResult = cases.some(({ file, name }) => `${file}: ${name}`.startsWith(start));
     if (!hasResult) cases.push({ ...skipped[index]!, outcome: "failed" });
