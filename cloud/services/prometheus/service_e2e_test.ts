@@ -125,7 +125,8 @@ scrape_configs: [{ job_name: shop, static_configs: [{ targets: ["127.0.0.1:${app
   const [, end] = />silenced<[^]*&lt;i&gt;[^]*name="end" value="([^"]+)"/.exec(silenced)!;
   assertMatch((await stack.post("silence", { end })).text, /data-tone="bad">firing</);
   assertStringIncludes(await stack.page("view=targets"), `127.0.0.1:${app.port}/metrics`);
-  assertStringIncludes((await stack.send("/graph?g0.expr=queue_length")).text, 'id="graph"');
+  const graph = await stack.send("/graph?g0.expr=last_over_time(queue_length[1h])");
+  assertStringIncludes(graph.text, 'id="graph"');
 });
 
 Deno.test("a backup of Prometheus keeps samples that are older than the default retention", async () => {
