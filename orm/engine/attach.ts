@@ -83,6 +83,7 @@ export async function attach(
     await session.query(`DROP FOREIGN TABLE IF EXISTS ${table};
       CREATE FOREIGN TABLE ${definition} SERVER host OPTIONS (source ${quoteLiteral(definition)})`);
   }
+  open.hasGuessedTypes = options.columns === undefined;
   cluster.sources.set(definition, open);
 }
 

@@ -96,11 +96,14 @@ export function createForeignTable(
   checkForeignOptions(node.foreign!);
   if (server === "host") return createTable(backend, node);
   const options = { ...given, filename: resolve(new AllowedFile(backend, given.filename!).name) };
-  const elements = node.elements.length > 0
-    ? node.elements
-    : formatOf(options).describe({ backend, options }).map(([name, type]) =>
-      parseWhole(`${quoteIdentifier(name)} ${type}`, tableElement)
-    );
-  if (elements.length === 0) throw new SqlError("22P04", `file "${given.filename}" has no columns`);
-  createTable(backend, { ...node, elements, foreign: { server, options } });
+  if (node.elements.length > 0) {
+    return createTable(backend, { ...node, foreign: { server, options } });
+  }
+
+  const guessed = formatOf(options).describe({ backend, options });
+  if (guessed.length === 0) throw new SqlError("22P04", `file "${given.filename}" has no columns`);
+  const elements = guessed.map(([name, type]) =>
+    parseWhole(`${quoteIdentifier(name)} ${type}`, tableElement)
+  );
+  createTable(backend, { ...node, elements, foreign: { server, options, guessed } });
 }

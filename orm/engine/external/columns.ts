@@ -1,8 +1,9 @@
 // The names and types of columns in data that has no SQL schema.
 import { SqlError } from "../sql_error.ts";
 
-/** The number of records that types are inferred from. */
 const SAMPLE_SIZE = 10_000;
+/** The length of a file's start that types are guessed from. Reading it holds up other sessions. */
+export const GUESSED_LENGTH: number = 64 * 2 ** 20;
 const WIDENINGS = [["bigint", "numeric"], ["bigint", "double precision"], ["date", "timestamp"]];
 
 export function sampleOf<T>(records: Iterable<T>, size = SAMPLE_SIZE): T[] {
@@ -18,9 +19,21 @@ export function commonType(types: Iterable<string | undefined>, otherwise: strin
   return WIDENINGS.find((pair) => known.every((type) => pair.includes(type)))?.[1] ?? otherwise;
 }
 
+/** Whether a guessed type holds a value of the type that was found. */
+export function holds(guessed: string, found: string | undefined): boolean {
+  return found === undefined || found === guessed || commonType([guessed, found], "") === guessed;
+}
+
+/** The error for a value that a column's guessed type would change. */
+export function misfit(value: string, guessed: string): SqlError {
+  return new SqlError("22P02", `"${value}" does not fit the column's guessed type ${guessed}`, {
+    hint: "Declare the columns and their types.",
+  });
+}
+
 /** The keys of some records in the order in which they appear, each with the type of its values. */
 export function describeRecords<T>(
-  records: Iterable<readonly [string, T]>[],
+  records: Iterable<Iterable<readonly [string, T]>>,
   typeOf: (value: T) => string | undefined,
 ): [string, string][] {
   const types = new Map<string, Set<string | undefined>>();
@@ -44,8 +57,16 @@ export function findName(names: readonly string[], name: string): number[] {
   return names.flatMap((one, index) => matches(one) ? index : []);
 }
 
-export function requireName(names: readonly string[], name: string, file: string): number {
-  const found = findName(names, name);
+/** The index of a column in a file. A name that is spelt differently counts, unless it is declared too. */
+export function requireName(
+  names: readonly string[],
+  name: string,
+  file: string,
+  declared: readonly { name: string }[],
+): number {
+  const found = findName(names, name).filter((index) =>
+    names[index] === name || !declared.some((column) => column.name === names[index])
+  );
   if (found.length === 1) return found[0]!;
   throw new SqlError(
     "HV005",

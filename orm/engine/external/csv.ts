@@ -1,10 +1,11 @@
 // CSV files as tables: the delimiter and the header are found, and columns are matched by name.
 import { isOn } from "../state/settings.ts";
-import { commonType, findName, requireName, sampleOf } from "./columns.ts";
+import { ColumnGuess } from "./column_guess.ts";
+import { findName, GUESSED_LENGTH, holds, misfit, requireName, sampleOf } from "./columns.ts";
 import { CsvReader, type CsvRecord } from "./csv_records.ts";
 import { badFile, linesOf } from "./lines.ts";
 import { type FileFormat, forcedFields, type Request, type Scan } from "./source.ts";
-import { missingOption, parseWritten, typeOfWritten } from "./written_values.ts";
+import { parseWritten, typeOfWritten } from "./written_values.ts";
 
 /** The comma is last because it also occurs in numbers and in prose. */
 const DELIMITERS = ["\t", ";", "|", ","];
@@ -45,6 +46,8 @@ class CsvFile {
   readonly options: Request["options"];
   readonly names: string[];
   readonly header: CsvRecord | undefined;
+  /** The number of records with nothing but delimiters that were left out so far. */
+  emptyRecords = 0;
   readonly #skip: number;
 
   constructor(readonly request: Pick<Request, "backend" | "options">, declared: string[]) {
@@ -69,7 +72,11 @@ class CsvFile {
     const width = this.names.length;
     for (const record of this.#all()) {
       const { line, cells } = record;
-      if (line <= (this.header?.line ?? 0) || (width > 1 && !cells.some(isFilled))) continue;
+      if (line <= (this.header?.line ?? 0)) continue;
+      if (width > 1 && !cells.some(isFilled) && !(record.hasQuotes && cells.length === width)) {
+        if (cells.length > 1) this.emptyRecords++;
+        continue;
+      }
       if (cells.length < width || cells.findLastIndex(isFilled) >= width) {
         throw badFile(
           this.options.filename!,
@@ -86,6 +93,20 @@ class CsvFile {
     const dialect = { filename, delimiter, quote, escape, null: this.options.null ?? "" };
     return new CsvReader(linesOf(this.request), dialect).records(this.#skip);
   }
+}
+
+function guessColumns(file: CsvFile): ColumnGuess[] {
+  const guesses = file.names.map(() => new ColumnGuess(file.options));
+  let length = 0;
+  for (const { cells } of file.records()) {
+    for (const [index, guess] of guesses.entries()) {
+      const cell = cells[index] ?? "";
+      guess.add(cell);
+      length += cell.length + 1;
+    }
+    if (length > GUESSED_LENGTH) break;
+  }
+  return guesses;
 }
 
 export const csv: FileFormat = {
@@ -107,13 +128,17 @@ export const csv: FileFormat = {
     if (header && header.line > 1 && !options.skip) {
       request.backend.notice("NOTICE", "00000", `taking line ${header.line} as the header`);
     }
-    const sample = sampleOf(file.records());
+
+    const guesses = guessColumns(file);
+    if (file.emptyRecords > 0) {
+      const rows = file.emptyRecords === 1 ? "1 row" : `${file.emptyRecords} rows`;
+      request.backend.notice("NOTICE", "00000", `leaving out ${rows} without values`);
+    }
+
     return names.flatMap((name, i) => {
-      const types = sample.map(({ cells }) => typeOfWritten(cells[i] ?? "", options));
-      const isUnused = header && !isFilled(header.cells[i]!) && !types.some(Boolean);
-      const type = commonType(types, "text");
-      const option = type === "text" &&
-        missingOption(sample.map(({ cells }) => cells[i] ?? ""), options);
+      const type = guesses[i]!.type();
+      const isUnused = header && !isFilled(header.cells[i]!) && type === undefined;
+      const option = guesses[i]!.missingOption();
       if (option) {
         request.backend.notice("NOTICE", "00000", `taking column "${name}" as text`, {
           hint: `Add the option ${option} to read it as ${
@@ -121,13 +146,15 @@ export const csv: FileFormat = {
           }.`,
         });
       }
-      return isUnused ? [] : [[name, type]];
+      return isUnused ? [] : [[name, type ?? "text"]];
     });
   },
   scan(request): Scan<CsvRecord> {
     const { declared, fields } = request;
     const file = new CsvFile(request, declared.map(({ name }) => name));
-    const all = declared.map(({ name }) => requireName(file.names, name, file.options.filename!));
+    const all = declared.map(({ name }) =>
+      requireName(file.names, name, file.options.filename!, declared)
+    );
     const indexes = fields.map((field) => all[declared.indexOf(field)]!);
     // Blanks are data, unless the header shows that one follows each delimiter.
     const isSpaced = file.header?.cells.slice(1).every((cell) => cell?.startsWith(" "));
@@ -143,8 +170,14 @@ export const csv: FileFormat = {
     const settled = { ...request, options: file.options };
     return {
       records: file.records(),
-      value: ({ cells }, i) =>
-        parseWritten(settled, fields[i]!, forced(text(cells, indexes[i]!), i)),
+      value({ cells }, i) {
+        const cell = forced(text(cells, indexes[i]!), i);
+        const guessed = request.guessed[i] ?? "text";
+        if (guessed !== "text" && cell && !holds(guessed, typeOfWritten(cell, file.options))) {
+          throw misfit(cell, guessed);
+        }
+        return parseWritten(settled, fields[i]!, cell);
+      },
       locate: ({ line }) => `line ${line}`,
     };
   },

@@ -13,6 +13,8 @@ export interface CsvRecord {
   /** The number of its first line. */
   line: number;
   cells: (string | null)[];
+  /** Whether any cell is in quotes. */
+  hasQuotes: boolean;
 }
 
 export class CsvReader {
@@ -26,8 +28,10 @@ export class CsvReader {
   *records(skip: number): Generator<CsvRecord> {
     while (this.#nextLine()) {
       if (this.#line <= skip) continue;
-      const record: CsvRecord = { line: this.#line, cells: [] };
-      do record.cells.push(this.#cell()); while (this.#text[this.#at++] === this.dialect.delimiter);
+      const record: CsvRecord = { line: this.#line, cells: [], hasQuotes: false };
+      do record.cells.push(this.#cell(record)); while (
+        this.#text[this.#at++] === this.dialect.delimiter
+      );
       yield record;
     }
   }
@@ -40,12 +44,13 @@ export class CsvReader {
     return !done;
   }
 
-  #cell(): string | null {
+  #cell(record: CsvRecord): string | null {
     const { quote, filename } = this.dialect;
     const start = this.#at;
     const plain = this.#unquoted();
     if (plain.trimStart()[0] !== quote) return plain === this.dialect.null ? null : plain;
     this.#at = start + plain.indexOf(quote) + 1;
+    record.hasQuotes = true;
     const quoted = this.#quoted();
     if (this.#unquoted().trim() === "") return quoted;
     throw badFile(

@@ -1,7 +1,7 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
-import { SqlError } from "../mod.ts";
+import { Engine, SqlError } from "../mod.ts";
 import { engineWithFiles } from "./_test_files.ts";
 
 const CSV =
@@ -147,4 +147,50 @@ Deno.test("a CSV column that is text for lack of an option gets a notice", async
     ['taking column "price" as text', "Add the option decimal to read it as numbers."],
     ['taking column "day" as text', "Add the option dateorder to read it as dates."],
   ]);
+});
+
+/** More records than a sample of a file's start would have. */
+const MANY = 10_001;
+
+Deno.test("a guessed type holds the values of a file's last line too", async () => {
+  await using files = await engineWithFiles();
+  const db = await files.load("a.csv", `id,zip\n${"1,12345\n".repeat(MANY)}2.5,01234\n`);
+  assertEquals(await valuesOf(db, "select * from t where id > 1"), ["2.5", "01234"]);
+
+  await files.load("a.jsonl", `${'{"zip":12345}\n'.repeat(MANY)}{"zip":"01234","late":true}\n`);
+  assertEquals(await valuesOf(db, "select zip from t where late"), ["01234"]);
+});
+
+Deno.test("a guessed type refuses, with the line, a new value that it would change", async () => {
+  await using files = await engineWithFiles();
+  const changes = [
+    ["a.csv", "zip\n12345\n", "01234", 3],
+    ["a.csv", "phone\n12345\n", "+4912345", 3],
+    ["a.csv", "day\n2024-01-02\n", "2024-01-02 03:04:05", 3],
+    ["a.csv", "at\n2024-01-02 03:04\n", "2024-01-02 03:04+02", 3],
+    ["a.jsonl", '{"zip":12345}\n', '{"zip":"01234"}', 2],
+  ] as const;
+  for (const [name, content, added, line] of changes) {
+    const db = await files.load(name, content);
+    await Deno.writeTextFile(`${files.folder}/${name}`, content + added);
+    const error = await assertRejects(() => db.query("table t"), SqlError, "does not fit");
+    assertMatch(error.fields.where!, new RegExp(`line ${line},`));
+  }
+
+  const db = await files.load("a.csv", "zip\n01234\n", "zip int");
+  assertEquals(await valuesOf(db, "table t"), [1234]);
+});
+
+Deno.test("a type that was guessed from attached objects refuses a value that it would change", async () => {
+  await using db = await Engine.open();
+  for (const [early, late] of [[12345, "01234"], [0.5, 2n ** 62n + 1n]]) {
+    await db.attach("t", [...Array(MANY).fill({ n: early }), { n: late }]);
+    await assertRejects(() => db.query("select max(n) from t"), SqlError, "does not fit");
+  }
+});
+
+Deno.test("a field does not fill a column of a similar name beside its own", async () => {
+  await using files = await engineWithFiles();
+  const db = await files.load("a.csv", "userid\n1\n", "user_id int, userid int");
+  await assertRejects(() => db.query("table t"), SqlError, 'no column "user_id"');
 });

@@ -4,7 +4,7 @@ import { baseType } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import { type JsonBuilder, JsonParser } from "../types/json_parser.ts";
 import * as t from "../types/mod.ts";
-import { describeRecords, findName, sampleOf } from "./columns.ts";
+import { describeRecords, findName, GUESSED_LENGTH, holds, misfit } from "./columns.ts";
 import { badFile, linesOf } from "./lines.ts";
 import type { FileFormat, Request, Scan } from "./source.ts";
 import { parseWritten, typeOfWritten } from "./written_values.ts";
@@ -48,6 +48,18 @@ function* recordsOf(request: Pick<Request, "backend" | "options">): Generator<Js
   }
 }
 
+/** The members of the records that types are guessed from. */
+function* firstMembers(
+  request: Pick<Request, "backend" | "options">,
+): Generator<Map<string, Json>> {
+  let length = 0;
+  for (const { members } of recordsOf(request)) {
+    yield members;
+    for (const [name, { source }] of members) length += name.length + source.length;
+    if (length > GUESSED_LENGTH) return;
+  }
+}
+
 function typeOf({ source, text, items, members }: Json): string | undefined {
   if (source === "null") return undefined;
   if (items || members) return "jsonb";
@@ -80,13 +92,17 @@ function member({ declared }: Request, { members }: JsonRecord, name: string): J
 export const jsonl: FileFormat = {
   extensions: [".jsonl", ".ndjson"],
   options: ["encoding", "decimal", "dateorder"],
-  describe: (request) =>
-    describeRecords(sampleOf(recordsOf(request)).map(({ members }) => members), typeOf),
+  describe: (request) => describeRecords(firstMembers(request), typeOf),
   scan: (request): Scan<JsonRecord> => ({
     records: recordsOf(request),
     value(record, index) {
       const field = request.fields[index]!;
-      return valueOf(request, field, member(request, record, field.name));
+      const json = member(request, record, field.name);
+      const guessed = request.guessed[index] ?? "text";
+      if (json && guessed !== "text" && guessed !== "jsonb" && !holds(guessed, typeOf(json))) {
+        throw misfit(json.text ?? json.source, guessed);
+      }
+      return valueOf(request, field, json);
     },
     locate: ({ line }) => `line ${line}`,
   }),

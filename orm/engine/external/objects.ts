@@ -5,14 +5,18 @@ import { baseType } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { TableScan } from "../table_source.ts";
 import * as t from "../types/mod.ts";
-import { describeRecords, sampleOf } from "./columns.ts";
+import { describeRecords, misfit, sampleOf } from "./columns.ts";
 import type { ExternalContext } from "./context.ts";
 import { fromJs, toJs } from "./js_values.ts";
 import type { Request, Scan } from "./source.ts";
 
 export type Objects = Iterable<object> | AsyncIterable<object>;
 /** The source of an attached table. */
-export type OpenObjects = (request: Request, signal: AbortSignal) => Objects | Promise<Objects>;
+export interface OpenObjects {
+  (request: Request, signal: AbortSignal): Objects | Promise<Objects>;
+  /** Whether the types of the columns were guessed from the first objects. */
+  hasGuessedTypes?: boolean;
+}
 
 const TYPES: Record<string, string> = {
   string: "text",
@@ -84,6 +88,19 @@ export function tableScanOf({ backend, fields, filters }: Request, signal: Abort
   };
 }
 
+/** Refuses a text or a `bigint` that would lose digits in a column of numbers. */
+function checkDigits(
+  backend: ExternalContext,
+  { type }: t.Field,
+  given: unknown,
+  read: t.Value,
+): void {
+  if (type.category !== "N" || (typeof given !== "string" && typeof given !== "bigint")) return;
+  if (String(toJs(backend, type, read)) !== String(given)) {
+    throw misfit(String(given), type.sqlName);
+  }
+}
+
 async function* awaited(objects: Promise<Objects>): AsyncGenerator<object> {
   yield* await objects;
 }
@@ -100,6 +117,11 @@ export function scanObjects(request: Request, signal: AbortSignal): Scan<object>
   if (objects instanceof Promise) objects.catch(() => {});
   return {
     records: objects instanceof Promise ? awaited(objects) : objects,
-    value: (object, i) => fromHost(backend, fields[i]!, property(object, fields[i]!.name)),
+    value(object, i) {
+      const given = property(object, fields[i]!.name);
+      const read = fromHost(backend, fields[i]!, given);
+      if (open.hasGuessedTypes) checkDigits(backend, fields[i]!, given, read);
+      return read;
+    },
   };
 }

@@ -2,7 +2,7 @@
 import { liveColumns, type Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { Type, Value } from "../types/mod.ts";
+import type { Field, Type, Value } from "../types/mod.ts";
 import type { ExternalContext } from "./context.ts";
 import { formatOf } from "./formats.ts";
 import { hostError, scanObjects } from "./objects.ts";
@@ -17,6 +17,12 @@ export interface PushedFilter {
   operator: Operator;
   value: Value;
   type: Type;
+}
+
+/** The type that was guessed for a column, unless the column has had its type changed since. */
+function guessedType({ foreign }: Table, { name, type }: Field): string | undefined {
+  const guessed = foreign!.guessed?.find(([column]) => column === name)?.[1];
+  return guessed === type.name || guessed === type.sqlName ? guessed : undefined;
 }
 
 class ForeignScan {
@@ -46,6 +52,7 @@ class ForeignScan {
       declared: live.map((i) => fields[i]!),
       fields: this.#columns.map((i) => fields[i]!),
       fieldOptions: this.#columns.map((i) => table.columns[i]!.foreignOptions),
+      guessed: this.#columns.map((i) => guessedType(table, fields[i]!)),
       filters: usable.map(({ column, operator, value }) => ({
         field: fields[column]!,
         operator,

@@ -30,6 +30,8 @@ export interface Request {
   fields: readonly Field[];
   /** The OPTIONS of each of `fields`. */
   fieldOptions?: readonly (Readonly<Record<string, string>> | undefined)[];
+  /** For each of `fields`, its type if that was guessed from a file's values. */
+  guessed: readonly (string | undefined)[];
   /** A source may leave out the records that fail one. */
   filters: readonly Filter[];
 }

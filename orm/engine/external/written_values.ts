@@ -16,9 +16,16 @@ const PATTERNS: [string, RegExp][] = [
   ["bigint", /^-?(?:0|[1-9]\d{0,17})$/],
   ["numeric", /^-?(?:0|[1-9]\d*)(?:\.\d+(?:e[+-]?\d{1,3})?|e[+-]\d{1,3})?$/i],
   ["date", /^\d{4}([-/])\d\d?\1\d\d?$/],
-  ["timestamp", /^\d{4}-\d\d?-\d\d?[T ]\d\d?:\d\d(?::\d\d(?:\.\d+)?)?$/],
-  ["timestamptz", /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)$/],
+  // A timestamp has microseconds.
+  ["timestamp", /^\d{4}-\d\d?-\d\d?[T ]\d\d?:\d\d(?::\d\d(?:\.\d{1,6}0*)?)?$/],
+  [
+    "timestamptz",
+    /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,6}0*)?)?(?:Z|[+-]\d\d(?::?\d\d)?)$/,
+  ],
 ];
+const MOMENT_PARTS = /^(\d+)\D(\d+)\D(\d+)(?:[T ](\d+):(\d+)(?::(\d+))?)?/;
+/** The calendar repeats after so many years. */
+const CALENDAR_CYCLE = 400;
 
 function ambiguous(text: string, hint: string): SqlError {
   return new SqlError("22P02", `"${text}" can be read in more than one way`, { hint });
@@ -56,23 +63,42 @@ function plainDate(text: string, { dateorder }: Request["options"]): string {
   return (dateorder === "dmy" ? [year, second, first] : [year, first, second]).join("-") + time;
 }
 
+/** Whether a date and its time exist. A type would refuse 30 February, and move 24:00 to the next day. */
+function isInCalendar(text: string): boolean {
+  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = MOMENT_PARTS.exec(text)!
+    .slice(1).map((digits) => Number(digits ?? 0));
+  const date = new Date(Date.UTC(year + CALENDAR_CYCLE, month - 1, day));
+  return year > 0 && date.getUTCMonth() === month - 1 && hour < 24 && minute < 60 && second < 60;
+}
+
 /** The narrowest type of a text. Leading zeros make it text, as in a postal code. */
 export function typeOfWritten(text: string, options: Request["options"]): string | undefined {
   if ((text = text.trim()) === "") return undefined;
   if (options.dateorder) text = plainDate(text, options);
   if (options.decimal || options.delimiter === ";") text = plainNumber(text, options);
-  return PATTERNS.find(([, pattern]) => pattern.test(text))?.[0] ?? "text";
+
+  const type = PATTERNS.find(([, pattern]) => pattern.test(text))?.[0] ?? "text";
+  const isMoment = type === "date" || type.startsWith("timestamp");
+  return isMoment && !isInCalendar(text) ? "text" : type;
 }
 
 const READINGS = [["decimal", "."], ["decimal", ","], ["dateorder", "dmy"]] as const;
 
 /** The missing option, if any, with which all these texts would be numbers or dates. */
 export function missingOption(texts: string[], options: Request["options"]): string | undefined {
-  return READINGS.find(([name, value]) => {
-    const amended = { ...options, [name]: value };
-    return !options[name] && texts.every((text) => typeOfWritten(text, amended) !== "text") &&
-      commonType(texts.map((text) => typeOfWritten(text, amended)), "text") !== "text";
-  })?.[0];
+  const isText = (given: Request["options"]): boolean => {
+    try {
+      return texts.some((text) => typeOfWritten(text, given) === "text") ||
+        commonType(texts.map((text) => typeOfWritten(text, given)), "text") === "text";
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      return true;
+    }
+  };
+
+  if (!isText(options)) return undefined;
+  return READINGS.find(([name, value]) => !options[name] && !isText({ ...options, [name]: value }))
+    ?.[0];
 }
 
 export function parseWritten(

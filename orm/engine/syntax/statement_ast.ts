@@ -517,6 +517,8 @@ export interface Foreign {
   options: Record<string, string>;
   /** The OID of the user's server, and the options as written, from which the two above derive. */
   declared?: { server: number; options: Record<string, string> };
+  /** The columns that were taken from the file, with their types. */
+  guessed?: [name: string, type: string][];
 }
 
 export type ColumnStorage = "plain" | "external" | "extended" | "main";

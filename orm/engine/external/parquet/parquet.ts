@@ -54,8 +54,11 @@ class ParquetFile {
   readonly columns: SchemaNode[];
   readonly #file: AllowedFile;
   readonly #groups: Struct[];
+  readonly #declared: readonly t.Field[];
 
-  constructor({ backend, options }: Pick<Request, "backend" | "options">) {
+  constructor(request: Pick<Request, "backend" | "options"> & Partial<Request>) {
+    const { backend, options, declared = [] } = request;
+    this.#declared = declared;
     this.#file = new AllowedFile(backend, options.filename!);
     const footer = readFooter(this.#file);
     this.columns = readSchema(footer.list(FILE.schema));
@@ -63,7 +66,8 @@ class ParquetFile {
   }
 
   column({ name }: t.Field): SchemaNode {
-    return this.columns[requireName(this.columns.map((one) => one.name), name, this.#file.name)]!;
+    const names = this.columns.map((column) => column.name);
+    return this.columns[requireName(names, name, this.#file.name, this.#declared)]!;
   }
 
   *rows(columns: SchemaNode[], filters: readonly Filter[]): Generator<Row> {
