@@ -2,6 +2,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "@std/path";
+import {
+  type CsvField,
+  HELD_CHECK,
+  type ImportColumn,
+  planColumns,
+  SQLITE_TYPES,
+  type Survey,
+} from "./_import_columns.ts";
 import { type DatabaseView, quoteName, type Rows, type Structure } from "./database_view.ts";
 import { cellOf, tableTemplate } from "./grid.ts";
 
@@ -9,11 +17,13 @@ import { cellOf, tableTemplate } from "./grid.ts";
 const ENGINE = new URL("../../orm/engine/mod.ts", import.meta.url);
 const PREVIEW_ROWS = 10;
 const BATCH_ROWS = 500;
+const REFUSED_FOR_SQLITE = new RegExp(`^value for domain .*"${HELD_CHECK}"`);
 export const MAX_UPLOAD_BYTES: number = 64 * 2 ** 20;
 
 /** The options of a foreign table that the user may choose: each with its label, and its values with theirs. */
 const OPTIONS: Readonly<Record<string, [string, Readonly<Record<string, string>>]>> = {
   delimiter: ["Delimiter", { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar" }],
+  header: ["Header", { false: "None" }],
   decimal: ["Decimal mark", { ".": "Point: 1,234.5", ",": "Comma: 1.234,5" }],
   dateorder: ["Dates", { dmy: "Day first", mdy: "Month first" }],
   encoding: ["Encoding", {
@@ -52,23 +62,17 @@ export interface Target {
 }
 
 interface CsvTable extends AsyncDisposable {
-  readonly columns: readonly { name: string; type: string }[];
+  readonly columns: readonly ImportColumn[];
   readonly notes: readonly string[];
   fetch(count: number): Promise<Rows>;
 }
 
-const plainName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, "");
-
-/** Returns the type as which a field is read for a column that exists. */
-function typeFor(column: string, detected: string): string {
-  if (/^(?:small|big|tiny)?int(?:eger|\d)?$/i.test(column)) return "bigint";
-  if (/^(?:numeric|decimal|real|double|float)[^[]*$/i.test(column)) return "numeric";
-  if (/^date$/i.test(column)) return "date";
-  if (!/^(?:timestamp|datetime)[^[]*$/i.test(column)) return "text";
-  return detected === "timestamptz" ? detected : "timestamp";
-}
-
-async function openCsv(upload: Upload, form: FormData, target: Target): Promise<CsvTable> {
+async function openCsv(
+  dialect: DatabaseView["dialect"],
+  upload: Upload,
+  form: FormData,
+  { structure }: Target,
+): Promise<CsvTable> {
   await using parts = new AsyncDisposableStack();
   const folder = mkdtempSync(join(tmpdir(), "groundwork-"));
   parts.defer(() => rmSync(folder, { recursive: true }));
@@ -83,27 +87,34 @@ async function openCsv(upload: Upload, form: FormData, target: Target): Promise<
   const chosen = Object.keys(OPTIONS).map((name) => [name, String(form.get(name) ?? "")] as const);
   const options = [["filename", filename] as const, ...chosen].filter(([, value]) => value)
     .map(([name, value]) => `${name} '${value.replaceAll("'", "''")}'`);
-  const create = (name: string, columns: readonly string[]): Promise<unknown> =>
-    session.query(`CREATE FOREIGN TABLE ${name} (${columns}) SERVER files OPTIONS (${options})`);
+  const create = (table: string, fields: readonly CsvField[]): Promise<unknown> => {
+    const columns = fields.map(({ name, type }) => `${quoteName(name)} ${type}`);
+    return session.query(
+      `CREATE FOREIGN TABLE ${table} (${columns}) SERVER files OPTIONS (${options})`,
+    );
+  };
+  const survey: Survey = async (reading, conditions) => {
+    if (conditions.length === 0) return [];
+    const list = conditions.map((condition) => `bool_and(${condition}) IS NOT FALSE`);
+    const { rows } = await session.query<{ answers: boolean[] }>(
+      `SELECT ARRAY[${list}] AS answers FROM ${reading}`,
+    );
+    return rows[0]!.answers;
+  };
+
+  await session.query(`SET TimeZone = 'UTC'; ${dialect === "sqlite" ? SQLITE_TYPES : ""}`);
   await create("detected", []);
-  const { rows: detected } = await session.query<{ name: string; type: string }>(
+  const { rows: fields } = await session.query<CsvField>(
     `SELECT attname AS name, replace(typname::text, 'int8', 'bigint') AS type
      FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
      WHERE attrelid = 'detected'::regclass AND attnum > 0 ORDER BY attnum`,
   );
-  const columns = detected.flatMap(({ name, type }) => {
-    if (target.structure === undefined) return { name, field: name, type };
-    const own = target.structure.columns.find((column) =>
-      plainName(column.name) === plainName(name)
-    );
-    if (own && !own.isGenerated) {
-      return { name: own.name, field: name, type: typeFor(own.type, type) };
-    }
-    notes.push(`The table has no column to take "${name}", which is left out.`);
-    return [];
-  });
-  if (columns.length === 0) throw new Error("The file and the table have no column in common.");
-  await create("file", columns.map(({ field, type }) => `${quoteName(field)} ${type}`));
+  await create("texts", fields.map(({ name }) => ({ name, type: "text" })));
+
+  const hasHeader = form.get("header") !== "false";
+  const columns = await planColumns({ dialect, structure, fields, hasHeader }, survey, notes);
+  const types = new Map(columns.map(({ field, type }) => [field, type]));
+  await create("file", fields.map(({ name }) => ({ name, type: types.get(name) ?? "text" })));
   const list = columns.map(({ field }) => `${quoteName(field)}::text`);
   await session.query("BEGIN");
   await session.query(`DECLARE rows NO SCROLL CURSOR FOR SELECT ${list} FROM file`);
@@ -119,12 +130,39 @@ async function openCsv(upload: Upload, form: FormData, target: Target): Promise<
 
 /** Rewrites the engine's advice on options as advice on this form. */
 function inWords(text: string): string {
-  return text.replace(/(?:\bfile )?"[^"]*upload\.csv"/g, "the file")
+  return text.replace(
+    REFUSED_FOR_SQLITE,
+    "SQLite would round a number or drop its first characters",
+  )
+    .replace(/(?:\bfile )?"[^"]*upload\.csv"/g, "the file")
     .replace(
       /(?:Add the option|add an option such as) (\w+)(?: '[^']*'(?: or \w+ '[^']*')?)?/,
       (all, name) => Object.hasOwn(OPTIONS, name) ? `Choose "${OPTIONS[name]![0]}"` : all,
     )
     .replace(/^\w/, (first) => first.toUpperCase());
+}
+
+function literalOf(view: DatabaseView, { write }: ImportColumn, text: unknown): string {
+  if (text === null) return "NULL";
+  return write?.(String(text)) ?? view.literal(String(text));
+}
+
+/** Moves the sequence of each serial that was filled past the table's values. SQLite needs no such step. */
+function* advancesOf(view: DatabaseView, csv: CsvTable, target: Target): Generator<string> {
+  for (const column of target.structure?.columns ?? []) {
+    const isFilled = csv.columns.some(({ name, type }) =>
+      name === column.name && type === "bigint"
+    );
+    const literal = /^nextval\(('.*')::regclass\)$/s.exec(column.default)?.[1];
+    if (!isFilled || !(literal || column.default.endsWith(" as identity"))) continue;
+
+    const sequence = literal ??
+      `pg_get_serial_sequence(${view.literal(target.sql)}, ${view.literal(column.name)})`;
+    yield `SELECT setval(seqrelid, top)
+      FROM pg_sequence, (SELECT max(${quoteName(column.name)}) AS top FROM ${target.sql}) AS filled
+      WHERE seqrelid = ${sequence}::regclass AND seqincrement > 0
+        AND top BETWEEN coalesce(pg_sequence_last_value(seqrelid), seqstart) AND seqmax`;
+  }
 }
 
 async function* statementsOf(
@@ -136,15 +174,17 @@ async function* statementsOf(
   const names = csv.columns.map(({ name }) => quoteName(name));
   if (target.structure === undefined) {
     yield `CREATE TABLE ${target.sql} (${
-      names.map((name, at) => `${name} ${csv.columns[at]!.type}`).join(", ")
+      names.map((name, at) => `${name} ${csv.columns[at]!.declared}`).join(", ")
     })`;
   }
   for (let rows; (rows = await csv.fetch(BATCH_ROWS)).length > 0; total.rows += rows.length) {
     const values = rows.map((row) =>
-      `(${row.map((text) => text === null ? "NULL" : view.literal(String(text)))})`
+      `(${row.map((text, at) => literalOf(view, csv.columns[at]!, text))})`
     );
     yield `INSERT INTO ${target.sql} (${names}) VALUES ${values}`;
   }
+
+  if (view.dialect === "postgres") yield* advancesOf(view, csv, target);
 }
 
 /** Imports the file, whole or not at all, and returns the number of rows; or returns the data of the preview. */
@@ -163,19 +203,19 @@ export async function importOrPreview(
   }));
   const frame = { token: upload.token, name: upload.name, options };
   try {
-    await using csv = await openCsv(upload, form, target);
+    await using csv = await openCsv(view.dialect, upload, form, target);
     if (form.get("do") === "import") {
       const total = { rows: 0 };
       await view.write(statementsOf(view, csv, target, total));
       return total.rows;
     }
     const rows = (await csv.fetch(PREVIEW_ROWS)).map((row) => row.map(cellOf));
-    const columns = csv.columns.map(({ name, type }) => `${name} (${type})`);
+    const columns = csv.columns.map(({ name, declared }) => `${name} (${declared || "any"})`);
     return { ...frame, notes: csv.notes, columns, rows };
   } catch (error) {
     const { message, fields } = error as Error & { fields?: { hint?: string; where?: string } };
     const { hint, where } = fields ?? {};
-    const place = /line \d+/.exec(where ?? "")?.[0];
+    const place = /line \d+(?:, column .*)?/.exec(where ?? "")?.[0];
     return {
       ...frame,
       problem: inWords(`${message}${place ? ` in ${place}` : ""}. ${hint ?? ""}`),

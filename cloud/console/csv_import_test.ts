@@ -15,7 +15,12 @@ Deno.test("the import of a CSV file says truly what is wrong with it", async () 
   for (const [text, expected] of problems) {
     const bytes = Uint8Array.from(text, (character) => character.charCodeAt(0));
     const upload = { token: "", name: "events.csv", bytes };
-    const { problem } = await importOrPreview(undefined, upload, new FormData(), EVENTS);
+    const { problem } = await importOrPreview(
+      { dialect: "postgres" },
+      upload,
+      new FormData(),
+      EVENTS,
+    );
     assertMatch(problem, expected);
   }
 });

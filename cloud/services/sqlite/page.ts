@@ -99,7 +99,8 @@ function openSession(path: string): SqlSession {
   };
 }
 
-function viewOf({ db, path }: Open): DatabaseView {
+/** The database as its page uses it. */
+export function viewOf({ db, path }: Open): DatabaseView {
   return {
     dialect: "sqlite",
     command: `sqlite3 ${path}`,
