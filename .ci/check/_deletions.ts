@@ -26,7 +26,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "binned!": "the order `volume purge`",
     "binned": "the order `volume rm --purge`",
   },
-  "console/_csv_import.ts": { "folder": SCRATCH },
+  "console/csv_import.ts": { "folder": SCRATCH },
   "docker/_build.ts": { "context": SCRATCH },
   "docker/_daemon_main.ts": { "folder": "the data of a test run" },
   "docker/docker_daemon.ts": { "folder": "the data of a test run" },

@@ -1,6 +1,6 @@
 /** The template and styles that the pages of both databases share. */
 import { COLUMN_FORM } from "./_column_form.ts";
-import { IMPORT } from "./_csv_import.ts";
+import { IMPORT } from "./csv_import.ts";
 import { NEW_TABLE } from "./_new_table.ts";
 import { DIAGRAM } from "./_schema_diagram.ts";
 import { GRID } from "./grid.ts";

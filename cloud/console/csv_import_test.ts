@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertMatch } from "@std/assert";
-import { importOrPreview } from "./_csv_import.ts";
+import { importOrPreview } from "./csv_import.ts";
 
 const EVENTS = { sql: "events", structure: { columns: [{ name: "day", type: "date" }] } };
 

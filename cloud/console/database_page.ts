@@ -3,7 +3,7 @@ import type { Activity } from "../../_internal/activity.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../stack/service.ts";
-import { importOrPreview, MAX_UPLOAD_BYTES, type Upload } from "./_csv_import.ts";
+import { importOrPreview, MAX_UPLOAD_BYTES, type Upload } from "./csv_import.ts";
 import { STYLE, templateWith } from "./_database_assets.ts";
 import {
   createTable,

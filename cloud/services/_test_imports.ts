@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { Engine } from "../../orm/engine/mod.ts";
 import { sqlite } from "../../orm/mod.ts";
-import { importOrPreview } from "../console/_csv_import.ts";
+import { importOrPreview } from "../console/csv_import.ts";
 import { tableSource } from "../console/database_view.ts";
 import { exportRows } from "../console/export_rows.ts";
 import { EngineView } from "./postgres/page.ts";
