@@ -14,7 +14,8 @@ import { inflated } from "./_inflate.ts";
 import { isMounted } from "./_mount.ts";
 import { LIST, PATH_RULES } from "./_options.ts";
 import { MATCHER } from "./_compiled_matcher.ts";
-import { methodLabel, requestIds } from "./_request_labels.ts";
+import { spanNameOf } from "./_http_spans.ts";
+import { requestIds } from "./_request_labels.ts";
 import { Signer } from "./_signer.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
 import type { Context, Middleware, RouteHandler } from "./context.ts";
@@ -84,7 +85,7 @@ const MAX_INFLATED_BYTES = 104_857_600;
 function nameServerSpan(c: Context): void {
   // Under `request()` there is no server, and the active span is the caller's.
   const span = "completed" in c.info && !isMounted(c) ? activeSpan() : undefined;
-  span?.updateName(`${methodLabel(c.method)} ${c.pattern}`);
+  span?.updateName(spanNameOf(c.method, c.pattern));
   span?.setAttributes({ "http.route": c.pattern });
 }
 

@@ -1,12 +1,31 @@
 /** Our spans as OpenTelemetry's, for code that uses its API. */
-import { AdoptedSpan, counterparts, type OtelSpan, STATUS_ERROR } from "./open_telemetry.ts";
+import { warnOnce } from "../warn_once.ts";
+import {
+  AdoptedSpan,
+  counterparts,
+  type OtelSpan,
+  STATUS_ERROR,
+  STATUS_OK,
+} from "./open_telemetry.ts";
 import { type Attributes, exceptionAttributes, Span } from "./span.ts";
 import type { TraceContext } from "./trace_context.ts";
+
+const ADVICE = "Use a Tracer without an exporter, whose spans OpenTelemetry's SDK records.";
+const warnOfLink = /* @__PURE__ */ warnOnce("GROUNDWORK_SPAN_LINK");
+const warnOfTime = /* @__PURE__ */ warnOnce("GROUNDWORK_SPAN_TIME");
+const warnOfArray = /* @__PURE__ */ warnOnce("GROUNDWORK_SPAN_ARRAY");
+
+/** The keys and values of W3C Trace Context, section 3.3.1.3, and the most members of a list. */
+const STATE_KEY = /^(?:[a-z][\da-z_*/-]{0,255}|[\da-z][\da-z_*/-]{0,240}@[a-z][\da-z_*/-]{0,13})$/;
+const STATE_VALUE = /^(?!.*[,=])[ -~]{0,255}[!-~]$/;
+const MAX_STATE_MEMBERS = 32;
 
 /** Returns the form in which OpenTelemetry takes a span of ours, or that of a remote caller. */
 export function toOtelSpan(source: TraceContext): OtelSpan {
   return source instanceof AdoptedSpan ? source.original : new LentSpan(source);
 }
+
+type Exception = Partial<Error> & { code?: unknown };
 
 /** OpenTelemetry's `TraceState`. */
 class TraceState {
@@ -21,7 +40,9 @@ class TraceState {
   }
 
   set(key: string, value: string): TraceState {
-    return new TraceState([`${key}=${value}`, ...this.unset(key).#members]);
+    if (!STATE_KEY.test(key) || !STATE_VALUE.test(value)) return this;
+    const members = [`${key}=${value}`, ...this.unset(key).#members];
+    return new TraceState(members.slice(0, MAX_STATE_MEMBERS));
   }
 
   unset(key: string): TraceState {
@@ -33,16 +54,32 @@ class TraceState {
   }
 }
 
-/** OpenTelemetry also allows arrays, which become JSON. */
-function flattened(attributes: object): Attributes {
-  return Object.fromEntries(
-    Object.entries(attributes).map((
-      [name, value],
-    ) => [name, Array.isArray(value) ? JSON.stringify(value) : value ?? undefined]),
-  );
+function isPrimitive(value: unknown): value is string | number | boolean {
+  return typeof value === "string" || typeof value === "number" || typeof value === "boolean";
 }
 
-/** OpenTelemetry's `Span`. Ours have neither links nor times that a caller chooses, so those are dropped. */
+/** OpenTelemetry also allows arrays, which become JSON. It ignores all other values, and so do we. */
+function flattened(attributes: object): Attributes {
+  const kept = Object.entries(attributes).flatMap(([name, value]) => {
+    if (name === "") return [];
+    if (!Array.isArray(value)) return isPrimitive(value) ? [[name, value]] : [];
+
+    warnOfArray(`A Tracer's span records the array "${name}" as JSON text. ${ADVICE}`);
+    return [[name, JSON.stringify(value)]];
+  });
+  return Object.fromEntries(kept);
+}
+
+/** Whether a value is one of OpenTelemetry's forms of a time. */
+function isTime(value: unknown): boolean {
+  return typeof value === "number" || value instanceof Date || Array.isArray(value);
+}
+
+function ignoreTime(time: unknown): void {
+  if (isTime(time)) warnOfTime(`A Tracer's span ignores the time that it is given. ${ADVICE}`);
+}
+
+/** OpenTelemetry's `Span`. Ours have neither links nor times that a caller chooses, which get a warning. */
 class LentSpan implements OtelSpan {
   readonly #context: TraceContext;
   readonly #span: Span | undefined;
@@ -65,7 +102,7 @@ class LentSpan implements OtelSpan {
   }
 
   isRecording(): boolean {
-    return this.#span?.isSampled ?? false;
+    return this.#span?.isRecording ?? false;
   }
 
   setAttribute(name: string, value: unknown): this {
@@ -73,32 +110,40 @@ class LentSpan implements OtelSpan {
   }
 
   setAttributes(attributes: object): this {
-    this.#span?.setAttributes(flattened(attributes));
+    if (this.isRecording()) this.#span!.setAttributes(flattened(attributes));
     return this;
   }
 
-  addEvent(name: string, attributesOrTime: object = {}): this {
-    this.#span?.addEvent(name, Array.isArray(attributesOrTime) ? {} : flattened(attributesOrTime));
+  addEvent(name: string, attributesOrTime?: object, time?: unknown): this {
+    if (!this.isRecording()) return this;
+    ignoreTime(time ?? attributesOrTime);
+    this.#span!.addEvent(name, isTime(attributesOrTime) ? {} : flattened(attributesOrTime ?? {}));
     return this;
   }
 
-  recordException(error: Error | string): void {
-    this.addEvent(
-      "exception",
-      exceptionAttributes(typeof error === "string" ? { message: error } : error),
-    );
+  recordException(error: string | Exception, time?: unknown): void {
+    const { code, name, message, stack }: Exception = typeof error === "string"
+      ? { message: error }
+      : error ?? {};
+    const type = code ? String(code) : name;
+    if (!type && !message) return;
+
+    const details = { name: type, message, stack } as Partial<Error>;
+    this.addEvent("exception", exceptionAttributes(details), time);
   }
 
   addLink(): this {
+    if (this.isRecording()) warnOfLink(`A Tracer's span ignores links. ${ADVICE}`);
     return this;
   }
 
-  addLinks(): this {
-    return this;
+  addLinks(links: readonly unknown[]): this {
+    return links.length > 0 ? this.addLink() : this;
   }
 
-  setStatus({ code, message = "" }: { code: number; message?: string }): this {
-    if (code === STATUS_ERROR) this.#span?.fail(message);
+  setStatus({ code, message }: { code: number; message?: string }): this {
+    if (code === STATUS_OK) this.#span?.recordStatus(null);
+    if (code === STATUS_ERROR) this.#span?.recordStatus(typeof message === "string" ? message : "");
     return this;
   }
 
@@ -107,7 +152,8 @@ class LentSpan implements OtelSpan {
     return this;
   }
 
-  end(): void {
+  end(time?: unknown): void {
+    if (this.isRecording()) ignoreTime(time);
     this.#span?.end();
   }
 }

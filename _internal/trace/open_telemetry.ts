@@ -8,6 +8,7 @@ import { RANDOM_FLAG, SAMPLED_FLAG } from "./trace_context.ts";
 
 const API = Symbol.for("opentelemetry.js.api.1");
 const SPAN_KEY = Symbol.for("OpenTelemetry Context Key SPAN");
+export const STATUS_OK = 1;
 export const STATUS_ERROR = 2;
 /** In the order of OpenTelemetry's numbers. */
 const KINDS: readonly SpanKind[] = ["internal", "server", "client", "producer", "consumer"];
@@ -24,6 +25,7 @@ export interface OtelSpan {
   addEvent(name: string, attributes?: Attributes): unknown;
   setStatus(status: { code: number; message?: string }): unknown;
   updateName(name: string): unknown;
+  isRecording(): boolean;
   end(): void;
 }
 
@@ -120,6 +122,10 @@ export class AdoptedSpan extends Span {
     super.setAttributes(attributes);
     this.original = original;
     counterparts.set(original, this);
+  }
+
+  override get isRecording(): boolean {
+    return this.original.isRecording();
   }
 
   override setAttributes(attributes: Attributes): void {

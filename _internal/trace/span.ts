@@ -40,6 +40,8 @@ export interface FinishedSpan extends SpanStart {
   readonly events: readonly SpanEvent[];
   /** Why it failed; `undefined` if it did not. */
   readonly error: string | undefined;
+  /** Present if OpenTelemetry's API gave it the status `OK`. */
+  readonly isOk?: true;
 }
 
 /** The destination of sampled spans, such as an {@linkcode OtlpExporter}. */
@@ -66,6 +68,13 @@ function toEpochMs(monotonicMs: number): number {
 /** The attributes of an `exception` event. */
 export function exceptionAttributes({ name, message, stack }: Partial<Error>): Attributes {
   return { "exception.type": name, "exception.message": message, "exception.stacktrace": stack };
+}
+
+/** The value of `error.type`: an error's code or class, of which there are few. */
+function errorTypeOf(reason: unknown): string {
+  if (!(reason instanceof Error)) return "_OTHER";
+  const { code } = reason as { code?: unknown };
+  return typeof code === "string" ? code : reason.name;
 }
 
 function bounded(attributes: Attributes): Attributes {
@@ -109,6 +118,8 @@ export class Span implements TraceContext, Disposable {
   readonly #events: SpanEvent[] = [];
   #attributes: Attributes = {};
   #error: string | undefined;
+  #isOk = false;
+  #hasErrorType = false;
   /** Set while the span is recording. */
   #exporter: SpanExporter | undefined;
 
@@ -127,6 +138,16 @@ export class Span implements TraceContext, Disposable {
     return (this.flags & SAMPLED_FLAG) !== 0;
   }
 
+  /** Whether the span is sampled, has somewhere to go and has not ended. */
+  get isRecording(): boolean {
+    return this.#exporter !== undefined;
+  }
+
+  /** The operation's name. */
+  get name(): string {
+    return this.#start.name;
+  }
+
   /** Replaces the name. */
   updateName(name: string): void {
     this.#start = { ...this.#start, name };
@@ -134,6 +155,7 @@ export class Span implements TraceContext, Disposable {
 
   /** Adds or replaces attributes. */
   setAttributes(attributes: Attributes): void {
+    this.#hasErrorType ||= attributes["error.type"] !== undefined;
     if (this.#exporter === undefined) return;
     this.#attributes = bounded({ ...this.#attributes, ...attributes });
   }
@@ -145,11 +167,28 @@ export class Span implements TraceContext, Disposable {
     this.#events.push({ name, timeMs, attributes: bounded(attributes) });
   }
 
-  /** Marks the span as failed. An `Error` is also recorded as an `exception` event. */
+  /**
+   * Marks the span as failed. An `Error` is also recorded as an `exception` event. A span that is
+   * not internal gets the attribute `error.type`, unless it has one.
+   */
   fail(reason: unknown): void {
     const isError = reason instanceof Error;
-    this.#error = String(isError ? reason.message : reason).slice(0, MAX_TEXT_LENGTH);
+    this.recordStatus(String(isError ? reason.message : reason));
     if (isError) this.addEvent("exception", exceptionAttributes(reason));
+    if (this.#start.kind !== "internal" && !this.#hasErrorType) {
+      this.setAttributes({ "error.type": errorTypeOf(reason) });
+    }
+  }
+
+  /**
+   * Sets OpenTelemetry's status: an error's message, or `null` for `OK`, which is final.
+   *
+   * @internal
+   */
+  recordStatus(error: string | null): void {
+    if (this.#isOk) return;
+    this.#isOk = error === null;
+    this.#error = error?.slice(0, MAX_TEXT_LENGTH);
   }
 
   /** Ends the span and exports it. Later calls do nothing. */
@@ -164,6 +203,7 @@ export class Span implements TraceContext, Disposable {
       attributes: this.#attributes,
       events: this.#events,
       error: this.#error,
+      ...this.#isOk && { isOk: true as const },
     };
     callSafely(() => exporter.export(finished));
   }

@@ -9,6 +9,7 @@ import type { Attributes, FinishedSpan } from "../../_internal/trace/span.ts";
 
 const SCOPE = { name: "@groundwork/std", version: VERSION };
 const SPAN_KINDS = { internal: 1, server: 2, client: 3, producer: 4, consumer: 5 };
+const STATUS_OK = 1;
 const STATUS_ERROR = 2;
 const CUMULATIVE = { aggregationTemporality: 2 };
 
@@ -52,8 +53,13 @@ function toValue(value: unknown): object {
   return Number.isSafeInteger(value) ? { intValue: String(value) } : { doubleValue: value };
 }
 
+function toStatus({ error, isOk }: FinishedSpan): object {
+  if (error !== undefined) return { code: STATUS_ERROR, message: error };
+  return isOk ? { code: STATUS_OK } : {};
+}
+
 function toSpan(span: FinishedSpan): object {
-  const { traceId, spanId, parentSpanId, traceState, flags, name, error } = span;
+  const { traceId, spanId, parentSpanId, traceState, flags, name } = span;
   return {
     traceId,
     spanId,
@@ -70,7 +76,7 @@ function toSpan(span: FinishedSpan): object {
       timeUnixNano: toNanos(timeMs),
       ...toAttributes(attributes),
     })),
-    status: error === undefined ? {} : { code: STATUS_ERROR, message: error },
+    status: toStatus(span),
   };
 }
 

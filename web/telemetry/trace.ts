@@ -1,9 +1,14 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext, writeTraceContext } from "../../_internal/trace/trace_context.ts";
-import { activeTracer, serverParent, type Tracer } from "../../_internal/trace/tracer.ts";
-import { fullPatternOf } from "../_mount.ts";
-import { methodLabel } from "../_request_labels.ts";
+import {
+  activeSpan,
+  activeTracer,
+  serverParent,
+  type Tracer,
+} from "../../_internal/trace/tracer.ts";
+import { failWithStatus, methodAttributes, spanNameOf } from "../_http_spans.ts";
+import { fullPatternOf, isMounted } from "../_mount.ts";
 import type { MiddlewareWith } from "../context.ts";
 
 const RULES = { acceptIncoming: truthy } as const;
@@ -21,23 +26,30 @@ export function trace(
 ): MiddlewareWith<{ span: Span }> {
   options = checkOptions("trace()", options, RULES);
   return (c, next) => {
-    const method = methodLabel(c.method);
     const caller = readTraceContext(c.lazyReq.headers);
-    const parent = caller && options.acceptIncoming === false ? null : serverParent(caller);
-    return tracer.run(c.pattern === undefined ? method : `${method} ${c.pattern}`, async (span) => {
+    // An outer application may have begun this request's trace already.
+    const outer: Span | undefined = c.get("span") ?? (isMounted(c) ? activeSpan() : undefined);
+    const parent = outer ??
+      (caller && options.acceptIncoming === false ? null : serverParent(caller));
+    const name = spanNameOf(c.method, c.pattern);
+    const attributes = {
+      ...methodAttributes(c.method),
+      "url.path": c.path,
+      "url.scheme": c.lazyReq.url.startsWith("https:") ? "https" : "http",
+    };
+
+    return tracer.run(name, async (span) => {
       c.set("span", span);
       let thrown: unknown;
       const response = await next().catch((error) => c.errorResponse(thrown = error));
-      if (response.status >= 500) span.fail(thrown ?? `HTTP ${response.status}`);
-      span.setAttributes({
-        "http.request.method": method,
-        "http.route": fullPatternOf(c),
-        "http.response.status_code": response.status,
-        "url.path": c.path,
-        "url.scheme": c.lazyReq.url.startsWith("https:") ? "https" : "http",
-      });
+      if (response.status >= 500) failWithStatus(span, response.status, thrown);
+
+      // The route in a mounted application is known only now.
+      const route = fullPatternOf(c);
+      if (route !== c.pattern && span.name === name) span.updateName(spanNameOf(c.method, route));
+      span.setAttributes({ "http.route": route, "http.response.status_code": response.status });
       return response;
-    }, { kind: "server", parent });
+    }, { kind: "server", parent, attributes });
   };
 }
 
@@ -54,18 +66,18 @@ export function traceRequest<Result extends { readonly status: number }>(
 ): Promise<Result> {
   const tracer = activeTracer();
   if (tracer === undefined) return send();
-  const method = methodLabel(request.method);
-  return tracer.run(method, async (span) => {
-    const { origin, hostname, pathname } = new URL(request.url);
+  return tracer.run(spanNameOf(request.method), async (span) => {
+    const { origin, protocol, hostname, port, pathname } = new URL(request.url);
     span.setAttributes({
-      "http.request.method": method,
-      "server.address": hostname,
+      ...methodAttributes(request.method),
+      "server.address": hostname.replace(/^\[|\]$/g, ""),
+      "server.port": Number(port || (protocol === "https:" ? 443 : 80)),
       "url.full": origin + pathname,
     });
     writeTraceContext(request.headers, span);
     const response = await send();
     span.setAttributes({ "http.response.status_code": response.status });
-    if (response.status >= 400) span.fail(`HTTP ${response.status}`);
+    if (response.status >= 400) failWithStatus(span, response.status);
     return response;
   }, { kind: "client" });
 }
