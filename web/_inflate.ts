@@ -78,7 +78,7 @@ function startDecoding(source: ReadableStream<Uint8Array>, codings: readonly str
 export function inflated(request: Request, maxBytes: number): Request {
   if (!LazyRequest.hasField(request, "content-encoding")) return request;
   const codings = codingsOf(request.headers);
-  if (codings.length === 0) return request;
+  if (codings.length === 0 || request.body === null) return request;
   const body = (): ReadableStream<Uint8Array> => inflate(request.body!, codings, maxBytes);
   const source: RequestSource = {
     request,

@@ -110,3 +110,23 @@ Deno.test("Under `Deno.serve`, `c.signal` aborts only if the client leaves (Deno
   }
   assertEquals(delivered.map(({ aborted }) => aborted), Array(6).fill(false));
 });
+
+Deno.test("`c.json()` refuses a promise that was not awaited", async () => {
+  const rows = Promise.resolve([]);
+  class Job {
+    readonly done = rows;
+  }
+  const errors: string[] = [];
+  const app = new App({ logError: (error) => void errors.push(String(error)) })
+    .get("/member", (c) => c.json({ id: 1n, rows }))
+    .get("/whole", (c) => c.json(rows))
+    .get("/instance", (c) => c.json(new Job()));
+
+  assertEquals((await app.request("/member")).status, 500);
+  assertEquals((await app.request("/whole")).status, 500);
+  assertEquals(errors, [
+    'TypeError: Cannot write JSON: "rows" is a promise or a query; await it first',
+    "TypeError: Cannot write JSON: the value is a promise or a query; await it first",
+  ]);
+  assertEquals(await (await app.request("/instance")).json(), { done: {} });
+});

@@ -168,10 +168,13 @@ export function staticFiles(options: StaticFilesOptions): StaticHandler {
 /** Whether a browser asks for a page, rather than a page for a part of it. */
 function isNavigation({ method, headers }: Request, path: string): boolean {
   if (method !== "GET" && method !== "HEAD") return false;
-  if (path.slice(path.lastIndexOf("/")).includes(".")) return false;
   const destination = headers.get("sec-fetch-dest");
   if (destination !== null) return /^(?:document|i?frame)$/.test(destination);
-  return /text\/html|\*\/\*/i.test(headers.get("accept") ?? "*/*");
+
+  const accept = headers.get("accept") ?? "*/*";
+  if (/text\/html/i.test(accept)) return true;
+  // A client that takes anything is most likely after a file if the name has an extension.
+  return accept.includes("*/*") && !path.slice(path.lastIndexOf("/")).includes(".");
 }
 
 /** A folder whose files are looked up by the paths of requests. */

@@ -721,6 +721,8 @@ Deno.test("`staticFiles()` sends the page of an application that routes in the b
   };
   assertEquals(await ask("/cart/7"), [200, "shell"]);
   assertEquals(await ask("/cart", { accept: "text/html,*/*" }), [200, "shell"]);
+  assertEquals(await ask("/users/ada.l", { accept: "text/html" }), [200, "shell"]);
+  assertEquals(await ask("/v/1.2", { "sec-fetch-dest": "document" }), [200, "shell"]);
   assertEquals(await ask("/a.txt"), [200, "a"]);
   // Neither for scripts nor files nor what a route has answered.
   assertEquals((await ask("/api/typo", { "sec-fetch-dest": "empty" }))[0], 404);
