@@ -1,3 +1,5 @@
+import { followCopies, lineageOf } from "../_internal/net/request_copies.ts";
+import { lazyBehind } from "../_internal/net/request_stand_in.ts";
 import { followCalls, type RpcContext, runningCall } from "./context.ts";
 import { RpcError } from "./rpc_error.ts";
 
@@ -31,11 +33,17 @@ export class CallVariable<Value> {
   /** Makes a variable without a value. */
   constructor() {
     followCalls();
+    followCopies();
   }
 
-  /** Sets the value for one call, or for all calls of a request before the server is given that request. */
+  /**
+   * Sets the value for one call, or for all calls of a request before the server is given that
+   * request. The value stays with the request through middleware and `mount()`.
+   */
   set(owner: RpcContext | Request, value: Value): void {
     this.#values.set(owner, value);
+    // Middleware copies the stand-in that is behind the request which a handler sees.
+    this.#values.set(lazyBehind(owner as Request), value);
   }
 
   /**
@@ -44,7 +52,13 @@ export class CallVariable<Value> {
    * @throws {RpcError} With the code `unsupported` outside of a call, unless it is given a context.
    */
   get(context: RpcContext = runningCall() ?? refuse()): Value | undefined {
-    return this.#values.get(this.#values.has(context) ? context : context.request ?? context);
+    const values = this.#values;
+    if (values.has(context) || context.request === undefined) return values.get(context);
+
+    for (const request of lineageOf(context.request)) {
+      if (values.has(request)) return values.get(request);
+    }
+    return undefined;
   }
 }
 

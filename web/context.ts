@@ -14,6 +14,7 @@ import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";
+import { markCopy } from "../_internal/net/request_copies.ts";
 
 /** Headers of a response, as a plain record: the cheapest form. */
 export type HeaderRecord = Readonly<Record<string, string>>;
@@ -240,9 +241,10 @@ export class Context<
   set req(request: Request) {
     const { method } = request;
     if (method === "GET") this.features.markReplacement?.(request, this.#request);
+    markCopy(request, this.#request);
     this.#request = method === "GET" || method === "HEAD"
       ? request
-      : (this.features.keepBody ?? keepBody)(request);
+      : markCopy((this.features.keepBody ?? keepBody)(request), request);
     this.#search = undefined;
     this.#url = undefined;
     this.#cookies = undefined;

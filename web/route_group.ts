@@ -33,6 +33,7 @@ import type {
 import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
 import type { WebSocketServerOptions } from "./websocket/accept.ts";
+import { markCopy } from "../_internal/net/request_copies.ts";
 
 type Registered = Middleware | readonly Middleware[] | RouteHandler;
 
@@ -344,6 +345,7 @@ export class RouteGroup<
       const { lazyReq, path, info } = context;
       const rest = restOf(context) ?? "";
       const request = withPath(lazyReq, path, rest || "/", this.#table.features);
+      markCopy(request, lazyReq);
       markMounted(request, context, path.slice(0, path.length - rest.length));
       return callHandler(mounted, request, info);
     });

@@ -34,6 +34,7 @@ import { connectionOf } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import type { Params, RouteMatch, RouterOptions } from "../router.ts";
+import { markCopy } from "../../_internal/net/request_copies.ts";
 
 const RULES: OptionRules<CoreAppOptions> = {
   ...PATH_RULES,
@@ -195,7 +196,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     executionCtx?: ExecutionContext,
   ): Promise<Response> {
     const request = input instanceof Request
-      ? new Request(input, init)
+      ? markCopy(new Request(input, init), input)
       : new Request(new URL(input, "http://localhost"), init);
     return await this.fetch(request, env, executionCtx);
   }
@@ -248,6 +249,8 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       request = (features.keepBody ?? keepBody)(request);
       request = features.inflated?.(request) ?? request;
     }
+    markCopy(request, received);
+
     let match: RouteMatch<Endpoint> | undefined;
     try {
       match = this.#router.match(request.method, path);

@@ -5,6 +5,7 @@ import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { callHandler } from "../request/hand_over.ts";
 import { asLazyRequest } from "../server/http1_request.ts";
 import type { ConnectionInfo, ExecutionContext, Handler } from "../handler.ts";
+import { markCopy } from "../../_internal/net/request_copies.ts";
 
 const RULES: OptionRules<MethodOverrideOptions> = {
   field: either("string", oneOf(false)),
@@ -68,7 +69,7 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
     const type = request.headers.get("content-type") ?? "";
     if (method === null && field !== false && /^application\/x-www-form-urlencoded\b/i.test(type)) {
       // Read as a whole, and passed on: a form without files is small.
-      request = asLazyRequest(request);
+      request = markCopy(asLazyRequest(request), request);
       const text = await request.text();
       method = new URLSearchParams(text).get(field);
       body = text;
@@ -88,11 +89,13 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
 }
 
 function withMethod(
-  { url, headers, signal, cf }: Request & { cf?: unknown },
+  request: Request & { cf?: unknown },
   method: string,
   body: BodyInit | null,
 ): Request {
-  return new Request(url, { method, headers, signal, cf, body, duplex: "half" } as RequestInit);
+  const { url, headers, signal, cf } = request;
+  const init = { method, headers, signal, cf, body, duplex: "half" } as RequestInit;
+  return markCopy(new Request(url, init), request);
 }
 
 /** Finds a field in the start of a multipart body. A file cannot imitate it, as no file holds the boundary. */
