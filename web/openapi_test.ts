@@ -1,6 +1,19 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { JsonSchema } from "../parser/json/mod.ts";
-import { App, basicAuth, bearerAuth, client, type Middleware, validate } from "./mod.ts";
+import {
+  App,
+  basicAuth,
+  bearerAuth,
+  client,
+  every,
+  except,
+  jwtAuth,
+  type Middleware,
+  some,
+  statusText,
+  validate,
+} from "./mod.ts";
 import { openApi, openApiPage } from "./openapi.ts";
 
 const INFO = { title: "Notes", version: "1" };
@@ -36,6 +49,7 @@ Deno.test("`openApi()` describes a route by its validators", () => {
   assertEquals(others, {
     201: { description: "Created", content },
     204: { description: "No Content" },
+    413: { description: statusText(413), content: { "text/plain": { schema: STRING } } },
   });
   assertEquals(Object.keys(invalid.content), ["application/problem+json"]);
 });
@@ -127,4 +141,64 @@ Deno.test("`validate()` holds a handler to its responses, and the client knows t
   const api = client<typeof app>("http://localhost", { fetch: (request) => app.request(request) });
   const response = await api.get("/");
   assertEquals(response.ok ? (await response.json()).text : (await response.json()).id, "7");
+});
+
+Deno.test("`openApi()` keeps the 400 of `validate()` beside shared responses", async () => {
+  const app = new App().post("/", validate({ json: Note }, ok));
+  const { responses } = openApi(app, { ...INFO, responses: { 401: Missing } }).paths["/"]!.post!;
+  assertEquals(Object.keys(responses[400].content), ["application/problem+json"]);
+
+  const messages = {
+    "": "is required",
+    "{": "Cannot read the request's body: it is not valid JSON",
+  };
+  for (const [body, message] of Object.entries(messages)) {
+    const response = await app.request("/", { method: "POST", body });
+    assertEquals(response.headers.get("content-type"), "application/problem+json");
+    assertEquals((await response.json()).errors, [{ in: "json", path: "", message }]);
+  }
+});
+
+Deno.test("`validate()` lets a schema that takes `undefined` do without a body", async () => {
+  const json = {
+    "~standard": { version: 1, vendor: "test", validate: (value: unknown) => ({ value }) },
+  } as const;
+  const app = new App().post("/", validate({ json }, (c, { json }) => c.text(typeof json)));
+  assertEquals(await (await app.request("/", { method: "POST" })).text(), "undefined");
+  assertEquals(openApi(app, INFO).paths["/"]!.post!.requestBody.required, false);
+});
+
+Deno.test("`openApi()` finds the logins in `except()`, `some()` and `every()`", () => {
+  const bearer = bearerAuth({ token: "secret" });
+  const basic = basicAuth({ users: { ada: "secret" } });
+  const app = new App().get("/either", some(every(bearer), basic), ok)
+    .get("/maybe", except((c) => c.query("draft") === undefined, basic), ok)
+    .use(except(["/open", "/u/me"], bearer)).get("/open", ok).get("/u/:id", ok);
+  assertEquals(Object.values(openApi(app, INFO).paths).map(({ get }) => get!.security), [
+    [{ bearer: [] }, { basic: [] }],
+    [{}, { basic: [] }],
+    undefined,
+    [{ bearer: [] }],
+  ]);
+});
+
+Deno.test("`openApi()` warns of a login that it cannot describe", () => {
+  using warnings = collectWarnings();
+  const login = jwtAuth({ key: "k".repeat(32), algorithm: "HS256", token: (c) => c.cookie("a") });
+  openApi(new App().get("/", login, ok), INFO);
+  assertStringIncludes(warnings.messages.join(), 'the option "logins"');
+});
+
+Deno.test("`openApi()` gives one path to patterns that differ in their names", () => {
+  const { paths } = openApi(new App().get("/u/:id", ok).delete("/u/:userId", ok), INFO);
+  assertEquals(Object.keys(paths), ["/u/{id}"]);
+  assertEquals(paths["/u/{id}"]!.delete!.parameters[0].name, "id");
+});
+
+Deno.test("`openApi()` makes a component of any title, at any depth", () => {
+  const json = new JsonSchema({ title: "Create user", items: { title: "Größe", ...STRING } });
+  assertEquals(openApi(new App().post("/", validate({ json }, ok)), INFO).components.schemas, {
+    Grosse: { title: "Größe", ...STRING },
+    Create_user: { title: "Create user", items: ref("Grosse") },
+  });
 });

@@ -4,6 +4,7 @@ import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../_headers.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<BasicAuthOptions> = {
   users: "object",
@@ -78,7 +79,7 @@ export function basicAuth(options: BasicAuthOptions): MiddlewareWith<{ username:
     c.set("username", credentials[0]);
     return await next();
   };
-  return Object.assign(guard, { "~scheme": "basic" });
+  return withEffects({ scheme: "basic", statuses: [401] }, guard);
 }
 
 function verifierOf(

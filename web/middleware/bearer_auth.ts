@@ -3,6 +3,7 @@ import { checkOptions, either, type OptionRules } from "../../_internal/options.
 import { quote } from "../_headers.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<BearerAuthOptions> = {
   token: either("string", "array"),
@@ -93,7 +94,7 @@ export function bearerAuth(options: BearerAuthOptions): MiddlewareWith<{ token: 
     c.set("token", token);
     return await next();
   };
-  return Object.assign(guard, { "~scheme": "bearer" });
+  return withEffects({ scheme: "bearer", statuses: [400, 401] }, guard);
 }
 
 function verifierOf(token: string | readonly string[] | undefined): (token: string) => boolean {

@@ -3,6 +3,7 @@ import { checkOptions, checkValue, type OptionRules } from "../../_internal/opti
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { bodyFailures } from "../request/kept_body.ts";
+import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<BodyLimitOptions> = { maxBytes: whole(0) };
 const POLICY = {
@@ -39,7 +40,7 @@ export interface BodyLimitOptions {
 export function bodyLimit(options: BodyLimitOptions): Middleware {
   options = checkOptions("bodyLimit()", options, RULES, POLICY);
   const maxBytes = checkValue("bodyLimit()", "maxBytes", options.maxBytes, RULES.maxBytes);
-  return (c, next) => {
+  return withEffects<Middleware>({ statuses: [413] }, (c, next) => {
     const req = c.lazyReq;
     const length = req.headers.get("content-length");
     if (length !== null && Number(length) > maxBytes) throw new HttpError(413);
@@ -61,7 +62,7 @@ export function bodyLimit(options: BodyLimitOptions): Middleware {
     } as RequestInit);
     c.req = limited;
     return next();
-  };
+  });
 }
 
 function limitStream(

@@ -3,6 +3,7 @@ import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import type { ProvidedBy } from "../route_types.ts";
 import { Router } from "../router.ts";
+import { withEffects } from "./effects.ts";
 
 /** A test of a request. In the place of a middleware, `true` admits the request and `false` refuses it. */
 export type RequestCondition = (context: Context) => boolean | Promise<boolean>;
@@ -21,6 +22,11 @@ async function runEntry(
   const result = await entry(c, next);
   if (result === false) throw new HttpError(403);
   return result === true ? await next() : result;
+}
+
+/** A function without the parameter `next` is a condition, which refuses with 403. */
+function refusalsOf(middleware: readonly MiddlewareOrCondition[]): number[] {
+  return middleware.some((entry) => entry.length < 2) ? [403] : [];
 }
 
 function checkAll(owner: string, middleware: readonly unknown[]): void {
@@ -51,25 +57,28 @@ function checkAll(owner: string, middleware: readonly unknown[]): void {
  */
 export function some(...middleware: MiddlewareOrCondition[]): Middleware {
   checkAll("some()", middleware);
-  return async (c, next) => {
-    let refusal: { response: Response | undefined; error: unknown } | undefined;
-    for (const entry of middleware) {
-      let isIn = false;
-      try {
-        const response = await runEntry(entry, c, () => {
-          isIn = true;
-          return next();
-        });
-        if (isIn) return response ?? c.res;
-        refusal = { response: response ?? undefined, error: undefined };
-      } catch (error) {
-        if (isIn) throw error;
-        refusal = { response: undefined, error };
+  return withEffects<Middleware>(
+    { some: middleware, statuses: refusalsOf(middleware) },
+    async (c, next) => {
+      let refusal: { response: Response | undefined; error: unknown } | undefined;
+      for (const entry of middleware) {
+        let isIn = false;
+        try {
+          const response = await runEntry(entry, c, () => {
+            isIn = true;
+            return next();
+          });
+          if (isIn) return response ?? c.res;
+          refusal = { response: response ?? undefined, error: undefined };
+        } catch (error) {
+          if (isIn) throw error;
+          refusal = { response: undefined, error };
+        }
       }
-    }
-    if (refusal!.response !== undefined) return refusal!.response;
-    throw refusal!.error;
-  };
+      if (refusal!.response !== undefined) return refusal!.response;
+      throw refusal!.error;
+    },
+  );
 }
 
 /**
@@ -99,7 +108,8 @@ export function every<List extends MiddlewareOrCondition[]>(
     return runEntry(middleware[index]!, c, inner).then((response) => c.accept(response ?? c.res));
   };
   const combined: Middleware = (c, next) => run(c, 0, next);
-  return combined as MiddlewareWith<ProvidedBy<List>>;
+  const effects = { every: middleware, statuses: refusalsOf(middleware) };
+  return withEffects(effects, combined) as MiddlewareWith<ProvidedBy<List>>;
 }
 
 /**
@@ -136,13 +146,16 @@ export function except(
 
   const hasPatterns = router.routes.length > 0;
   const isExempt = (path: string) => router.match("*", path) !== undefined;
-  return async (c, next) => {
-    if (hasPatterns && isExempt(c.path) && isExempt(withSlashesDecoded(c.path))) {
-      return await next();
-    }
-    for (const test of tests) {
-      if (await test(c) === true) return await next();
-    }
-    return await inner(c, next);
-  };
+  return withEffects<Middleware>(
+    { every: [inner], except: [condition].flat() },
+    async (c, next) => {
+      if (hasPatterns && isExempt(c.path) && isExempt(withSlashesDecoded(c.path))) {
+        return await next();
+      }
+      for (const test of tests) {
+        if (await test(c) === true) return await next();
+      }
+      return await inner(c, next);
+    },
+  );
 }

@@ -2,7 +2,9 @@ import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { type Effects, withEffects } from "./effects.ts";
 
+const EFFECTS: Effects = { statuses: [403], appliesTo: (method) => !SAFE_METHODS.has(method) };
 const RULES: OptionRules<CsrfOptions> = { trustedOrigins: LIST };
 const POLICY = {
   guards: ["trustedOrigins"],
@@ -53,7 +55,7 @@ export function csrf(options: CsrfOptions = {}): Middleware {
       `Cannot use csrf(): "${origin}" is not an origin such as https://a.example`,
     );
   }
-  return (c, next) => {
+  return withEffects<Middleware>(EFFECTS, (c, next) => {
     if (SAFE_METHODS.has(c.method)) return next();
     const { headers } = c.lazyReq;
     const origin = headers.get("origin");
@@ -65,5 +67,5 @@ export function csrf(options: CsrfOptions = {}): Middleware {
       : site === "same-origin" || site === "none";
     if (isOwn || (origin !== null && trusted.has(origin))) return next();
     throw new HttpError(403, "This request comes from another site");
-  };
+  });
 }

@@ -4,7 +4,12 @@ import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal
 import { dropBody, isStreaming, trimBlanks, withBody } from "../_headers.ts";
 import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
+import { type Effects, withEffects } from "./effects.ts";
 
+const EFFECTS: Effects = {
+  statuses: [304],
+  appliesTo: (method) => method === "GET" || method === "HEAD",
+};
 const RULES: OptionRules<EtagOptions> = { weak: truthy, maxBytes: numeric("nonNegative") };
 const POLICY = {
   advice: {
@@ -53,7 +58,7 @@ export function etag(options: EtagOptions = {}): Middleware {
   options = checkOptions("etag()", options, RULES, POLICY);
   const maxBytes = options.maxBytes ?? 1024 * 1024;
   const nodeCrypto = builtIn("node:crypto");
-  return async (c, next) => {
+  return withEffects<Middleware>(EFFECTS, async (c, next) => {
     let response = await next();
     if ((c.method !== "GET" && c.method !== "HEAD") || response.status !== 200) return response;
     let tag = response.headers.get("etag");
@@ -79,7 +84,7 @@ export function etag(options: EtagOptions = {}): Middleware {
       notModified.headers.delete(name);
     }
     return notModified;
-  };
+  });
 }
 
 /** Whether one tag of a list is the tag, strong or weak (RFC 9110 section 8.8.3.2). */

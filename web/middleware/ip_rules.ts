@@ -4,6 +4,7 @@ import { IpRanges } from "../_ip_ranges.ts";
 import type { Middleware } from "../context.ts";
 import { UNKNOWN_ADDRESS } from "../request/connection_of.ts";
 import { HttpError } from "../http_error.ts";
+import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<IpRulesOptions> = { allow: LIST, deny: LIST };
 const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyList: "deny" } };
@@ -42,7 +43,7 @@ export function ipRules(options: IpRulesOptions): Middleware {
   }
   const allow = options.allow && new IpRanges("ipRules()", options.allow);
   const deny = new IpRanges("ipRules()", options.deny ?? []);
-  return (c, next) => {
+  return withEffects<Middleware>({ statuses: [403] }, (c, next) => {
     const { remoteAddr } = c.info;
     // A client on a Unix socket has no address, so it matches no allowed range.
     const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
@@ -51,5 +52,5 @@ export function ipRules(options: IpRulesOptions): Middleware {
     }
     if (deny.has(address) || (allow !== undefined && !allow.has(address))) throw new HttpError(403);
     return next();
-  };
+  });
 }

@@ -7,6 +7,7 @@ import { checkOptions, either, numeric, type OptionRules } from "../../_internal
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { checkVerifyingKey, importKey, isSignatureKey, schemeOf } from "./_jwt_key.ts";
+import { withEffects } from "./effects.ts";
 
 /** The algorithms of signatures: RFC 7518, section 3.1, and RFC 8037. */
 export type JwtAlgorithm =
@@ -441,5 +442,5 @@ export function jwtAuth<Claims extends object = object>(
     }
     return await next();
   };
-  return Object.assign(guard, { "~scheme": customToken ? undefined : "bearer" });
+  return withEffects({ scheme: customToken ? null : "bearer", statuses: [401] }, guard);
 }

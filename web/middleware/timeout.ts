@@ -2,6 +2,7 @@ import { checkOptions, integer, numeric, type OptionRules } from "../../_interna
 import type { Middleware } from "../context.ts";
 import { closerDeadline } from "../features/deadline.ts";
 import { HttpError } from "../http_error.ts";
+import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<TimeoutOptions> = {
   timeoutMs: numeric("number"),
@@ -56,7 +57,7 @@ export function timeout(options: TimeoutOptions | number): Middleware {
   if (!(timeoutMs > 0 && timeoutMs <= 0x7fffffff)) {
     throw new RangeError(`Cannot set a timeout of ${timeoutMs} ms`);
   }
-  return async (c, next) => {
+  return withEffects<Middleware>({ statuses: [status] }, async (c, next) => {
     if (c.features.closerDeadline === undefined) c.features = { ...c.features, closerDeadline };
     c.setDeadline(timeoutMs);
     const { signal } = c;
@@ -78,7 +79,7 @@ export function timeout(options: TimeoutOptions | number): Middleware {
     } finally {
       signal.removeEventListener("abort", onAbort);
     }
-  };
+  });
 }
 
 function isTimeout(reason: unknown): boolean {

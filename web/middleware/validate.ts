@@ -6,12 +6,14 @@ import {
   type SchemaResult,
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
+import { toBodyError } from "../_body_error.ts";
 import { responseOf } from "../_compose.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 import { responseFilter } from "./_declared_responses.ts";
+import { mayBeOptional } from "./optional_body.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
@@ -225,6 +227,26 @@ const READERS: Readonly<Record<keyof RequestValidators, (c: Context) => unknown>
   headers: (c) => toObject(c.lazyReq.headers),
 };
 
+/** Reads a part of a request. A body that is malformed, or absent where it is needed, is an issue. */
+async function read(
+  part: keyof RequestValidators,
+  validator: Validator,
+  c: Context,
+): Promise<SchemaResult<unknown>> {
+  try {
+    return { value: await READERS[part](c) };
+  } catch (thrown) {
+    const error = toBodyError(thrown) ?? thrown;
+    if (!(error instanceof HttpError) || error.status !== 400) throw thrown;
+
+    const isAbsent = thrown instanceof SyntaxError && await c.lazyReq.text() === "";
+    if (!isAbsent) return { issues: [{ message: error.message }] };
+    return mayBeOptional(validator)
+      ? { value: undefined }
+      : { issues: [{ message: "is required" }] };
+  }
+}
+
 /** A function that takes apart what is not there fails in the engine's words, which help no client. */
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
@@ -414,9 +436,11 @@ export function validate(
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
-      const value = await READERS[part](c);
-      if (part === "headers") addSpellings(value as Parts, headerNames);
-      const result = await check(part, validator, value);
+      let result = await read(part, validator, c);
+      if (result.issues === undefined) {
+        if (part === "headers") addSpellings(result.value as Parts, headerNames);
+        result = await check(part, validator, result.value);
+      }
       if (result.issues === undefined) {
         valid[part] = result.value;
         continue;

@@ -4,6 +4,7 @@ import { checkOptions, checkValue, type OptionRules } from "../../_internal/opti
 import type { Middleware } from "../context.ts";
 import { keepRunning, overloaded } from "./load_shed.ts";
 import { OverloadError } from "./overload_error.ts";
+import { withEffects } from "../middleware/effects.ts";
 
 const RUN_RULES = { signal: "signal" } as const;
 
@@ -83,9 +84,10 @@ export class Bulkhead {
 
   /** Middleware that holds a place until the response begins, and responds 503 if there is none. */
   middleware(): Middleware {
-    return (c, next): Promise<Response> =>
+    const guard: Middleware = (c, next): Promise<Response> =>
       keepRunning(c, this.run(next, { signal: c.signal }))
         .catch((error) => error instanceof OverloadError ? overloaded(c) : Promise.reject(error));
+    return withEffects({ statuses: [503] }, guard);
   }
 
   /** Returns the tasks that run and wait now, and those refused so far. */

@@ -4,6 +4,7 @@ import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import { AdaptiveLimit } from "./_adaptive_limit.ts";
 import type { Context, Middleware, Next } from "../context.ts";
+import { withEffects } from "../middleware/effects.ts";
 
 const RULES: OptionRules<LoadShedderOptions> = {
   initialLimit: whole(1),
@@ -129,7 +130,10 @@ export class LoadShedder {
       using permit = this.tryAcquire(priority?.(c));
       return permit === undefined ? overloaded(c) : await next();
     };
-    return (c, next) => keepRunning(c, admit(c, next));
+    return withEffects<Middleware>(
+      { statuses: [503] },
+      (c, next) => keepRunning(c, admit(c, next)),
+    );
   }
 
   /** Returns the current limit, the tasks that run, and those refused so far. */

@@ -7,6 +7,7 @@ import type { Context, Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { StoreDeadline } from "./_store_deadline.ts";
 import type { RateLimiter } from "./rate_limiter.ts";
+import { withEffects } from "../middleware/effects.ts";
 
 const RULES: OptionRules<RateLimitOptions> = {
   key: "function",
@@ -65,7 +66,7 @@ export function rateLimit(limiter: RateLimiter, options: RateLimitOptions = {}):
   const window = toSeconds(limiter.windowMs);
   const { allowOnError, timeoutMs = 500 } = options;
   const store = new StoreDeadline(timeoutMs);
-  return async (c, next) => {
+  return withEffects<Middleware>({ statuses: [429] }, async (c, next) => {
     const key = bounded(await options.key?.(c) || addressKey(c.info.remoteAddr));
     const cost = unawaited(options.cost?.(c));
     const taking = allowOnError === undefined || typeof key !== "string"
@@ -88,7 +89,7 @@ export function rateLimit(limiter: RateLimiter, options: RateLimitOptions = {}):
     c.header("ratelimit", `${name};r=${remaining};t=${seconds}`, "append");
     if (allowed) return await next();
     throw new HttpError(429, "Rate limit exceeded", { headers: { "retry-after": `${seconds}` } });
-  };
+  });
 }
 
 function toSeconds(ms: number): number {
