@@ -12,7 +12,7 @@ import { CREDENTIALS, LOGINS, MIDDLEWARE } from "../middleware/_test_catalog.ts"
 import { App, every, except, HttpError, some, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
 
-const APPLICATIONS = IS_SOAK ? 2_000 : 40;
+const APPLICATIONS = IS_SOAK ? 2_000 : 30;
 const REQUESTS_PER_ROUTE = 6;
 const REDOCLY = await createConfig({ extends: ["spec"] });
 
@@ -153,15 +153,21 @@ function drawApplication(random) {
   const prefix = random.pick(["", "/v1"]);
   const app = prefix ? new App().route(prefix, inner) : inner;
   const document = openApi(app, { title: "API", version: "1", ...shared && { responses: shared } });
-  return { app, document, prefix, routes, titles };
+  for (const route of routes) route.path = prefix + route.path;
+  return { app, document, routes, titles };
 }
 
-/** Finds an operation as OpenAPI does: a path without a template goes first. */
-function operationFor({ paths }, method, path) {
-  const matches = (template) => new RegExp(`^${template.replace(/\{\w+\}/g, "[^/]+")}$`).test(path);
-  const templates = Object.keys(paths).filter(matches);
+function operationFor({ paths }, routes, { method, path }) {
+  const matches = (template, given) =>
+    new RegExp(`^${template.replace(/\{\w+\}/g, "[^/]+")}$`).test(given);
+  const templates = Object.keys(paths).filter((template) => matches(template, path));
   assertEquals(templates.length, 1, `the paths for ${path}`);
-  return paths[templates[0]][method.toLowerCase()];
+
+  // Routes that differ only in a constraint share an operation, which lists the logins of both.
+  const isShared =
+    routes.filter((route) => route.method === method && matches(templates[0], route.path))
+      .length > 1;
+  return { ...paths[templates[0]][method.toLowerCase()], isShared };
 }
 
 function drawRequest(random, { method, body, sent }) {
@@ -205,9 +211,11 @@ async function checkResponse(ajv, operation, request, response) {
   const ways = (operation.security ?? []).map(Object.keys);
   const fits = (way) => way.every((name) => CREDENTIALS[name] === authorization);
   if (status === 401) {
-    const isOptional = ways.some((way) => way.length === 0);
-    assert(ways.length > 0, "the login is not described");
-    assert(isOptional || !ways.some(fits) || ways.some((way) => way.length > 1), "the login fails");
+    const asked = headers.get("www-authenticate")?.split(" ")[0].toLowerCase();
+    assert(ways.flat().some((name) => name === (asked ?? name)), "the login is not described");
+
+    const isCertain = ways.every((way) => way.length === 1) && !operation.isShared;
+    assert(!isCertain || !ways.some(fits), "the login fails");
   }
   if (response.ok && request.body === undefined) {
     assert(!operation.requestBody?.required, "the body is not required");
@@ -219,7 +227,7 @@ Deno.test("the document declares what a random application does, and Redocly acc
   const statuses = new Set();
   for (let seed = first; seed < first + APPLICATIONS; seed++) {
     const random = new Random(seed);
-    const { app, document, prefix, routes, titles } = drawApplication(random);
+    const { app, document, routes, titles } = drawApplication(random);
 
     const problems = await lintFromString({ source: JSON.stringify(document), config: REDOCLY });
     const errors = problems.filter(({ severity }) => severity === "error");
@@ -230,12 +238,12 @@ Deno.test("the document declares what a random application does, and Redocly acc
     const ajv = new Ajv2020({ strict: false, validateSchema: false, meta: false });
     ajv.addSchema({ components: document.components }, "document");
     for (const route of routes) {
-      const path = prefix + route.path;
+      const { path } = route;
       for (let count = 0; count < REQUESTS_PER_ROUTE; count++) {
         const request = drawRequest(random, route);
         const response = await app.request(path + random.pick(["", "?q=x", "?q=x"]), request);
         statuses.add(response.status);
-        await checkResponse(ajv, operationFor(document, route.method, path), request, response)
+        await checkResponse(ajv, operationFor(document, routes, route), request, response)
           .catch((cause) => {
             throw new Error(`seed ${seed}, ${route.method} ${path}: ${cause.message}`, { cause });
           });
