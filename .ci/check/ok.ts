@@ -6,6 +6,7 @@
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
 import { BROWSER_FOLDER, deno, listFiles, readConfig, ROOT } from "../_project.ts";
+import { hasSetup } from "../test/_page_examples.ts";
 
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
 const NO_REGISTRY = { env: { JSR_URL: "http://127.0.0.1:9" } };
@@ -17,7 +18,7 @@ const entries = Object.values(readConfig().exports);
 /** The source and its examples. `soak` checks the types of the tests, as plain `deno test` does. */
 const typed = listFiles().filter((path) =>
   /\.(?:ts|md)$/.test(path) && !TEST_FILE.test(path) && !path.startsWith(BROWSER_FOLDER)
-);
+).filter((path) => !path.endsWith(".md") || !hasSetup(Deno.readTextFileSync(`${ROOT}/${path}`)));
 /** A program that imports a clone checks its source with Deno's default options, not with ours. */
 const AS_A_USER = [
   "--import-map=.ci/std_npm.json",
@@ -55,6 +56,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", checkDocs],
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],
+  ["guides", () => deno(["run", "-A", ...std, ".ci/check/guides.ts", ...std])],
   ["exports", () => deno(["run", "-A", ...std, ".ci/build/pack.ts", "--check"])],
   ["shape", () => deno(["run", "-A", ...std, ".ci/check/shape.ts"])],
   ["durations", () => deno(["run", "-A", ...std, ".ci/test/check_durations.ts"])],

@@ -208,7 +208,16 @@ for (const file of testsAmong(selectFiles(targets), "unit")) {
   else leftOut.push({ file, name: WHOLE_FILE, outcome: "skipped", detail });
 }
 for (const page of selectFiles(targets).filter((path) => /^(?:docs\/.*|README)\.md$/.test(path))) {
-  for (const [line, source] of examplesOf(page)) sources.set(`${page}.${line}.ts`, source);
+  for (const [line, source] of examplesOf(page)) {
+    const file = `${page}.${line}.ts`;
+    if (!source.includes('from "npm:')) sources.set(file, source);
+    else {leftOut.push({
+        file,
+        name: WHOLE_FILE,
+        outcome: "skipped",
+        detail: "it imports from npm",
+      });}
+  }
 }
 
 const folder = Deno.makeTempDirSync({ prefix: "groundwork-node-" });

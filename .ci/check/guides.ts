@@ -1,0 +1,87 @@
+/**
+ * Checks the modules' guides. Each module needs an example for every 100 words of prose, every
+ * example must have right types, and each method that one uses needs an `@example` of its own. No
+ * example, in a guide or in `examples/`, and no command line may use a deprecated name.
+ *
+ * Takes the argument that `.ci/std.ts` printed, if any, and the modules to check; by default all.
+ * `--words` only prints the counts.
+ */
+import { join } from "@std/path";
+import { LIBRARIES } from "../build/jsr_packages.ts";
+import { deno, listFiles, ROOT, TEST_CODE } from "../_project.ts";
+import { hasSetup, pageExamples } from "../test/_page_examples.ts";
+import { countProse } from "./_prose.ts";
+
+const MAX_WORDS_PER_EXAMPLE = 100;
+/** The pages of a guide that do not begin with the module's name. */
+const OTHER_PAGES: Readonly<Record<string, string>> = { web: "|openapi", orm: "|migrations" };
+const PROGRAM = /(?:^|\/)(?:examples\/.*|cli)\.ts$/;
+const PACKAGE_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")@(?:groundwork|std)\/[^"]*/g;
+
+const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
+const named = Deno.args.filter((argument) => !argument.startsWith("--"));
+const files = listFiles();
+const read = (path: string): string => Deno.readTextFileSync(join(ROOT, path));
+
+function pagesOf(module: string): string[] {
+  const pattern = new RegExp(`^docs/libraries/(?:${module}${OTHER_PAGES[module] ?? ""})\\w*\\.md$`);
+  return files.filter((path) => pattern.test(path));
+}
+
+function checkDensity(module: string): string[] {
+  const texts = pagesOf(module).map(read);
+  const words = texts.reduce((sum, text) => sum + countProse(text), 0);
+  const examples = texts.flatMap((text) => text.match(/^ *```(?:[jt]s|sh)\b(?! ignore)/gm) ?? []);
+  console.log(`${module}: ${examples.length} examples in ${words} words`);
+
+  const unchecked = pagesOf(module).filter((page) => /^ *```[jt]s ignore$/m.test(read(page)));
+  const problems = unchecked.map((page) => `${page}: write "ts no-run" in place of "ts ignore"`);
+  if (examples.length > 0 && words <= examples.length * MAX_WORDS_PER_EXAMPLE) return problems;
+  return [...problems, `${module}: needs an example for every ${MAX_WORDS_PER_EXAMPLE} words`];
+}
+
+/** Writes each example of some pages as a file whose name tells its place. */
+function writeExamples(folder: string, pages: readonly string[]): string[] {
+  return pages.flatMap((page) =>
+    pageExamples(read(page)).filter(({ isTypeScript }) => isTypeScript).map(({ line, source }) => {
+      const path = join(folder, `${page.replaceAll("/", "_")}.${line}.ts`);
+      Deno.writeTextFileSync(
+        path,
+        source.replace(PACKAGE_SPECIFIER, (name) => import.meta.resolve(name)),
+      );
+      return path;
+    })
+  );
+}
+
+const modules = named.length > 0 ? named : LIBRARIES;
+const problems = modules.flatMap(checkDensity);
+if (Deno.args.includes("--words")) {
+  const manual = files.filter((path) => /^docs\/.*\.md$/.test(path));
+  console.log(`the manual: ${manual.reduce((sum, page) => sum + countProse(read(page)), 0)} words`);
+  Deno.exit(0);
+}
+
+const folder = Deno.makeTempDirSync({ prefix: "groundwork-guides-" });
+try {
+  const guides = modules.flatMap(pagesOf);
+  const examples = writeExamples(folder, guides);
+  // `deno check --doc` leaves out the other pages that have a setup too.
+  const others = files.filter((path) =>
+    named.length === 0 && path.endsWith(".md") && !guides.includes(path) && hasSetup(read(path))
+  );
+  const all = [...examples, ...writeExamples(folder, others)];
+  if (!await deno(["check", "--quiet", ...std, ...all])) problems.push("Some types are wrong");
+
+  const programs = files.filter((path) =>
+    PROGRAM.test(path) && !TEST_CODE.test(path) &&
+    (named.length === 0 || named.includes(path.split("/")[0]!))
+  );
+  const { findPoorUses } = await import("./_used_names.ts");
+  problems.push(...findPoorUses(examples, programs.map((path) => join(ROOT, path))));
+} finally {
+  Deno.removeSync(folder, { recursive: true });
+}
+
+for (const problem of problems) console.error(problem);
+Deno.exit(problems.length === 0 ? 0 : 1);
