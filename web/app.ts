@@ -109,6 +109,14 @@ function featuresOf(
  * percent-encoding with 400. What a handler throws becomes its status if it is an
  * {@linkcode HttpError}, else a 500 whose trace goes to the log only.
  *
+ * Paths are normalized before routing: dot segments are resolved, and `//private/x` becomes
+ * `/private/x`. `/a` and `/a/` differ, unless the option `trailingSlash` says otherwise.
+ *
+ * Middleware also runs around 404 responses. The variables that it provides are typed in the result
+ * of `use()`, and in a route that lists it; that holds for your own `Middleware<{ user: User }>`
+ * too. `some()` and `except()` may skip a middleware, so they add no types. Types do not follow the
+ * pattern in `use("/admin/*", login)`, so prefer a group.
+ *
  * @example Usage
  * ```ts
  * import { App, logger, recovery } from "@groundwork/std/web";
@@ -148,7 +156,24 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     if (options.cookieKeys !== undefined) this.#signer = new Signer("App", options.cookieKeys);
   }
 
-  /** Adds middleware around the routes that are registered from now on; see {@linkcode RouteGroup}. */
+  /**
+   * Adds middleware around the routes that are registered from now on; see {@linkcode RouteGroup}.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.use("/api/*", (c, next) => {
+   *   c.header("x-version", "2");
+   *   return next();
+   * });
+   * app.get("/api/users", (c) => c.json([]));
+   *
+   * assertEquals((await app.request("/api/users")).headers.get("x-version"), "2");
+   * ```
+   */
   override use<List extends Middleware<Variables>[]>(
     this: UnlessGeneric<Variables>,
     ...middleware: List | Middleware<Variables>[]
@@ -236,17 +261,55 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     return super.routes;
   }
 
-  /** Sets the handler for requests that match no route. */
+  /**
+   * Sets the handler for requests that match no route.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().notFound((c) => c.json({ missing: c.path }, 404));
+   * assertEquals(await (await app.request("/a")).json(), { missing: "/a" });
+   * ```
+   */
   override notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
     return super.notFound(handler);
   }
 
-  /** Sets the handler for errors that nothing below handled. */
+  /**
+   * Sets the handler for errors that nothing below handled.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().onError((error, c) => c.json({ error: String(error) }, 500));
+   * app.get("/", () => {
+   *   throw new Error("Disk full");
+   * });
+   *
+   * assertEquals(await (await app.request("/")).json(), { error: "Error: Disk full" });
+   * ```
+   */
   override onError(handler: ErrorHandler<Variables>): this {
     return super.onError(handler);
   }
 
-  /** Makes a request without a server; see {@linkcode CoreApp.request}. */
+  /**
+   * Makes a request without a server; see {@linkcode CoreApp.request}.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().post("/echo", async (c) => c.text(await c.req.text()));
+   * const response = await app.request("/echo", { method: "POST", body: "Hello" });
+   * assertEquals(await response.text(), "Hello");
+   * ```
+   */
   override request(...args: Parameters<CoreApp["request"]>): Promise<Response> {
     return super.request(...args);
   }

@@ -35,10 +35,39 @@ export interface AppRequest<PathParameters = any> extends Request {
   queries(name: string): string[] | undefined;
   /** All values of each query parameter. */
   queries(): Record<string, string[]>;
-  /** The value of a header. */
+  /**
+   * The value of a header.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.text(c.req.header("x-name") ?? "nobody"));
+   *
+   * const response = await app.request("/", { headers: { "x-name": "Ada" } });
+   * assertEquals(await response.text(), "Ada");
+   * ```
+   */
   header(name: string): string | undefined;
   /** All headers, by their names in lower case. */
   header(): Record<string, string>;
-  /** The fields of a form; none if the body is not a form. A name that ends with `[]` gives an array. */
+  /**
+   * The fields of a form; none if the body is not a form. A name that ends with `[]` gives an
+   * array.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.post("/", async (c) => c.json(await c.req.parseBody()));
+   *
+   * const response = await app.request("/", { method: "POST", body: new URLSearchParams("a=1") });
+   * assertEquals(await response.json(), { a: "1" });
+   * ```
+   */
   parseBody(options?: ParseBodyOptions): Promise<ParsedBody>;
 }

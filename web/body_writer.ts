@@ -55,6 +55,18 @@ export class BodyWriter {
    * to the stream from then on.
    *
    * @throws The reason of {@linkcode signal} if the client is gone. A producer may let it pass.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.stream((writer) => writer.write("Hello")));
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.text(), "Hello");
+   * ```
    */
   async write(chunk: string | Uint8Array): Promise<void> {
     this.#abort.signal.throwIfAborted();

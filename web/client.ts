@@ -62,7 +62,21 @@ export type OutputOf<Output> = Output extends JsonResponse<infer Value> ? Jsonif
 
 /** A response whose content is known; `unknown` where the route did not use `c.json()`. */
 export interface ClientResponse<Value> extends Response {
-  /** Reads the content. */
+  /**
+   * Reads the content.
+   *
+   * @example
+   * ```ts
+   * import { App, client } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().get("/", (c) => c.json({ id: 7 }));
+   * const api = client<typeof app>("http://localhost", { fetch: (request) => app.request(request) });
+   *
+   * const { id } = await (await api.get("/")).json();
+   * assertEquals(id, 7);
+   * ```
+   */
   json(): Promise<Value>;
 }
 
@@ -308,6 +322,11 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string,
  * A request throws a `TypeError` if a parameter is missing or makes a segment `.` or `..`, and if a
  * value of `params`, `query` or `form` is an object without a text form, or one of `json` has no JSON
  * form, such as a `Map` or `NaN`.
+ *
+ * `ok` and `status` narrow the type of `json()`. The 400 of `validate()` has the type
+ * `ValidationProblem`, unless `Shared` gives `400` or `default` another type. Any other undeclared
+ * error is `unknown`, and may not be JSON: an `HttpError` is sent as text. Give `openApi()` the
+ * same responses.
  *
  * @example
  * ```ts

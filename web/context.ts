@@ -232,7 +232,11 @@ export class Context<
     this.pattern = pattern;
   }
 
-  /** The platform's `Request`, which also has Hono's `param()`, `query()`, `header()` and the like. */
+  /**
+   * The platform's `Request`, which also has Hono's `param()`, `query()`, `header()` and the like.
+   *
+   * Its body can be read more than once. To pass it on after reading, use `c.req.clone()`.
+   */
   get req(): AppRequest<PathParameters> {
     return linkRequest(forOthers(this.#request), this);
   }
@@ -335,6 +339,21 @@ export class Context<
   /**
    * Lets work go on after the response, also on a host that would stop it there. Its failure is logged.
    * The shutdown of `serve()` does not wait for it.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const visits: string[] = [];
+   * const app = new App().get("/", (c) => {
+   *   c.waitUntil(Promise.resolve().then(() => visits.push(c.path)));
+   *   return c.text("Hello");
+   * });
+   *
+   * await app.request("/");
+   * assertEquals(visits, ["/"]);
+   * ```
    */
   waitUntil(work: Promise<unknown>): void {
     const logged = Promise.resolve(work).catch((error) => this.#host.reportError(error, this));
@@ -374,7 +393,21 @@ export class Context<
     return this.#response !== undefined;
   }
 
-  /** A decoded parameter of the path. A missing optional one is `undefined`. */
+  /**
+   * A decoded parameter of the path. A missing optional one is `undefined`.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/users/:id", (c) => c.text(c.param("id")));
+   *
+   * const response = await app.request("/users/7");
+   * assertEquals(await response.text(), "7");
+   * ```
+   */
   param<Name extends keyof PathParameters & string>(name: Name): PathParameters[Name] {
     const value = this.params[name];
     // The record inherits from Object, whose members are not parameters; none of them is a string.
@@ -383,7 +416,21 @@ export class Context<
     return (typeof own === "string" ? own : undefined) as PathParameters[Name];
   }
 
-  /** The first value of a query parameter, decoded, or `undefined`, or the default given. */
+  /**
+   * The first value of a query parameter, decoded, or `undefined`, or the default given.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/search", (c) => c.json([c.query("q"), c.query("page", "1")]));
+   *
+   * const response = await app.request("/search?q=tea");
+   * assertEquals(await response.json(), ["tea", "1"]);
+   * ```
+   */
   query(name: string): string | undefined;
   /** The first value of a query parameter, decoded, or the default. */
   query(name: string, defaultValue: string): string;
@@ -399,6 +446,18 @@ export class Context<
    * A cookie of the request, decoded. A signed one is `undefined` if its signature is invalid.
    *
    * @throws {TypeError} If it is signed and the application has no `cookieKeys`.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.text(c.cookie("theme") ?? "light"));
+   *
+   * const response = await app.request("/", { headers: { cookie: "theme=dark" } });
+   * assertEquals(await response.text(), "dark");
+   * ```
    */
   cookie(name: string, options: Pick<CookieOptions, "prefix" | "signed"> = {}): string | undefined {
     const jar = this.features.cookies ?? lacks("c.cookie()", "cookies");
@@ -412,6 +471,21 @@ export class Context<
    * back over HTTPS only.
    *
    * @throws {TypeError} If browsers would drop it: see {@linkcode formatCookie}.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => {
+   *   c.setCookie("theme", "dark", { maxAgeSeconds: 60 });
+   *   return c.text("Saved");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.headers.get("set-cookie")?.includes("Max-Age=60"), true);
+   * ```
    */
   setCookie(name: string, value: string, options: CookieOptions = {}): void {
     const jar = this.features.cookies ?? lacks("c.setCookie()", "cookies");
@@ -427,12 +501,43 @@ export class Context<
     this.header("set-cookie", cookie, "append");
   }
 
-  /** Makes the browser forget a cookie; path, domain and prefix must be those that it was set with. */
+  /**
+   * Makes the browser forget a cookie; path, domain and prefix must be those that it was set with.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => {
+   *   c.deleteCookie("theme");
+   *   return c.text("Deleted");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.headers.get("set-cookie")?.includes("Max-Age=0"), true);
+   * ```
+   */
   deleteCookie(name: string, options: CookieOptions = {}): void {
     this.setCookie(name, "", { ...options, signed: false, maxAgeSeconds: 0 });
   }
 
-  /** All values of a query parameter in their order, decoded. */
+  /**
+   * All values of a query parameter in their order, decoded.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.json(c.queries("tag")));
+   *
+   * const response = await app.request("/?tag=a&tag=b");
+   * assertEquals(await response.json(), ["a", "b"]);
+   * ```
+   */
   queries(name: string): string[] {
     return this.#searchParams().getAll(name);
   }
@@ -441,14 +546,48 @@ export class Context<
     return this.#search ??= new URLSearchParams(queryOf(this.#request.url));
   }
 
-  /** A variable that earlier middleware set. */
+  /**
+   * A variable that earlier middleware set.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App<{ user: string }>();
+   * app.use((c, next) => {
+   *   c.set("user", "ada");
+   *   return next();
+   * });
+   * app.get("/", (c) => c.text(c.get("user")));
+   *
+   * assertEquals(await (await app.request("/")).text(), "ada");
+   * ```
+   */
   get<Name extends keyof Variables>(name: Name): Variables[Name] {
     return bound(this).#variables?.[name] as Variables[Name];
   }
 
   /** Replaces a variable of a built-in middleware, in an application that admits any variable. */
   set(name: string extends keyof Variables ? BuiltInVariable : never, value: unknown): void;
-  /** Sets a variable for what runs after, and for what awaits `next()`. */
+  /**
+   * Sets a variable for what runs after, and for what awaits `next()`.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App<{ user: string }>();
+   * app.use((c, next) => {
+   *   c.set("user", "ada");
+   *   return next();
+   * });
+   * app.get("/", (c) => c.text(c.get("user")));
+   *
+   * assertEquals(await (await app.request("/")).text(), "ada");
+   * ```
+   */
   set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void;
   set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void {
     // No prototype: a variable named "constructor" is unset until it is set.
@@ -468,6 +607,21 @@ export class Context<
    *
    * @throws {TypeError} If the name or the value is not allowed in a header, at the latest when the
    * answer is made.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => {
+   *   c.header("cache-control", "no-store");
+   *   return c.text("Hello");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.headers.get("cache-control"), "no-store");
+   * ```
    */
   header(
     name: string,
@@ -502,7 +656,21 @@ export class Context<
     if (this.#staged?.some(isSame)) this.#staged = this.#staged.filter((header) => !isSame(header));
   }
 
-  /** A response without a body. */
+  /**
+   * A response without a body.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.body(null, 204));
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.status, 204);
+   * ```
+   */
   body(body: null, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
   /** A response with any body. */
   body(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response;
@@ -522,13 +690,42 @@ export class Context<
   /**
    * Makes the browser save the response as a file of this name, which may be in any script; see
    * {@linkcode contentDisposition}.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => {
+   *   c.attachment("a.csv");
+   *   return c.text("id\n1\n");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.headers.get("content-disposition"), 'attachment; filename="a.csv"');
+   * ```
    */
   attachment(filename?: string): void {
     const disposition = this.features.contentDisposition ?? lacks("c.attachment()", "streaming");
     this.header("content-disposition", disposition("attachment", filename));
   }
 
-  /** A response of plain text. */
+  /**
+   * A response of plain text.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.text("Queued", 202));
+   *
+   * const response = await app.request("/");
+   * assertEquals([response.status, await response.text()], [202, "Queued"]);
+   * ```
+   */
   text(
     text: string,
     status?: StatusOrInit,
@@ -540,7 +737,21 @@ export class Context<
     return bound(this).#answer(text, status, TEXT, headers);
   }
 
-  /** A response of HTML. The text is sent as it is: escaping is the template's work. */
+  /**
+   * A response of HTML. The text is sent as it is: escaping is the template's work.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.html("<h1>Hello</h1>"));
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.text(), "<h1>Hello</h1>");
+   * ```
+   */
   html(
     html: string,
     status?: StatusOrInit,
@@ -556,6 +767,18 @@ export class Context<
    * A response of JSON. A `bigint` becomes a string of digits, and a `Uint8Array` Base64.
    *
    * @throws {TypeError} If the value has no JSON form (`undefined`, a function, a cycle).
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.json({ id: 7n }, 201));
+   *
+   * const response = await app.request("/");
+   * assertEquals([response.status, await response.json()], [201, { id: "7" }]);
+   * ```
    */
   json<Value>(
     value: Value,
@@ -588,6 +811,18 @@ export class Context<
    * from the request must be checked, or this is an open redirect.
    *
    * @throws {RangeError} If the status is not 301, 302, 303, 307 or 308.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/old", (c) => c.redirect("/new", 301));
+   *
+   * const response = await app.request("/old");
+   * assertEquals(response.headers.get("location"), "/new");
+   * ```
    */
   redirect(location: string | URL, status: 301 | 302 | 303 | 307 | 308 = 302): Response {
     if (![301, 302, 303, 307, 308].includes(status)) {
@@ -602,6 +837,22 @@ export class Context<
    * A response whose body is made bit by bit: from a stream, an async iterable, or a function that
    * writes. The source is first asked when the client reads, waits where the client is slow, and is
    * stopped when it is gone. A failure breaks the connection and goes to the log.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => {
+   *   return c.stream(async (writer) => {
+   *     for (const line of ["a\n", "b\n"]) await writer.write(line);
+   *   });
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.text(), "a\nb\n");
+   * ```
    */
   stream(source: StreamSource, status: number = this.#status, headers?: HeaderRecord): Response {
     const stream = this.features.stream ?? lacks("c.stream()", "streaming");
@@ -636,7 +887,22 @@ export class Context<
     return sse(source, options, this.#exchange());
   }
 
-  /** Answers with a file; see {@linkcode serveFile}. The path is the application's, not a URL's. */
+  /**
+   * Answers with a file; see {@linkcode serveFile}. The path is the application's, not a URL's.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const path = await Deno.makeTempFile({ suffix: ".txt" });
+   * await Deno.writeTextFile(path, "Terms");
+   * const app = new App().get("/terms", (c) => c.file(path));
+   *
+   * assertEquals(await (await app.request("/terms")).text(), "Terms");
+   * await Deno.remove(path);
+   * ```
+   */
   async file(path: string, options?: ServeFileOptions): Promise<Response> {
     const send = this.features.file ?? lacks("c.file()");
     return await send(path, options, this.#exchange());
@@ -645,6 +911,8 @@ export class Context<
   /**
    * Aborted when the client is gone, or the deadline has passed. Hand it to everything that is
    * awaited on the request's behalf.
+   *
+   * `Deno.serve` warns once about its own signal, unless you pass `--unstable-no-legacy-abort`.
    */
   get signal(): AbortSignal {
     const signal = this.#clientSignal();

@@ -69,7 +69,24 @@ export class EventChannel {
     return this.#listeners.size;
   }
 
-  /** Sends an event to all who listen, and waits for none of them. */
+  /**
+   * Sends an event to all who listen, and waits for none of them.
+   *
+   * @example
+   * ```ts
+   * import { App, EventChannel } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const news = new EventChannel();
+   * const app = new App().get("/news", (c) => c.sse((stream) => news.sendTo(stream)));
+   * news.publish({ data: "Open" });
+   *
+   * const { body } = await app.request("/news", { headers: { "last-event-id": "0" } });
+   * const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+   * assertEquals((await reader.read()).value, "id: 1\ndata: Open\n\n");
+   * await reader.cancel();
+   * ```
+   */
   publish(event: Omit<SseEvent, "id">): void {
     const numbered: SseEvent = { ...event, id: String(++this.#lastId) };
     this.#history.push(numbered);
@@ -82,7 +99,24 @@ export class EventChannel {
     }
   }
 
-  /** Sends a client what it has missed and what comes, until it leaves. */
+  /**
+   * Sends a client what it has missed and what comes, until it leaves.
+   *
+   * @example
+   * ```ts
+   * import { App, EventChannel } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const news = new EventChannel();
+   * const app = new App().get("/news", (c) => c.sse((stream) => news.sendTo(stream)));
+   * news.publish({ data: "Open" });
+   *
+   * const { body } = await app.request("/news", { headers: { "last-event-id": "0" } });
+   * const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+   * assertEquals((await reader.read()).value, "id: 1\ndata: Open\n\n");
+   * await reader.cancel();
+   * ```
+   */
   async sendTo(stream: SseStream): Promise<void> {
     const { signal, lastEventId } = stream;
     const after = lastEventId === undefined ? this.#lastId : Number(lastEventId);

@@ -284,6 +284,21 @@ export class MultipartPart {
    *
    * @returns The number of bytes.
    * @throws {Deno.errors.AlreadyExists} If there is a file, unless `overwrite` is set.
+   *
+   * @example
+   * ```ts
+   * import { readMultipart } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const folder = await Deno.makeTempDir();
+   * const form = new FormData();
+   * form.set("photo", new File(["abc"], "a.png"));
+   *
+   * for await (const part of readMultipart(new Response(form))) {
+   *   assertEquals(await part.save(`${folder}/photo`), 3);
+   * }
+   * await Deno.remove(folder, { recursive: true });
+   * ```
    */
   async save(path: string | URL, options: { overwrite?: boolean } = {}): Promise<number> {
     options = checkOptions("save()", options, SAVE_RULES);

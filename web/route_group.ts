@@ -65,9 +65,37 @@ export class RouteGroup<
   readonly #prefix: string;
   readonly #middleware: Middleware[] = [];
 
-  /** Registers a route for `GET`, and `HEAD` unless that has its own. */
+  /**
+   * Registers a route for `GET`, and `HEAD` unless that has its own.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/users/:id", (c) => c.json({ id: c.param("id") }));
+   *
+   * const response = await app.request("/users/7");
+   * assertEquals(await response.json(), { id: "7" });
+   * ```
+   */
   readonly get: RouteMethod<Prefix, Variables, this, "GET">;
-  /** Registers a route for `POST`. */
+  /**
+   * Registers a route for `POST`.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.post("/notes", async (c) => c.json(await c.req.json(), 201));
+   *
+   * const response = await app.request("/notes", { method: "POST", body: "{}" });
+   * assertEquals(response.status, 201);
+   * ```
+   */
   readonly post: RouteMethod<Prefix, Variables, this, "POST">;
   /** Registers a route for `PUT`. */
   readonly put: RouteMethod<Prefix, Variables, this, "PUT">;
@@ -114,6 +142,15 @@ export class RouteGroup<
    * Registers a route for one method of any name, or for several, with any middleware before the handler.
    *
    * @throws {RoutePatternError} If the pattern is malformed or conflicts with an earlier one.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().on(["PUT", "PATCH"], "/name", (c) => c.text(c.method));
+   * assertEquals(await (await app.request("/name", { method: "PUT" })).text(), "PUT");
+   * ```
    */
   on<Pattern extends string>(
     methods: string | readonly string[],
@@ -137,6 +174,21 @@ export class RouteGroup<
    * so a login can refuse it. What the handler throws goes to the application's error handler.
    *
    * @throws {TypeError} If the handler is not a function, or an option is unknown.
+   *
+   * @example
+   * ```ts
+   * import { App, connectWebSocket, serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().ws("/chat", async (socket) => {
+   *   for await (const message of socket) socket.send(message);
+   * });
+   * await using server = serve({ port: 0 }, app);
+   *
+   * await using socket = await connectWebSocket(`${server.url}/chat`);
+   * socket.send("Hello");
+   * assertEquals(await socket.receive(), "Hello");
+   * ```
    */
   ws<Pattern extends string>(
     pattern: Pattern,
@@ -156,6 +208,21 @@ export class RouteGroup<
    * is below the group's prefix.
    *
    * @throws {RoutePatternError} If the pattern is malformed.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.use("/api/*", (c, next) => {
+   *   c.header("x-version", "2");
+   *   return next();
+   * });
+   * app.get("/api/users", (c) => c.json([]));
+   *
+   * assertEquals((await app.request("/api/users")).headers.get("x-version"), "2");
+   * ```
    */
   use<List extends Middleware<Variables>[]>(
     this: UnlessGeneric<Variables>,

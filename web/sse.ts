@@ -110,6 +110,18 @@ export class SseStream {
    *
    * @throws {TypeError} If the event cannot be written; see {@linkcode formatSseEvent}.
    * @throws The reason of {@linkcode signal} if the client is gone. A producer may let it pass.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.get("/", (c) => c.sse((stream) => stream.send({ event: "tick", data: 1 })));
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.text(), "event: tick\ndata: 1\n\n");
+   * ```
    */
   send(event: SseEvent): Promise<void> {
     return this.#writer.write(formatSseEvent(event));

@@ -188,6 +188,16 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
    * Makes a request of the application without a server: for tests. `env` becomes `c.env`.
    *
    * @throws {TypeError} If the path and the options make no valid request.
+   *
+   * @example
+   * ```ts
+   * import { CoreApp } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new CoreApp().post("/echo", async (c) => c.text(await c.req.text()));
+   * const response = await app.request("/echo", { method: "POST", body: "Hello" });
+   * assertEquals(await response.text(), "Hello");
+   * ```
    */
   async request(
     input: string | URL | Request,

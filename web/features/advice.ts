@@ -3,6 +3,8 @@ import { RequestMembers } from "../_request_members.ts";
 import { Context } from "../context.ts";
 import { CoreApp } from "../core/core_app.ts";
 import { RouteGroup } from "../route_group.ts";
+import { SseStream } from "../sse.ts";
+import { BodyWriter } from "../body_writer.ts";
 
 const NO_RENDERER = "write c.html(templates.render(name, data)) with a TemplateSet";
 
@@ -25,6 +27,21 @@ export function adviseOnHonoMembers(): void {
     setRenderer: NO_RENDERER,
     setLayout: NO_RENDERER,
     getLayout: NO_RENDERER,
+  });
+
+  const streamAdvice = {
+    sleep: "write await new Promise((resolve) => setTimeout(resolve, delayMs))",
+    onAbort: 'write stream.signal.addEventListener("abort", listener)',
+    close: "return from the function, which ends the response",
+  };
+  refuseMembers("stream", SseStream.prototype, {
+    ...streamAdvice,
+    writeSSE: "write await stream.send({ event, data, id })",
+  });
+  refuseMembers("stream", BodyWriter.prototype, {
+    ...streamAdvice,
+    writeln: "write await stream.write(`${text}\\n`)",
+    pipe: "write c.stream(readable)",
   });
 
   refuseMembers("app", CoreApp.prototype, { fire: "write serve({ port }, app)" });

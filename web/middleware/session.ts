@@ -119,7 +119,21 @@ export class Session<Values extends object = Record<string, unknown>> {
     return "same";
   }
 
-  /** Returns a value, or `undefined` if it is not set. Changes to an object or array are saved. */
+  /**
+   * Returns a value, or `undefined` if it is not set. Changes to an object or array are saved.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().use(session<{ user: string }>());
+   * app.get("/", (c) => c.text(c.get("session").get("user") ?? "nobody"));
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.text(), "nobody");
+   * ```
+   */
   get<Name extends keyof Values & string>(name: Name): Values[Name] | undefined {
     const value = this.#content.values[name];
     const isObject = typeof value === "object" && value !== null;
@@ -133,6 +147,21 @@ export class Session<Values extends object = Record<string, unknown>> {
    * Sets a value.
    *
    * @throws {TypeError} If it would not come back from JSON, as a `Set`, a `Date`, bytes or `NaN`.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().use(session<{ user: string }>());
+   * app.get("/", (c) => {
+   *   c.get("session").set("user", "ada");
+   *   return c.text("Saved");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.headers.has("set-cookie"), true);
+   * ```
    */
   set<Name extends keyof Values & string>(name: Name, value: Values[Name]): void {
     checkStorable(name, value);
@@ -146,7 +175,24 @@ export class Session<Values extends object = Record<string, unknown>> {
     this.#markChanged();
   }
 
-  /** Reads a message that an earlier request left. Later requests no longer see it. */
+  /**
+   * Reads a message that an earlier request left. Later requests no longer see it.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().use(session<{ user: string }>());
+   * app.get("/", (c) => {
+   *   c.get("session").flash("notice", "Saved");
+   *   return c.json(c.get("session").flash("notice"));
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.json(), "Saved");
+   * ```
+   */
   flash(name: string): unknown;
   /** Leaves a message, which stays until a later request reads it. */
   flash(name: string, message: unknown): void;
@@ -167,12 +213,46 @@ export class Session<Values extends object = Record<string, unknown>> {
   /**
    * Gives the session a new id and keeps its values. Call it when somebody logs in, to lock out
    * anyone who knew the old id.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().use(session<{ user: string }>());
+   * app.get("/", (c) => {
+   *   c.get("session").rotate();
+   *   c.get("session").set("user", "ada");
+   *   return c.text("Logged in");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(response.headers.has("set-cookie"), true);
+   * ```
    */
   rotate(): void {
     this.#state = "rotated";
   }
 
-  /** Forgets everything: for logging out. Values and messages set after it start a new session. */
+  /**
+   * Forgets everything: for logging out. Values and messages set after it start a new session.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().use(session<{ user: string }>());
+   * app.get("/", (c) => {
+   *   c.get("session").set("user", "ada");
+   *   c.get("session").destroy();
+   *   return c.text(c.get("session").get("user") ?? "nobody");
+   * });
+   *
+   * const response = await app.request("/");
+   * assertEquals(await response.text(), "nobody");
+   * ```
+   */
   destroy(): void {
     this.#content = { values: Object.create(null), flashes: Object.create(null) };
     this.#old = Object.create(null);
@@ -253,6 +333,10 @@ export class MemorySessionStore implements SessionStore {
  * lives on while it is used, and its cookie keeps scripts and other sites away by default. Responses
  * that set the cookie are marked `private`. A request saves only the values that it has changed, and
  * nothing if another has destroyed or rotated the session meanwhile.
+ *
+ * A cache that is full evicts a session, which logs that user out. Without `keys` or `store`, the
+ * process keeps up to 100,000 sessions in memory. If two processes save a session at the same
+ * instant, the later write wins.
  *
  * @example Logging in and out
  * ```ts

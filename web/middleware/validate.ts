@@ -80,6 +80,11 @@ export interface RouteDescription extends RequestValidators {
    * Whether a JSON response loses the properties that its schema does not declare. A response that
    * cannot be reduced, or a successful one whose status has no schema, becomes a 500.
    *
+   * It cannot be reduced if an object or array fits no alternative of a union, stands where the
+   * schema has another type, or is the result of a zod transform, whose shape `.pipe()` declares.
+   * Constraints such as `minLength` are checked only where they alone tell alternatives apart, and
+   * where a schema cannot be converted to JSON Schema.
+   *
    * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
    */
   readonly strict?: boolean;
@@ -347,6 +352,13 @@ function filterOf(
  * Makes a handler that runs for valid requests only, and has their parts checked and typed. Everything
  * that is wrong goes back at once, as a {@linkcode ValidationError}. `openApi()` describes the route by
  * the same schemas.
+ *
+ * Up to 100 issues are reported for each part. The client gets the message of what a validating
+ * function throws, unless that is a failure of the network, a file or a database. To hide any other
+ * error, catch it and throw `new HttpError(500)`.
+ *
+ * The schema's library decides what a handler gets: zod and Valibot remove undeclared properties,
+ * while ArkType needs `"+": "delete"`.
  *
  * @example With a function
  * ```ts

@@ -93,6 +93,22 @@ function pathItemsOf({ router }: RouteTable, schemes: SecuritySchemes): Iterable
  * wildcard without a name. The schemas are those given to `validate()`, if they implement Standard
  * JSON Schema; any other validator is described as taking any value.
  *
+ * zod 4.2 or later and ArkType implement it, and Valibot inside `toStandardJsonSchema()` of
+ * `@valibot/to-json-schema`. A `Date` is described as a `date-time` string. A schema with a `title`
+ * becomes a component at any depth: `Create user` is named `Create_user`.
+ *
+ * Each operation lists its route's `responses`, the shared ones, and the refusals of `validate()`
+ * and of the built-in middleware, such as the 429 of `rateLimit()`. A 500 is listed only if you
+ * declare it.
+ *
+ * `basicAuth()`, `bearerAuth()` and `jwtAuth()` without a `token` function are recognized, also
+ * inside `some()`, `every()` and `except()`. A login behind `except()` with a function is described
+ * as optional.
+ *
+ * Patterns that differ only in their parameters, such as `/u/:id` and `/u/:userId`, share the first
+ * one's path. If they have the same method too, one operation lists the responses and logins of
+ * both.
+ *
  * @throws {TypeError} If `app` is not an `App`, an option is wrong, or a schema cannot be converted.
  */
 export function openApi(

@@ -263,7 +263,7 @@ function serveHere(
     throw error;
   }
   server.finished.then(() => signals?.[Symbol.dispose]());
-  if (Deno.pid === 1 && path === undefined && hostname === undefined) {
+  if (Deno.pid === 1 && path === undefined && hostname === undefined && port !== 0) {
     // The first process is a container's: nobody else is on its side of the network.
     host.warn('nobody outside of this container reaches 127.0.0.1: set hostname to "0.0.0.0"');
   }
@@ -370,7 +370,19 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     await this.#shutdown(true);
   }
 
-  /** Does the same as {@linkcode HttpServer.shutdown}, under the name that all servers have. */
+  /**
+   * Does the same as {@linkcode HttpServer.shutdown}, under the name that all servers have.
+   *
+   * @example
+   * ```ts
+   * import { serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const server = serve({ port: 0 }, () => new Response("Hello"));
+   * assertEquals(await (await fetch(server.url)).text(), "Hello");
+   * await server.close();
+   * ```
+   */
   async close(): Promise<void> {
     await this.#shutdown(true);
   }

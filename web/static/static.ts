@@ -120,6 +120,11 @@ export interface StaticHandler {
  * name are 404, and malformed percent escapes 400. The look-up is not atomic: somebody who can
  * write into the folder and wins a race between the check and the opening can still get out.
  *
+ * Ranges and conditional requests work as in nginx. Files with a content hash in their name, such
+ * as `app.3f2a9c1b.js`, may be cached for a year, and all others get `no-cache`, unless
+ * `cacheControl` says otherwise. `groundwork files serve --data FOLDER` serves a folder without a
+ * program.
+ *
  * @example
  * ```ts
  * import { staticFiles } from "@groundwork/std/web";

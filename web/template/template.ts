@@ -185,6 +185,16 @@ export class TemplateSet {
    *
    * @throws {TemplateError} `ERR_TEMPLATE_SYNTAX` when it cannot be read, `ERR_TEMPLATE_LIMIT` when
    * it is too long or nests too deeply.
+   *
+   * @example
+   * ```ts
+   * import { TemplateSet } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const templates = new TemplateSet();
+   * templates.add("greeting", "<p>Hello, {{.name}}</p>");
+   * assertEquals(templates.render("greeting", { name: "A & B" }), "<p>Hello, A &amp; B</p>");
+   * ```
    */
   add(name: string, text: string): this {
     const source = { name, text };
@@ -204,6 +214,16 @@ export class TemplateSet {
    * `ERR_TEMPLATE_CONTEXT` when a value stands where it cannot be escaped; `ERR_TEMPLATE_SYNTAX`
    * for an unknown function or variable; `ERR_TEMPLATE_EXECUTION` when a function or getter throws;
    * `ERR_TEMPLATE_LIMIT`. All carry file, line and column.
+   *
+   * @example
+   * ```ts
+   * import { TemplateSet } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const templates = new TemplateSet();
+   * templates.add("greeting", "<p>Hello, {{.name}}</p>");
+   * assertEquals(templates.render("greeting", { name: "A & B" }), "<p>Hello, A &amp; B</p>");
+   * ```
    */
   render(name: string, data?: unknown): string {
     if (this.#folder !== undefined) this.#reload(this.#folder);

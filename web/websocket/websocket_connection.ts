@@ -36,11 +36,43 @@ export interface WebSocketConnection extends AsyncIterable<WebSocketMessage>, As
    *
    * @returns False if the connection is no longer open, and the message was dropped.
    * @throws {TypeError} If it is neither a string nor a `Uint8Array`.
+   *
+   * @example
+   * ```ts
+   * import { App, connectWebSocket, serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().ws("/chat", async (socket) => {
+   *   for await (const message of socket) socket.send(message);
+   * });
+   * await using server = serve({ port: 0 }, app);
+   *
+   * await using socket = await connectWebSocket(`${server.url}/chat`);
+   * socket.send("Hello");
+   * assertEquals(await socket.receive(), "Hello");
+   * ```
    */
   send(message: WebSocketMessage): boolean;
   /** Resolves when all that was sent has gone to the network, or the connection has ended. */
   drain(): Promise<void>;
-  /** Takes the next message; `null` when no more will come. */
+  /**
+   * Takes the next message; `null` when no more will come.
+   *
+   * @example
+   * ```ts
+   * import { App, connectWebSocket, serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().ws("/chat", async (socket) => {
+   *   for await (const message of socket) socket.send(message);
+   * });
+   * await using server = serve({ port: 0 }, app);
+   *
+   * await using socket = await connectWebSocket(`${server.url}/chat`);
+   * socket.send("Hello");
+   * assertEquals(await socket.receive(), "Hello");
+   * ```
+   */
   receive(): Promise<WebSocketMessage | null>;
   /**
    * Sets the function that takes all messages. If it returns a promise, the next message waits for

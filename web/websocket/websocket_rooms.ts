@@ -33,7 +33,26 @@ export class WebSocketRooms {
     return this.#members.get(room) ?? new Set();
   }
 
-  /** Adds a socket to a room, unless it is closed. */
+  /**
+   * Adds a socket to a room, unless it is closed.
+   *
+   * @example
+   * ```ts
+   * import { App, connectWebSocket, serve, WebSocketRooms } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const rooms = new WebSocketRooms();
+   * const app = new App().ws("/chat", async (socket) => {
+   *   rooms.join("general", socket);
+   *   for await (const message of socket) rooms.broadcast("general", message);
+   * });
+   * await using server = serve({ port: 0 }, app);
+   *
+   * await using socket = await connectWebSocket(`${server.url}/chat`);
+   * socket.send("Hello");
+   * assertEquals(await socket.receive(), "Hello");
+   * ```
+   */
   join(room: string, socket: WebSocketConnection): void {
     if (!socket.isOpen) return;
     const joined = this.#joined.get(socket) ?? new Set();
@@ -54,7 +73,26 @@ export class WebSocketRooms {
     if (members?.delete(socket) && members.size === 0) this.#members.delete(room);
   }
 
-  /** Sends a message to a room's members, and returns how many took it. */
+  /**
+   * Sends a message to a room's members, and returns how many took it.
+   *
+   * @example
+   * ```ts
+   * import { App, connectWebSocket, serve, WebSocketRooms } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const rooms = new WebSocketRooms();
+   * const app = new App().ws("/chat", async (socket) => {
+   *   rooms.join("general", socket);
+   *   for await (const message of socket) rooms.broadcast("general", message);
+   * });
+   * await using server = serve({ port: 0 }, app);
+   *
+   * await using socket = await connectWebSocket(`${server.url}/chat`);
+   * socket.send("Hello");
+   * assertEquals(await socket.receive(), "Hello");
+   * ```
+   */
   broadcast(
     room: string,
     message: WebSocketMessage,
