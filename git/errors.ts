@@ -68,6 +68,16 @@ export class GitError extends CodedError {
   /**
    * Tells whether this is the error's code or its reason. A cause matches the same word in every
    * method: an unknown revision is always `not_found`, even where `code` is `refused`.
+   *
+   * @example
+   * ```ts
+   * import { Git, GitError } from "@groundwork/std/git";
+   * import { assert, assertRejects } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir());
+   * const error = await assertRejects(() => git.resolve("no-such-branch"), GitError);
+   * assert(error.is("not_found"));
+   * ```
    */
   is(cause: GitErrorCode | GitErrorReason): boolean {
     return this.code === cause || this.reason === cause;

@@ -181,6 +181,22 @@ function dateOf(date: Date): ByteString {
  *
  * Methods reject with {@linkcode GitError}, whose message is Git's.
  *
+ * On Deno, local work needs `--allow-read` and `--allow-write`. The other permissions are optional:
+ *
+ * - `--allow-env` for the user's settings. Without it, pass `user.name` and `user.email` in
+ *   `config`.
+ * - `--allow-net` for remotes.
+ * - `--allow-run` for hooks, filters, signatures, credential helpers and SSH.
+ * - `--allow-sys` for the `safe.directory` check, which is otherwise skipped.
+ *
+ * In a partial clone, the methods fetch missing objects inside your process. So does `run()` for
+ * `clone`, `archive`, `blame`, `cat-file`, `diff`, `grep`, `log` and `show`. Other commands start a
+ * child `deno`. That fails in a bundled or compiled application, and when the HTTP host runs in the
+ * same thread.
+ *
+ * Below this class are `Repository`, `MemoryRepository` and functions such as `diffTrees()` and
+ * `blame()`. They run no hooks, ignore the user's settings and return byte strings.
+ *
  * @example
  * ```ts
  * import { Git } from "@groundwork/std/git";
@@ -223,7 +239,18 @@ export class Git {
     return git;
   }
 
-  /** Makes a repository. One that exists keeps its history and its current branch. */
+  /**
+   * Makes a repository. One that exists keeps its history and its current branch.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * assertEquals(await git.currentBranch(), "main");
+   * ```
+   */
   static async init(
     directory: string,
     options: GitOptions & { bare?: boolean; initialBranch?: string } = {},
@@ -242,7 +269,22 @@ export class Git {
     return git;
   }
 
-  /** Clones a repository; `submodules` clones those too. */
+  /**
+   * Clones a repository; `submodules` clones those too.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * const copy = await Git.clone(git.directory, await Deno.makeTempDir(), { config });
+   * assertEquals(await copy.branches(), ["main"]);
+   * ```
+   */
   static async clone(
     url: string,
     directory: string,
@@ -340,6 +382,15 @@ export class Git {
   /**
    * Runs any command, such as `["diff", "--stat"]`, and returns its output as UTF-8 text. Options are
    * not filtered. For binary output, use {@linkcode Git.runBytes}.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * assertEquals(await git.run(["symbolic-ref", "HEAD"]), "refs/heads/main\n");
+   * ```
    */
   async run(args: readonly string[], input: string | Uint8Array = ""): Promise<string> {
     checkCall("run", arguments);
@@ -388,13 +439,42 @@ export class Git {
     );
   }
 
-  /** The id that a revision means. */
+  /**
+   * Returns the id of a revision, such as `main` or `HEAD~1`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * const id = await git.commit("Next", { allowEmpty: true });
+   * assertEquals(await git.resolve("main"), id);
+   * ```
+   */
   async resolve(revision: string): Promise<ObjectId> {
     checkCall("resolve", arguments);
     return await this.#call((context) => idOf(context, revision));
   }
 
-  /** The paths that differ between `HEAD`, the index and the worktree. */
+  /**
+   * The paths that differ between `HEAD`, the index and the worktree.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * assertEquals(await git.status(), [
+   *   { path: "a.txt", staged: undefined, unstaged: "untracked", conflicted: false },
+   * ]);
+   * ```
+   */
   async status(options: StatusOptions = {}): Promise<StatusEntry[]> {
     const request = checkCall("status", arguments, options);
     return await this.#call(({ repo }) =>
@@ -404,7 +484,20 @@ export class Git {
     );
   }
 
-  /** Stages new, changed and deleted files at or below paths; `force` takes ignored ones too. */
+  /**
+   * Stages new, changed and deleted files at or below paths; `force` takes ignored ones too.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["."]);
+   * assertEquals((await git.status())[0]?.staged, "added");
+   * ```
+   */
   async stage(paths: readonly string[], options: { force?: boolean } = {}): Promise<void> {
     const request = checkCall("stage", arguments, options);
     return await this.#perform(
@@ -413,7 +506,26 @@ export class Git {
     );
   }
 
-  /** Makes paths of the index as `HEAD` has them. */
+  /**
+   * Takes the changes of paths out of the index, and leaves the files as they are.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * await git.stage(["a.txt"]);
+   * await git.unstage(["a.txt"]);
+   * assertEquals((await git.status())[0]?.unstaged, "modified");
+   * ```
+   */
   async unstage(paths: readonly string[]): Promise<void> {
     checkCall("unstage", arguments);
     return await this.#perform(
@@ -422,7 +534,25 @@ export class Git {
     );
   }
 
-  /** Removes paths from the index and, unless `cached`, from the worktree; `force` even with changes. */
+  /**
+   * Removes paths from the index and, unless `cached`, from the worktree; `force` even with
+   * changes.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await git.remove(["a.txt"]);
+   * assertEquals((await git.status())[0]?.staged, "deleted");
+   * ```
+   */
   async remove(
     paths: readonly string[],
     options: { cached?: boolean; force?: boolean } = {},
@@ -438,7 +568,25 @@ export class Git {
     );
   }
 
-  /** Overwrites files with their content in the index, or in the revision `source`. */
+  /**
+   * Overwrites files with their content in the index, or in the revision `source`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * await git.restore(["a.txt"]);
+   * assertEquals(await git.status(), []);
+   * ```
+   */
   async restore(paths: readonly string[], options: { source?: string } = {}): Promise<void> {
     const request = checkCall("restore", arguments, options);
     const source = request.source && encodeText(request.source);
@@ -453,6 +601,22 @@ export class Git {
    * tracked or staged files, as they are in the worktree, and leaves the rest staged: use that when
    * several callers share a worktree. `author` is `Name <mail>`, and `date` is the author's date.
    * With `amend`, a message that is `undefined` keeps the old one.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * const id = await git.commit("Edit", { all: true });
+   * assertEquals(await git.readTextFile(id, "a.txt"), "two");
+   * ```
    */
   async commit(
     message: string | undefined,
@@ -487,7 +651,22 @@ export class Git {
     });
   }
 
-  /** The commits of a revision or range, newest first; none for `HEAD` before the first commit. */
+  /**
+   * The commits of a revision or range, newest first; none for `HEAD` before the first commit.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * const [commit] = await git.log("main", { limit: 1 });
+   * assertEquals([commit?.message, commit?.author.name], ["Start\n", "Ada"]);
+   * ```
+   */
   async log(revision?: string, options: GitLogOptions = {}): Promise<LoggedCommit[]> {
     const request = checkCall("log", arguments, options);
     const start = revision ?? "HEAD";
@@ -508,6 +687,21 @@ export class Git {
    * lines are not UTF-8 gets a binary patch.
    *
    * @throws {GitError} With the code `usage` for `to` without `from`, or with `staged`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * assertEquals((await git.diff({ from: "HEAD" })).includes("\n+two\n"), true);
+   * ```
    */
   async diff(options: GitDiffOptions = {}): Promise<string> {
     const request = checkCall("diff", arguments, options);
@@ -521,7 +715,7 @@ export class Git {
     );
   }
 
-  /** The same as bytes, with a file's lines in its own encoding. */
+  /** Returns the patch of {@linkcode Git.diff} as bytes, with a file's lines in its own encoding. */
   async diffBytes(options: GitDiffOptions = {}): Promise<Uint8Array> {
     const request = checkCall("diffBytes", arguments, options);
     return await this.runBytes(["diff", ...diffArguments(request)]);
@@ -537,26 +731,82 @@ export class Git {
     );
   }
 
-  /** The same as UTF-8 text. */
+  /**
+   * Reads a file of a revision as UTF-8 text.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * assertEquals(await git.readTextFile("main", "a.txt"), "one");
+   * ```
+   */
   async readTextFile(revision: string, path: string): Promise<string> {
     checkCall("readTextFile", arguments);
     return new TextDecoder().decode(await this.readFile(revision, path));
   }
 
-  /** The branch that is checked out; `undefined` when `HEAD` is detached. */
+  /**
+   * The branch that is checked out; `undefined` when `HEAD` is detached.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * assertEquals(await git.currentBranch(), "main");
+   * ```
+   */
   async currentBranch(): Promise<string | undefined> {
     checkCall("currentBranch", arguments);
     const name = await this.#call(({ repo }) => currentBranch(repo));
     return name && decodeText(name);
   }
 
-  /** The names of the local branches. */
+  /**
+   * The names of the local branches.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * assertEquals(await git.branches(), ["main"]);
+   * ```
+   */
   async branches(): Promise<string[]> {
     checkCall("branches", arguments);
     return await this.#refNames("refs/heads/");
   }
 
-  /** Makes a branch at `start` (default `HEAD`), or deletes it. */
+  /**
+   * Makes a branch at `start` (default `HEAD`), or deletes it.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * await git.branch("side");
+   * assertEquals(await git.branches(), ["main", "side"]);
+   * ```
+   */
   async branch(
     name: string,
     options: { start?: string; delete?: boolean; force?: boolean } = {},
@@ -575,13 +825,43 @@ export class Git {
     });
   }
 
-  /** The names of the tags. */
+  /**
+   * The names of the tags.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * await git.tag("v1");
+   * assertEquals(await git.tags(), ["v1"]);
+   * ```
+   */
   async tags(): Promise<string[]> {
     checkCall("tags", arguments);
     return await this.#refNames("refs/tags/");
   }
 
-  /** Makes a tag at `target` (default `HEAD`), an annotated one with `message`; or deletes it. */
+  /**
+   * Makes a tag at `target` (default `HEAD`), an annotated one with `message`; or deletes it.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * await git.tag("v1", { message: "First release" });
+   * assertEquals(await git.tags(), ["v1"]);
+   * ```
+   */
   async tag(
     name: string,
     options: {
@@ -603,7 +883,22 @@ export class Git {
     });
   }
 
-  /** Switches to a branch or commit. A branch that only a remote has is made from there. */
+  /**
+   * Switches to a branch or commit. A branch that only a remote has is made from there.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * await git.checkout("side", { create: true });
+   * assertEquals(await git.currentBranch(), "side");
+   * ```
+   */
   async checkout(
     revision: string,
     options: { create?: boolean; force?: boolean } = {},
@@ -621,7 +916,24 @@ export class Git {
     );
   }
 
-  /** Moves the current branch, and as much of index and worktree as `mode` says. */
+  /**
+   * Moves the current branch to a revision. `mode` says whether the index and the working tree
+   * follow.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * await git.commit("Mistake", { allowEmpty: true });
+   * await git.reset("HEAD~1", "soft");
+   * assertEquals((await git.log()).length, 1);
+   * ```
+   */
   async reset(revision: string, mode: "soft" | "mixed" | "hard" | "keep" = "mixed"): Promise<void> {
     checkCall("reset", arguments);
     await this.#perform(
@@ -649,6 +961,24 @@ export class Git {
   /**
    * Merges a revision into the current branch. A fast-forward makes no commit, and so has no `message`.
    * `squash` only stages the changes, which {@linkcode Git.continue} commits with `message`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await git.checkout("side", { create: true });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * const id = await git.commit("Edit", { all: true });
+   * await git.checkout("main");
+   * assertEquals(await git.merge("side"), { head: id, conflicts: [] });
+   * ```
    */
   async merge(
     revision: string,
@@ -677,7 +1007,27 @@ export class Git {
     );
   }
 
-  /** Replays the commits that `upstream` lacks on top of it, or of `onto`. */
+  /**
+   * Replays the commits that `upstream` lacks on top of it, or of `onto`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await git.checkout("side", { create: true });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * const id = await git.commit("Edit", { all: true });
+   * await git.checkout("main");
+   * assertEquals(await git.rebase("side"), { head: id, conflicts: [] });
+   * ```
+   */
   async rebase(
     upstream: string,
     options: { onto?: string; autostash?: boolean } = {},
@@ -694,7 +1044,28 @@ export class Git {
     );
   }
 
-  /** Applies a commit or a range; `mainline` is the parent that a merge is compared with. */
+  /**
+   * Applies a commit or a range; `mainline` is the parent that a merge is compared with.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await git.checkout("side", { create: true });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * const id = await git.commit("Edit", { all: true });
+   * await git.checkout("main");
+   * await git.cherryPick(id);
+   * assertEquals(await git.readTextFile("main", "a.txt"), "two");
+   * ```
+   */
   async cherryPick(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
     const request = checkCall("cherryPick", arguments, options);
     return await this.#integrate(
@@ -703,7 +1074,25 @@ export class Git {
     );
   }
 
-  /** Undoes a commit or a range by new commits. */
+  /**
+   * Undoes a commit or a range by new commits.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * await git.revert(await git.commit("Edit", { all: true }));
+   * assertEquals(await git.readTextFile("main", "a.txt"), "one");
+   * ```
+   */
   async revert(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
     const request = checkCall("revert", arguments, options);
     return await this.#integrate(
@@ -712,7 +1101,33 @@ export class Git {
     );
   }
 
-  /** Goes on with the merge, rebase, cherry-pick or revert whose conflicts are now staged. */
+  /**
+   * Goes on with the merge, rebase, cherry-pick or revert whose conflicts are now staged.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await git.checkout("side", { create: true });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "two");
+   * await git.commit("Edit", { all: true });
+   * await git.checkout("main");
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "three");
+   * await git.commit("Another edit", { all: true });
+   *
+   * const { conflicts } = await git.merge("side");
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "resolved");
+   * await git.stage(conflicts);
+   * assertEquals((await git.continue()).conflicts, []);
+   * ```
+   */
   async continue(): Promise<Integration> {
     checkCall("continue", arguments);
     return await this.#integrate("commit", (context) => resume(context, "continue"));
@@ -727,7 +1142,25 @@ export class Git {
     return await this.#perform("reset", (context) => resume(context, "abort"));
   }
 
-  /** Puts local changes away; returns whether there were any. */
+  /**
+   * Stashes the local changes, and returns whether there were any.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "draft");
+   * assertEquals(await git.stash(), true);
+   * assertEquals(await git.status(), []);
+   * ```
+   */
   async stash(options: { message?: string; untracked?: boolean } = {}): Promise<boolean> {
     const request = checkCall("stash", arguments, options);
     const { message, untracked } = request;
@@ -739,7 +1172,26 @@ export class Git {
     );
   }
 
-  /** Brings back the newest stash; it is kept if there are conflicts. */
+  /**
+   * Applies and drops the newest stash. If there are conflicts, it is kept, and staging the files
+   * resolves them.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "one");
+   * await git.stage(["a.txt"]);
+   * await git.commit("Start");
+   *
+   * await Deno.writeTextFile(`${git.directory}/a.txt`, "draft");
+   * await git.stash();
+   * assertEquals((await git.stashPop()).conflicts, []);
+   * ```
+   */
   async stashPop(): Promise<Integration> {
     checkCall("stashPop", arguments);
     return await this.#integrate(
@@ -773,7 +1225,24 @@ export class Git {
     }
   }
 
-  /** Fetches from a remote; by default that of the current branch. */
+  /**
+   * Fetches from a remote; by default that of the current branch.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * const copy = await Git.clone(git.directory, await Deno.makeTempDir(), { config });
+   * const id = await git.commit("Next", { allowEmpty: true });
+   * await copy.fetch();
+   * assertEquals(await copy.resolve("origin/main"), id);
+   * ```
+   */
   async fetch(
     remote?: string,
     options: GitTransferOptions & { prune?: boolean; tags?: boolean; depth?: number } = {},
@@ -795,6 +1264,20 @@ export class Git {
   /**
    * Fetches the upstream of the current branch, and merges it or rebases on it. Options that are left
    * out follow `pull.rebase`, `branch.<name>.rebase` and `pull.ff`; without those, it merges.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * const copy = await Git.clone(git.directory, await Deno.makeTempDir(), { config });
+   * const id = await git.commit("Next", { allowEmpty: true });
+   * assertEquals(await copy.pull(), { head: id, conflicts: [] });
+   * ```
    */
   async pull(
     options: GitTransferOptions & { rebase?: boolean; fastForwardOnly?: boolean } = {},
@@ -816,6 +1299,20 @@ export class Git {
    * `remote.<name>.push` and `push.default`; without those, it pushes the current branch under its own
    * name. With `force`, a branch of a named remote is overwritten only if it is as last fetched.
    * Tags, and the refs at a URL, are overwritten without that check.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, initialBranch: "main" });
+   * await git.commit("Start", { allowEmpty: true });
+   *
+   * const remote = await Git.init(await Deno.makeTempDir(), { bare: true });
+   * await git.push(remote.directory, ["main"]);
+   * assertEquals(await remote.branches(), ["main"]);
+   * ```
    */
   async push(
     remote?: string,
@@ -826,7 +1323,18 @@ export class Git {
     return await this.#perform("push", (context) => push(context, remote, refspecs, request));
   }
 
-  /** The value of a setting; the last one, if it has several. */
+  /**
+   * The value of a setting; the last one, if it has several.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * assertEquals(await git.getConfig("core.bare"), "false");
+   * ```
+   */
   async getConfig(key: string): Promise<string | undefined> {
     checkCall("getConfig", arguments);
     return (await this.getConfigValues(key)).at(-1);
@@ -846,6 +1354,16 @@ export class Git {
    * Stores a setting in the repository. An array replaces all its values, and `undefined` removes them.
    *
    * @throws {GitError} With the code `usage` for a single value where the key has several.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const git = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * await git.setConfig("pull.rebase", true);
+   * assertEquals(await git.getConfig("pull.rebase"), "true");
+   * ```
    */
   async setConfig(
     key: string,

@@ -115,7 +115,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     if (!isPortTaken(cause)) throw cause;
     throw new Error(`${cause.message}; choose another with --port`, { cause });
   });
-  using _signals = onStopSignal(() => void server.shutdown());
+  using _signals = onStopSignal(() => void server.close());
   if (!readOnly && !auth && !password && !/^(?:127\.|localhost$|::1$)/.test(hostname)) {
     console.log(
       "Warning: everybody who reaches this address can push; --password-file, --auth or --read-only prevents it.",

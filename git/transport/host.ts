@@ -313,6 +313,9 @@ const HOST_POLICY: OptionPolicy = { required: ["root"] };
  * it counts; the `receive.*`, `uploadpack.*` and `transfer.*` settings of each repository hold. Its
  * hook programs are not run: the callbacks take their place.
  *
+ * A bundled host packs its repositories in the main thread, so requests wait meanwhile. To avoid
+ * that, set `gc.auto` to 0 and run `git gc` yourself.
+ *
  * @example
  * ```ts
  * import { createGitHost } from "@groundwork/std/git/host";

@@ -340,7 +340,7 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     this.finished = host.finished.then(() => listener.close()).then(linesWritten);
     const { signal } = options;
     if (signal !== undefined) {
-      const onAbort = () => void this.shutdown();
+      const onAbort = () => void this.close();
       if (signal.aborted) microtask(onAbort);
       else signal.addEventListener("abort", onAbort, { once: true });
       this.finished.then(() => signal.removeEventListener("abort", onAbort));
@@ -359,19 +359,17 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     await this.#listener.reloadCertificate();
   }
 
-  /**
-   * Stops accepting, tells handlers (`info.closing`), answers what still comes on idle connections for a
-   * tenth of a second, lets requests that run finish with `Connection: close`, and cuts off what is left
-   * when the time is over.
-   *
-   * @returns A promise that resolves with {@linkcode HttpServer.finished}.
-   */
+  /** @deprecated Use {@linkcode HttpServer.close}, which does the same. */
   async shutdown(): Promise<void> {
     await this.#shutdown(true);
   }
 
   /**
-   * Does the same as {@linkcode HttpServer.shutdown}, under the name that all servers have.
+   * Shuts down gracefully. It closes the port and tells the handlers (`info.closing`), answers what
+   * still comes on idle connections for a tenth of a second, and lets running requests finish with
+   * `Connection: close`. After `shutdownTimeoutMs` it cuts off the rest.
+   *
+   * @returns A promise that resolves with {@linkcode HttpServer.finished}.
    *
    * @example
    * ```ts
