@@ -98,7 +98,7 @@ export const SERVE_GROUP: Command<void> = command({
     }
     const common = readServerFlags(text, console.error);
     const { server, self } = await startGroup({ ...common, peers, secret: text.secret });
-    using _ = onStopSignal(() => void server.shutdown(), { stopNow: () => Deno.exit(1) });
+    using _ = onStopSignal(() => void server.close(), { stopNow: () => Deno.exit(1) });
     console.log(`Peer of the group "scores" on ${self}: curl '${self}/api?key=Tom', ${self}/stats`);
     await server.finished;
   },

@@ -13,7 +13,7 @@
  * await using web = serve({ port: 0 }, server.fetch);
  *
  * // In a page, "/_rpc_" is enough.
- * await using client = await BrowserRpcClient.connect(`http://127.0.0.1:${web.addr.port}/_rpc_`);
+ * await using client = await BrowserRpcClient.connect(`${web.url}/_rpc_`);
  * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
  * ```
  *

@@ -15,7 +15,7 @@ import { countProse } from "./_prose.ts";
 const MAX_WORDS_PER_EXAMPLE = 100;
 /** The pages of a guide that do not begin with the module's name. */
 const OTHER_PAGES: Readonly<Record<string, string>> = { web: "|openapi", orm: "|migrations" };
-const PROGRAM = /(?:^|\/)(?:examples\/.*|cli)\.ts$/;
+const PROGRAM = /\/(?:examples|commands)\/|(?:cli|_command)\.ts$/;
 const PACKAGE_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")@(?:groundwork|std)\/[^"]*/g;
 
 const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
@@ -74,7 +74,7 @@ try {
   if (!await deno(["check", "--quiet", ...std, ...all])) problems.push("Some types are wrong");
 
   const programs = files.filter((path) =>
-    PROGRAM.test(path) && !TEST_CODE.test(path) &&
+    PROGRAM.test(path) && path.endsWith(".ts") && !path.startsWith(".") && !TEST_CODE.test(path) &&
     (named.length === 0 || named.includes(path.split("/")[0]!))
   );
   const { findPoorUses } = await import("./_used_names.ts");

@@ -70,7 +70,7 @@ export async function serveApi(
     : join(folder, "docker.sock");
   try {
     const server = serve({ ...OPTIONS, path }, handler);
-    return { address: { path }, [Symbol.asyncDispose]: () => server.shutdown() };
+    return { address: { path }, [Symbol.asyncDispose]: () => server.close() };
   } catch (error) {
     if (!(error instanceof ListenError)) throw error;
     return await serveOnPort(folder, handler);

@@ -59,11 +59,11 @@ export async function listen(
   if ("path" in place) {
     if (isSecure) throw invalidOption(`TLS on a Unix socket (${url}) is not supported`);
     const server = serve({ ...shared, ...place }, handler);
-    return listening({ hostname: place.path, port: 0 }, () => server.shutdown());
+    return listening({ hostname: place.path, port: 0 }, () => server.close());
   }
   if (!isSecure) {
     const server = serve({ ...shared, ...place }, handler);
-    return listening(server.addr, () => server.shutdown());
+    return listening(server.addr, () => server.close());
   }
   if (tls === undefined) throw invalidOption(`${url} needs a certificate and a key`);
   const { authorities, revocationLists = [] } = tls;

@@ -90,7 +90,7 @@ const REQUEST_RULES: OptionRules<HttpClientRequestInit> = {
  *   resolve: () => ["127.0.0.1"],
  *   checkAddress: (address) => address.startsWith("127."),
  * });
- * const response = await client.request(`http://shop.test:${server.addr.port}/`);
+ * const response = await client.request(`http://shop.test:${server.port}/`);
  * assertEquals(await response.text(), "shop.test");
  * ```
  */

@@ -183,14 +183,16 @@ export class Session<Values extends object = Record<string, unknown>> {
    * import { App, session } from "@groundwork/std/web";
    * import { assertEquals } from "@std/assert";
    *
-   * const app = new App().use(session<{ user: string }>());
-   * app.get("/", (c) => {
+   * const app = new App().use(session());
+   * app.post("/", (c) => {
    *   c.get("session").flash("notice", "Saved");
-   *   return c.json(c.get("session").flash("notice"));
+   *   return c.redirect("/", 303);
    * });
+   * app.get("/", (c) => c.json(c.get("session").flash("notice") ?? null));
    *
-   * const response = await app.request("/");
-   * assertEquals(await response.json(), "Saved");
+   * const saved = await app.request("/", { method: "POST" });
+   * const headers = { cookie: saved.headers.getSetCookie()[0]!.split(";")[0]! };
+   * assertEquals(await (await app.request("/", { headers })).json(), "Saved");
    * ```
    */
   flash(name: string): unknown;

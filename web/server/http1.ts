@@ -198,7 +198,7 @@ const POLICY = { guards: ["path"] };
  * import { serve } from "@groundwork/std/web";
  *
  * await using server = serve({ port: 0 }, (request) => new Response(`You asked ${request.url}`));
- * const url = `http://127.0.0.1:${server.addr.port}/hello`;
+ * const url = `${server.url}/hello`;
  * assertEquals(await (await fetch(url)).text(), `You asked ${url}`);
  * ```
  */
@@ -246,7 +246,7 @@ function serveHere(
   // Before there is a port: a signal may come at any moment.
   let server: HttpServer<Deno.Addr> | undefined;
   const signals = options.signals
-    ? onStopSignal(() => void server?.shutdown(), {
+    ? onStopSignal(() => void server?.close(), {
       reload: () => void server?.reloadCertificate(),
     })
     : undefined;
@@ -311,7 +311,7 @@ export async function serveConnection(
  *
  * const server: HttpServer = serve({ port: 0 }, () => new Response("hello"));
  * assertEquals(await (await fetch(server.url)).text(), "hello");
- * await server.shutdown();
+ * await server.close();
  * ```
  */
 export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncDisposable {
