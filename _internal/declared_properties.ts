@@ -8,8 +8,55 @@ export type Keywords = Record<string, unknown>;
 /** A schema: an object of keywords, or whether everything is valid. */
 export type Subschema = Keywords | boolean;
 
-/** Chooses the subschemas of `anyOf`, `oneOf`, `if`, `then` and `else` that apply to a value. */
-export type ChooseBranches = (schema: Keywords, value: object) => Subschema[];
+/** A schema, with the means to find its parts. */
+export interface SchemaReader {
+  readonly root: Subschema;
+  /** Whether any subschema is marked `writeOnly`. */
+  readonly usesWriteOnly: boolean;
+  /** Returns the keywords of a subschema, as draft 2020-12 spells them. */
+  keywordsOf(schema: Keywords): Keywords;
+  /** Returns the schema that the `$ref` among these keywords leads to, or `true` if there is none. */
+  targetOf(keywords: Keywords): Subschema;
+  /** Returns the regular expression of a `pattern`. */
+  patternOf(source: string): RegExp;
+  /** Tells an object of JSON from other objects, such as an exact number. */
+  isObject(value: unknown): value is Keywords;
+}
+
+/** A schema that can also judge the parts of a response. It remembers its verdicts. */
+export interface SchemaJudge {
+  readonly reader: SchemaReader;
+  /** Tells whether a value satisfies a subschema. */
+  satisfies(schema: Subschema, value: unknown): boolean;
+  /** As `satisfies()`, but undeclared properties do not count. */
+  admits(schema: Subschema, value: unknown): boolean;
+}
+
+/** Decides which of the subschemas that depend on a value apply to it. */
+export interface Chooser {
+  /**
+   * Returns the subschemas of `anyOf`, `oneOf`, `if`, `then` and `else` that apply, in groups. All
+   * groups hold, and the schemas of one group are alternatives. No group is empty.
+   */
+  branchesOf(keywords: Keywords, value: unknown): Subschema[][];
+  /** Tells whether the schema of `contains` applies to an item. */
+  matches(schema: Subschema, item: unknown): boolean;
+}
+
+/**
+ * The schemas that apply to a value together, when one matching alternative is taken from each
+ * union. A part of the value stays if any reading keeps it. An empty reading keeps everything.
+ */
+type Reading = readonly Keywords[];
+
+/** The readings of each schema that applies to one value. */
+type Expansions = Map<Keywords, Reading[]>;
+
+/** Stands for a value that is marked `writeOnly`. */
+export const WITHHELD: unique symbol = Symbol("withheld");
+
+/** Unions side by side multiply the readings of a value. More than these are merged. */
+const MAX_READINGS = 64;
 
 const OBJECT_KEYWORDS = [
   "properties",
@@ -17,6 +64,7 @@ const OBJECT_KEYWORDS = [
   "additionalProperties",
   "unevaluatedProperties",
 ];
+const ARRAY_KEYWORDS = ["prefixItems", "items", "contains", "unevaluatedItems"];
 
 /** Resolves a reference that is a JSON Pointer into the same schema; `undefined` for any other. */
 export function resolveLocalReference(root: Subschema, reference: string): Subschema | undefined {
@@ -33,121 +81,217 @@ export function resolveLocalReference(root: Subschema, reference: string): Subsc
   return target as Subschema;
 }
 
+/** Returns the lists of alternatives among the keywords of a schema. */
+export function unionsOf(keywords: Keywords): Subschema[][] {
+  return [keywords.anyOf, keywords.oneOf].filter(Array.isArray);
+}
+
+/** Whether an object has a member. As in `JSON.stringify()`, one that is `undefined` is absent. */
+export function hasMember(object: Keywords, name: string): boolean {
+  return Object.hasOwn(object, name) && object[name] !== undefined;
+}
+
 /**
- * Removes the properties that no applicable schema declares, at every depth. An object whose schemas
- * say nothing about properties stays whole. It descends only as far as the schema does, so the caller
- * limits the depth of values for a recursive schema.
+ * Removes the properties that no applicable schema declares, at every depth. An object stays whole
+ * if, with some matching alternative, its schemas say nothing about properties.
+ *
+ * Each part of the value is visited once. The walk descends only as far as the schema does, so the
+ * caller limits the depth of values for a recursive schema.
  */
 export class DeclaredProperties {
-  readonly #root: Subschema;
-  readonly #chooseBranches: ChooseBranches;
-  readonly #omitted: string | undefined;
-  readonly #patterns = new Map<string, RegExp>();
+  readonly #reader: SchemaReader;
+  readonly #chooser: Chooser;
+  readonly #withholds: boolean;
+  readonly #ids = new Map<Keywords, number>();
+  /** The lists of names in the schema, which may be long. */
+  readonly #nameSets = new Map<unknown, Set<string>>();
 
-  /** @param omitted An annotation, such as `writeOnly`, whose properties count as undeclared. */
-  constructor(root: Subschema, chooseBranches: ChooseBranches, omitted?: string) {
-    this.#omitted = omitted;
-    this.#root = root;
-    this.#chooseBranches = chooseBranches;
+  /** @param withholds Whether the values to which a `writeOnly` schema applies are removed too. */
+  constructor(reader: SchemaReader, chooser: Chooser, withholds = false) {
+    this.#reader = reader;
+    this.#chooser = chooser;
+    this.#withholds = withholds;
   }
 
   /**
-   * Returns the declared part of a value. Only the parts that lose a property are copied.
-   *
-   * @throws {TypeError} If a reference leads outside the schema.
+   * Returns the declared part of a value, or {@linkcode WITHHELD} if all of it is `writeOnly`. Only
+   * the parts that lose something are copied.
    */
   pick(value: unknown): unknown {
-    return this.#pick([this.#root], value);
+    return this.#pick([readingOf([this.#reader.root])], value);
   }
 
-  #pick(given: readonly Subschema[], value: unknown): unknown {
-    if (typeof value !== "object" || value === null || given.length === 0) return value;
+  #pick(given: Reading[], value: unknown): unknown {
+    const isObject = this.#reader.isObject(value);
+    if (!isObject && !Array.isArray(value) && !this.#withholds) return value;
+    // A value that is marked directly need not have the shape of its schema.
+    if (this.#isWithheld(given)) return WITHHELD;
 
-    const schemas = this.#applicable(given, value);
-    if (schemas.some((schema) => "const" in schema || "enum" in schema)) return value;
-    return Array.isArray(value)
-      ? this.#pickItems(schemas, value)
-      : this.#pickMembers(schemas, value as Keywords);
+    const expansions: Expansions = new Map();
+    const readings = this.#distinct(
+      given.flatMap((schemas) =>
+        this.#combine(schemas.map((schema) => this.#expand(schema, value, expansions)))
+      ),
+    );
+    if (this.#isWithheld(readings)) return WITHHELD;
+
+    if (isObject) return this.#pickMembers(readings, value, expansions);
+    return Array.isArray(value) ? this.#pickItems(readings, value, expansions) : value;
   }
 
-  /** The given schemas, and all that they apply to the same value. */
-  #applicable(given: readonly Subschema[], value: object): Keywords[] {
-    const schemas = new Set(given);
-    for (const schema of schemas) {
-      if (typeof schema !== "object") continue;
+  #isWithheld(readings: Reading[]): boolean {
+    return this.#withholds &&
+      readings.some((reading) => reading.some((schema) => schema.writeOnly === true));
+  }
 
-      if (typeof schema.$ref === "string") {
-        const target = resolveLocalReference(this.#root, schema.$ref);
-        if (target === undefined) throw new TypeError(`Cannot follow the $ref "${schema.$ref}"`);
-        schemas.add(target);
-      }
-      for (const inner of (schema.allOf ?? []) as Subschema[]) schemas.add(inner);
-      for (const inner of this.#chooseBranches(schema, value)) schemas.add(inner);
-      for (const [name, inner] of Object.entries(schema.dependentSchemas ?? {})) {
-        if (Object.hasOwn(value, name)) schemas.add(inner);
-      }
+  /** The readings of a schema: itself, with all that it applies to the same value. */
+  #expand(schema: Subschema, value: unknown, expansions: Expansions): Reading[] {
+    if (typeof schema !== "object") return [[]];
+    const keywords = this.#reader.keywordsOf(schema);
+    const known = expansions.get(keywords);
+    if (known !== undefined) return known;
+    // A circle of references ends here.
+    expansions.set(keywords, [[]]);
+
+    const groups = this.#chooser.branchesOf(keywords, value);
+    if (typeof keywords.$ref === "string") groups.push([this.#reader.targetOf(keywords)]);
+    for (const inner of (keywords.allOf ?? []) as Subschema[]) groups.push([inner]);
+    for (const [name, inner] of Object.entries(keywords.dependentSchemas ?? {})) {
+      if (this.#reader.isObject(value) && hasMember(value, name)) groups.push([inner]);
     }
-    return [...schemas].filter((schema) => typeof schema === "object");
+
+    const choices = groups.map((group) =>
+      group.flatMap((inner) => this.#expand(inner, value, expansions))
+    );
+    const readings = this.#combine([[[keywords]], ...choices]);
+    expansions.set(keywords, readings);
+    return readings;
   }
 
-  #pickItems(schemas: Keywords[], items: unknown[]): unknown[] {
-    const picked = items.map((item, index) => {
-      const declared = schemas.flatMap((schema) => {
-        const positional = (schema.prefixItems as Subschema[] | undefined)?.[index];
-        return positional === undefined ? valuesOf([schema], "items") : [positional];
-      });
-      return this.#pick(
-        declared.length > 0 ? declared : valuesOf(schemas, "unevaluatedItems"),
-        item,
+  /** Every way to take one reading from each list. */
+  #combine(choices: Reading[][]): Reading[] {
+    let combined: Reading[] = [[]];
+    for (const readings of choices) {
+      combined = this.#distinct(
+        combined.flatMap((left) => readings.map((right) => [...new Set([...left, ...right])])),
       );
-    });
-    return picked.every((item, index) => item === items[index]) ? items : picked;
+    }
+    return combined;
   }
 
-  #pickMembers(schemas: Keywords[], members: Keywords): Keywords {
-    const isDescribed = schemas.some((schema) => OBJECT_KEYWORDS.some((key) => key in schema));
-    if (!isDescribed) return members;
+  /** Removes repeated readings, so that their number depends on the schema and not on the depth. */
+  #distinct(readings: Reading[]): Reading[] {
+    if (readings.length < 2) return readings;
+
+    const idOf = (schema: Keywords) => getOrInsert(this.#ids, schema, () => this.#ids.size);
+    const byKey = new Map(readings.map((reading) => [reading.map(idOf).sort().join(), reading]));
+    if (byKey.size <= MAX_READINGS) return [...byKey.values()];
+
+    const merged = [...new Set(readings.flat())];
+    const open = readings.find((reading) => !uses(reading, OBJECT_KEYWORDS));
+    return open === undefined ? [merged] : [merged, open];
+  }
+
+  #pickItems(readings: Reading[], items: unknown[], expansions: Expansions): unknown[] {
+    if (!readings.some((reading) => uses(reading, ARRAY_KEYWORDS))) return items;
+
+    const picked: unknown[] = [];
+    let isChanged = false;
+    for (const [index, item] of items.entries()) {
+      const inner = readings.flatMap((reading) =>
+        this.#readingsOfItem(reading, index, item, expansions)
+      );
+      const kept = this.#pick(inner, item);
+      isChanged ||= !Object.is(kept, item);
+
+      if (kept !== WITHHELD) picked.push(kept);
+      // The other items of a tuple keep their positions.
+      else if (readings.flat().some((schema) => index < prefixOf(schema).length)) picked.push(null);
+    }
+    return isChanged ? picked : items;
+  }
+
+  #readingsOfItem(
+    reading: Reading,
+    index: number,
+    item: unknown,
+    expansions: Expansions,
+  ): Reading[] {
+    const positional = (schema: Keywords) => prefixOf(schema)[index] ?? schema.items;
+    const contains = (schema: Keywords) =>
+      "contains" in schema && this.#chooser.matches(schema.contains as Subschema, item);
+    const evaluates = (schema: Keywords) => positional(schema) !== undefined || contains(schema);
+
+    const declared = readingOf([
+      ...reading.map(positional),
+      ...unevaluatedOf(reading, "unevaluatedItems", evaluates, expansions),
+    ]);
+    // `contains` adds to what an item keeps, but does not close an item that is open without it.
+    const contained = readingOf(reading.filter(contains).map((schema) => schema.contains));
+    const readings = contained.length > 0 ? [declared, [...declared, ...contained]] : [declared];
+    return isLiteral(reading) ? [...readings, []] : readings;
+  }
+
+  #pickMembers(readings: Reading[], members: Keywords, expansions: Expansions): Keywords {
+    const described = readings.filter((reading) => uses(reading, OBJECT_KEYWORDS));
+    if (described.length === 0) return members;
+    const isOpen = described.length < readings.length || readings.some(isLiteral);
 
     const picked: Keywords = {};
     let isChanged = false;
     for (const [name, member] of Object.entries(members)) {
-      const declared = this.#declarationsOf(schemas, name);
-      if (declared.length === 0) {
-        isChanged = true;
-        continue;
-      }
+      const inner = described.flatMap((reading) =>
+        this.#readingsOfMember(reading, members, name, expansions)
+      );
+      if (isOpen) inner.push([]);
 
-      const kept = this.#pick(declared, member);
-      defineMember(picked, name, kept);
-      isChanged ||= kept !== member;
+      const kept = inner.length === 0 ? WITHHELD : this.#pick(inner, member);
+      isChanged ||= !Object.is(kept, member);
+      if (kept !== WITHHELD) defineMember(picked, name, kept);
     }
     return isChanged ? picked : members;
   }
 
-  /** The schemas of a property; none if it is not declared. */
-  #declarationsOf(schemas: Keywords[], name: string): Subschema[] {
-    const nameSchemas = valuesOf(schemas, "propertyNames") as Keywords[];
-    if (!nameSchemas.every((schema) => this.#admitsName(schema, name))) return [];
+  /** The schemas of a property as one reading, or no reading if the property is not declared. */
+  #readingsOfMember(
+    reading: Reading,
+    members: Keywords,
+    name: string,
+    expansions: Expansions,
+  ): Reading[] {
+    if (!reading.every((schema) => this.#admitsName(schema.propertyNames as Subschema, name))) {
+      return [];
+    }
 
-    const declared = schemas.flatMap((schema) => this.#declarationsIn(schema, name));
-    const omitted = this.#omitted;
-    if (omitted && declared.some((schema) => (schema as Keywords)[omitted] === true)) return [];
-    if (declared.length === 0) declared.push(...valuesOf(schemas, "unevaluatedProperties"));
-
-    const isRequired = (schema: Keywords) =>
-      (schema.required as string[] | undefined)?.includes(name);
-    if (declared.length === 0 && schemas.some(isRequired)) return [true];
-    return declared.filter((schema) => schema !== false);
+    const evaluates = (schema: Keywords) => this.#declarationsIn(schema, name).length > 0;
+    const declared = [
+      ...reading.flatMap((schema) => this.#declarationsIn(schema, name)),
+      ...unevaluatedOf(reading, "unevaluatedProperties", evaluates, expansions),
+    ];
+    const isDeclared = declared.length > 0
+      ? declared.some((schema) => schema !== false)
+      : reading.some((schema) => this.#requires(schema, members, name));
+    return isDeclared ? [readingOf(declared)] : [];
   }
 
-  #admitsName({ const: only, enum: names, pattern }: Keywords, name: string): boolean {
-    const listed = only === undefined ? names as unknown[] | undefined : [only];
-    if (listed?.every((allowed) => String(allowed) !== name)) return false;
-    return typeof pattern !== "string" || this.#matches(pattern, name);
+  #requires(schema: Keywords, members: Keywords, name: string): boolean {
+    if (schema.required !== undefined && this.#lists(schema.required, name)) return true;
+    return Object.entries(schema.dependentRequired ?? {})
+      .some(([other, names]) => this.#lists(names, name) && hasMember(members, other));
   }
 
-  #matches(source: string, name: string): boolean {
-    return getOrInsert(this.#patterns, source, () => new RegExp(source, "u")).test(name);
+  #lists(names: unknown, name: string): boolean {
+    const read = () => new Set((names as unknown[]).map(String));
+    return getOrInsert(this.#nameSets, names, read).has(name);
+  }
+
+  #admitsName(schema: Subschema | undefined, name: string): boolean {
+    if (typeof schema !== "object") return true;
+
+    const { const: only, enum: names, pattern } = schema;
+    if (only !== undefined && String(only) !== name) return false;
+    if (names !== undefined && !this.#lists(names, name)) return false;
+    return typeof pattern !== "string" || this.#reader.patternOf(pattern).test(name);
   }
 
   #declarationsIn(schema: Keywords, name: string): Subschema[] {
@@ -155,13 +299,43 @@ export class DeclaredProperties {
     const declared = Object.hasOwn(properties, name) ? [properties[name]!] : [];
 
     for (const [source, inner] of Object.entries(schema.patternProperties ?? {})) {
-      if (this.#matches(source, name)) declared.push(inner);
+      if (this.#reader.patternOf(source).test(name)) declared.push(inner);
     }
-    return declared.length > 0 ? declared : valuesOf([schema], "additionalProperties");
+    if (declared.length > 0 || !schema.additionalProperties) return declared;
+    return [schema.additionalProperties as Subschema];
   }
 }
 
-/** The subschemas under a keyword, except those that admit nothing. */
-function valuesOf(schemas: Keywords[], keyword: string): Subschema[] {
-  return schemas.map((schema) => schema[keyword]).filter(Boolean) as Subschema[];
+function readingOf(schemas: unknown[]): Reading {
+  return schemas.filter((schema) => typeof schema === "object") as Keywords[];
+}
+
+function uses(reading: Reading, keywords: readonly string[]): boolean {
+  return reading.some((schema) => keywords.some((keyword) => keyword in schema));
+}
+
+/** Whether a reading spells out the whole value. */
+function isLiteral(reading: Reading): boolean {
+  return uses(reading, ["const", "enum"]);
+}
+
+function prefixOf(schema: Keywords): Subschema[] {
+  return (schema.prefixItems ?? []) as Subschema[];
+}
+
+/**
+ * The schemas under `unevaluatedProperties` or `unevaluatedItems` that apply to a part: each one
+ * whose schema does not evaluate the part, neither itself nor through a subschema that applies.
+ */
+function unevaluatedOf(
+  reading: Reading,
+  keyword: string,
+  evaluates: (schema: Keywords) => boolean,
+  expansions: Expansions,
+): Subschema[] {
+  const isLeftTo = (schema: Keywords) =>
+    !expansions.get(schema)!.flat()
+      .some((inner) => evaluates(inner) || inner !== schema && Boolean(inner[keyword]));
+  return reading.filter((schema) => schema[keyword] && isLeftTo(schema))
+    .map((schema) => schema[keyword] as Subschema);
 }

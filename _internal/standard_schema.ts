@@ -57,8 +57,33 @@ interface ZodSchema {
   >;
 }
 
-/** Runs a schema, synchronous or not. */
+/** A value with fewer levels is not what overflows the stack. */
+const ORDINARY_DEPTH = 100;
+
+/** Runs a schema, synchronous or not. A value too deep for the library's recursion is invalid. */
 export async function checkSchema(
+  schema: StandardSchema,
+  value: unknown,
+): Promise<SchemaResult<unknown>> {
+  try {
+    return await runSchema(schema, value);
+  } catch (error) {
+    if (!(error instanceof RangeError && isDeep(value))) throw error;
+    return { issues: [{ message: "is nested too deeply" }] };
+  }
+}
+
+function isDeep(value: unknown): boolean {
+  const isContainer = (part: unknown): part is object =>
+    typeof part === "object" && part !== null && !ArrayBuffer.isView(part);
+  let level = [value].filter(isContainer);
+  for (let depth = 0; depth < ORDINARY_DEPTH; depth++) {
+    level = [...new Set(level.flatMap((part) => Object.values(part)))].filter(isContainer);
+  }
+  return level.length > 0;
+}
+
+async function runSchema(
   schema: StandardSchema & Partial<ZodSchema>,
   value: unknown,
 ): Promise<SchemaResult<unknown>> {

@@ -14,7 +14,7 @@ interface ZodNode {
 }
 
 /** Without these options, each library throws for a `Date`. */
-function libraryOptionsOf(vendor: string, opaque: Keywords): Record<string, unknown> {
+export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<string, unknown> {
   if (vendor === "valibot") {
     return {
       overrideSchema: ({ valibotSchema }: { valibotSchema: { type: string } }) =>

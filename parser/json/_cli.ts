@@ -173,7 +173,7 @@ export const JSON_COMMANDS: Omit<Group<CommandIo>, "summary"> = {
       examples: ["config.jsonc /port"],
     }),
     schema: define(["with"], checkSchema, {
-      summary: "Check a file against a JSON Schema (draft 2020-12).",
+      summary: "Check a file against a JSON Schema (draft 2020-12 or 07).",
       usage: "FILE SCHEMA",
       words: [2, 2],
       examples: ["data.json schema.json"],

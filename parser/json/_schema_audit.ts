@@ -1,8 +1,13 @@
 /** Finds the parts of a valid schema that look like a check, but would check nothing. */
 import { type Keywords, resolveLocalReference } from "../../_internal/declared_properties.ts";
 import { isPlainObject } from "../../_internal/records.ts";
-import { type Schema, schemasOf } from "./_schema_documents.ts";
-import { FORMATS, isRegex } from "./_schema_formats.ts";
+import { formatNames, isRegex, NUMBER_FORMATS } from "./_schema_formats.ts";
+import {
+  isIgnoredByDraft07,
+  KEYWORDS_BY_TYPE,
+  type Schema,
+  subschemasOf,
+} from "./_schema_keywords.ts";
 import { KEYWORDS } from "./_schema_meta.ts";
 import { JsonPointer } from "./pointer.ts";
 
@@ -16,33 +21,6 @@ const COMPANIONS: Readonly<Record<string, readonly string[]>> = {
   else: ["if"],
   minContains: ["contains"],
   maxContains: ["contains"],
-};
-
-/** The keywords that apply to values of one type only. */
-const KEYWORDS_BY_TYPE: Readonly<Record<string, readonly string[]>> = {
-  string: ["minLength", "maxLength", "pattern", "format"],
-  number: ["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"],
-  array: [
-    "items",
-    "prefixItems",
-    "unevaluatedItems",
-    "contains",
-    "minItems",
-    "maxItems",
-    "uniqueItems",
-  ],
-  object: [
-    "properties",
-    "patternProperties",
-    "additionalProperties",
-    "unevaluatedProperties",
-    "propertyNames",
-    "required",
-    "dependentRequired",
-    "dependentSchemas",
-    "minProperties",
-    "maxProperties",
-  ],
 };
 
 /** The references whose type can be inferred. */
@@ -69,8 +47,7 @@ export function audit(root: Schema, rule: Rule): string[] {
         findings.push(`"${JsonPointer.from([...path, keyword])}" ${finding}`);
       }
 
-      for (const [index, inner] of schemasOf(keyword, value).entries()) {
-        const steps = inner === value ? [keyword] : [keyword, Object.keys(value as object)[index]!];
+      for (const { steps, schema: inner } of subschemasOf(keyword, value)) {
         if (!paths.has(inner)) paths.set(inner, [...path, ...steps]);
       }
     }
@@ -89,14 +66,25 @@ export function findIgnored(keyword: string, schema: Keywords): string | undefin
     return `has no effect without "${companions.join('" or "')}"`;
   }
 
-  if (schema.type === undefined) return undefined;
+  return findOtherType(keyword, schema);
+}
+
+/** As `findIgnored()`, for a schema of draft-07. */
+export function findIgnoredByDraft07(keyword: string, schema: Keywords): string | undefined {
+  if (isIgnoredByDraft07(keyword, schema)) return "has no effect here in draft-07";
+  const isOlder = keyword === "additionalItems" || keyword === "dependencies";
+  return isOlder ? findOtherType(keyword, schema) : findIgnored(keyword, schema);
+}
+
+function findOtherType(keyword: string, schema: Keywords): string | undefined {
+  const needed = keyword === "format"
+    ? NUMBER_FORMATS.has(schema.format as string) ? "number" : "string"
+    : Object.keys(KEYWORDS_BY_TYPE).find((type) => KEYWORDS_BY_TYPE[type]!.includes(keyword));
+  if (needed === undefined || schema.type === undefined) return undefined;
+
   const types = [schema.type].flat().map((type) => type === "integer" ? "number" : type);
-  for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
-    if (keywords.includes(keyword) && !types.includes(type)) {
-      return `has no effect, since it applies only to the type "${type}"`;
-    }
-  }
-  return undefined;
+  if (types.includes(needed)) return undefined;
+  return `has no effect, since it applies only to the type "${needed}"`;
 }
 
 /** Finds a keyword that a strict schema could not check, or could not infer a type from. */
@@ -108,8 +96,8 @@ export function findUnsupported(
   const value = schema[keyword] as string;
   switch (keyword) {
     case "format":
-      if (FORMATS.has(value)) return undefined;
-      return `is "${value}", which cannot be checked (use ${[...FORMATS.keys()].join(", ")})`;
+      if (formatNames().includes(value)) return undefined;
+      return `is "${value}", which cannot be checked (use ${formatNames().join(", ")})`;
     case "pattern":
       return isRegex(value) ? undefined : "is not a regular expression";
     case "patternProperties":

@@ -1,37 +1,51 @@
 /** Adds the `default` of each absent property to a value that satisfies its schema. */
+import { type SchemaReader, unionsOf } from "../../_internal/declared_properties.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { defineMember } from "../../_internal/records.ts";
-import { isNumeric } from "./_decimal.ts";
-import type { Schema, SchemaDocuments } from "./_schema_documents.ts";
+import type { Schema } from "./_schema_keywords.ts";
 
 type Members = Record<string, unknown>;
 type Satisfies = (schema: Schema, value: unknown) => boolean;
 
 /** One pass over a value. It goes only where validation went, which limits its depth. */
 export class Defaults {
-  readonly #documents: SchemaDocuments;
+  readonly #reader: SchemaReader;
   readonly #satisfies: Satisfies;
+  readonly #skipsEndless: boolean;
   /** The schemas whose defaults are being completed, at which a recursive schema ends. */
   readonly #open = new Set<Schema>();
+  /** The schemas whose default would get the same default inside it. */
+  readonly #endless = new Set<Schema>();
+  /** The results by schema and value, since several schemas may lead to the same pair. */
+  readonly #results = new Map<Schema, Map<unknown, unknown>>();
 
-  constructor(documents: SchemaDocuments, satisfies: Satisfies) {
-    this.#documents = documents;
+  /** @param skipsEndless Whether to leave out a default to which each pass would add a level. */
+  constructor(reader: SchemaReader, satisfies: Satisfies, skipsEndless: boolean) {
+    this.#reader = reader;
     this.#satisfies = satisfies;
+    this.#skipsEndless = skipsEndless;
   }
 
   /** Returns the value with its defaults. Only the parts that gain a default are copied. */
   add(schema: Schema | undefined, value: unknown): unknown {
     if (typeof schema !== "object") return value;
-    if (typeof value !== "object" || value === null || isNumeric(value)) return value;
+    if (!Array.isArray(value) && !this.#reader.isObject(value)) return value;
 
-    const branches = [schema.anyOf, schema.oneOf].map((choices) =>
-      (choices as Schema[] | undefined)?.find((choice) => this.#satisfies(choice, value))
-    );
+    const results = getOrInsert(this.#results, schema, () => new Map());
+    if (results.has(value)) return results.get(value);
+
+    const keywords = this.#reader.keywordsOf(schema);
+    const branches = unionsOf(keywords)
+      .map((union) => union.find((choice) => this.#satisfies(choice, value)));
     let result: unknown = Array.isArray(value)
-      ? this.#addToItems(schema, value)
-      : this.#addToMembers(schema, value as Members);
-    for (const inner of [this.#target(schema), ...schema.allOf as Schema[] ?? [], ...branches]) {
+      ? this.#addToItems(keywords, value)
+      : this.#addToMembers(keywords, value);
+    for (
+      const inner of [this.#target(keywords), ...keywords.allOf as Schema[] ?? [], ...branches]
+    ) {
       result = this.add(inner, result);
     }
+    results.set(value, result);
     return result;
   }
 
@@ -40,7 +54,7 @@ export class Defaults {
     const result = items.map((item, index) =>
       this.add(prefix[index] ?? schema.items as Schema, item)
     );
-    return result.every((item, index) => item === items[index]) ? items : result;
+    return result.every((item, index) => Object.is(item, items[index])) ? items : result;
   }
 
   #addToMembers(schema: Members, members: Members): Members {
@@ -50,7 +64,7 @@ export class Defaults {
     ) {
       const given = Object.hasOwn(members, name) ? members[name] : undefined;
       const member = given === undefined ? this.#defaultOf(inner) : this.add(inner, given);
-      if (member === given) continue;
+      if (Object.is(member, given)) continue;
 
       if (result === members) result = { ...members };
       defineMember(result, name, member);
@@ -60,20 +74,32 @@ export class Defaults {
 
   /** A copy of a schema's default. The draft allows one that breaks the schema, which is left out. */
   #defaultOf(schema: Schema | undefined): unknown {
-    if (typeof schema !== "object" || this.#open.has(schema)) return undefined;
+    if (typeof schema !== "object") return undefined;
+    if (this.#open.has(schema)) {
+      this.#endless.add(schema);
+      return undefined;
+    }
 
     this.#open.add(schema);
-    const value = "default" in schema
-      ? structuredClone(schema.default)
-      : this.#defaultOf(this.#target(schema));
+    const value = structuredClone(this.#declaredDefaultOf(schema));
     const isUsable = value !== undefined && this.#satisfies(schema, value);
     const result = isUsable ? this.add(schema, value) : undefined;
     this.#open.delete(schema);
-    return result;
+    return this.#endless.delete(schema) && this.#skipsEndless ? undefined : result;
+  }
+
+  /** The `default` of a schema, or else of the one that it refers to. */
+  #declaredDefaultOf(schema: Members): unknown {
+    const chain = new Set<Schema | undefined>([schema]);
+    for (const link of chain) {
+      if (typeof link !== "object") break;
+      if ("default" in link) return link.default;
+      chain.add(this.#target(link));
+    }
+    return undefined;
   }
 
   #target(schema: Members): Schema | undefined {
-    if (typeof schema.$ref !== "string") return undefined;
-    return this.#documents.resolve(schema.$ref, this.#documents.resourceOf(schema)).schema;
+    return typeof schema.$ref === "string" ? this.#reader.targetOf(schema) : undefined;
   }
 }

@@ -1,12 +1,13 @@
 /**
  * The locations of schemas: documents, the resources in them that an `$id` begins, anchors, and the targets of references
- * (JSON Schema 2020-12, core, sections 8 and 9).
+ * (JSON Schema 2020-12, core, sections 8 and 9; draft-07, core, section 8).
  */
-import { METASCHEMAS, SCHEMA_2020_12 } from "./_schema_meta.ts";
+import type { Keywords, SchemaReader } from "../../_internal/declared_properties.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { isSchema, type Schema, subschemasOf, upgradeKeywords } from "./_schema_keywords.ts";
+import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
+import { isObject } from "./_schema_values.ts";
 import { indexOf } from "./pointer.ts";
-
-/** A schema: an object of keywords, or whether everything is valid. */
-export type Schema = Record<string, unknown> | boolean;
 
 /**
  * An error in a schema.
@@ -25,7 +26,7 @@ export class JsonSchemaError extends Error {
   override readonly name = "JsonSchemaError";
   /**
    * `not-found`: a reference leads nowhere; `dialect`: it is written for another draft; `invalid`: it breaks the rules for
-   * schemas; `too-deep`: it applies schemas inside schemas without end.
+   * schemas; `too-deep`: it applies more than 1,000 schemas inside one another.
    */
   readonly code: "not-found" | "dialect" | "invalid" | "too-deep";
 
@@ -36,75 +37,132 @@ export class JsonSchemaError extends Error {
   }
 }
 
+/** The rules that a schema is read by. */
+export interface Dialect {
+  readonly draft: "2020-12" | "07";
+  /** Whether it has the keywords that assert: `type`, `minimum` and so on. */
+  readonly asserts: boolean;
+}
+
 /** A schema with a URI of its own. */
 export interface Resource {
   readonly uri: string;
   readonly root: Schema;
+  readonly dialect: Dialect;
   readonly anchors: Map<string, Schema>;
   readonly dynamicAnchors: Map<string, Schema>;
-  /** Whether its dialect has the keywords that assert: `type`, `minimum` and so on. */
-  readonly asserts: boolean;
+  /** The references in it that have been resolved. */
+  readonly targets: Map<string, Target>;
+}
+
+/** The schema that a reference leads to. */
+export interface Target {
+  readonly schema: Schema;
+  readonly resource: Resource;
+  /** The name after the `#`, unless that is a JSON Pointer. */
+  readonly anchor: string;
 }
 
 const VALIDATION = "https://json-schema.org/draft/2020-12/vocab/validation";
 const OWN_BASE = "schema:/document";
-const ONE: ReadonlySet<string> = new Set([
-  ..."additionalProperties items contains propertyNames not if then else".split(" "),
-  ..."unevaluatedItems unevaluatedProperties contentSchema".split(" "),
-]);
-const LISTS: ReadonlySet<string> = new Set(["allOf", "anyOf", "oneOf", "prefixItems"]);
-const MAPS: ReadonlySet<string> = new Set(
-  ["$defs", "definitions", "properties", "patternProperties", "dependentSchemas"],
-);
-
-/** The schemas that a keyword holds. */
-export function schemasOf(keyword: string, value: unknown): unknown[] {
-  if (ONE.has(keyword)) return [value];
-  if (LISTS.has(keyword)) return Array.isArray(value) ? value : [];
-  return MAPS.has(keyword) && typeof value === "object" && value !== null
-    ? Object.values(value)
-    : [];
-}
-
-function isSchema(value: unknown): value is Schema {
-  return typeof value === "boolean" ||
-    typeof value === "object" && value !== null && !Array.isArray(value);
-}
 
 /** All schemas that can be reached, by URI. */
-export class SchemaDocuments {
+export class SchemaDocuments implements SchemaReader {
   /** Whether any schema asks what its neighbours have looked at. */
   usesUnevaluated = false;
   /** Whether any schema has a `default`. */
   usesDefaults = false;
-  readonly root: Resource;
+  usesWriteOnly = false;
+  readonly root: Schema;
+  readonly isObject = isObject;
+  readonly #rootResource: Resource;
+  readonly #defaultDialect: Dialect;
   readonly #documents: ReadonlyMap<string, unknown>;
   readonly #resources = new Map<string, Resource>();
   readonly #resourceOf = new Map<object, Resource>();
+  /** The keywords of each schema of draft-07, as draft 2020-12 spells them. */
+  readonly #upgraded = new Map<Keywords, Keywords>();
+  readonly #patterns = new Map<string, RegExp>();
 
-  constructor(root: Schema, documents: Readonly<Record<string, unknown>>, uri = OWN_BASE) {
+  /** @param draft The draft of documents without `$schema`. By default it is that of the root. */
+  constructor(
+    root: Schema,
+    documents: Readonly<Record<string, unknown>> = {},
+    uri = OWN_BASE,
+    draft?: Dialect["draft"],
+  ) {
+    this.root = root;
     this.#documents = new Map(
       [...Object.entries(METASCHEMAS), ...Object.entries(documents)].map((
         [uri, schema],
       ) => [uri.replace(/#$/, ""), schema]),
     );
+    draft ??= this.#dialectOf(root)?.draft ?? "2020-12";
+    this.#defaultDialect = { draft, asserts: true };
+
     // A document may hold others: all of them count from the start.
     for (const [uri, schema] of Object.entries(documents)) {
       if (isSchema(schema)) this.#index(schema, uri.replace(/#$/, ""));
     }
-    this.root = this.#index(root, uri);
+    this.#rootResource = this.#index(root, uri);
   }
 
   /** The resource that a schema is in. */
-  resourceOf(schema: object): Resource {
-    return this.#resourceOf.get(schema) ?? this.root;
+  resourceOf(schema: Schema): Resource {
+    return typeof schema === "object" && this.#resourceOf.get(schema) || this.#rootResource;
+  }
+
+  keywordsOf(schema: Keywords): Keywords {
+    return this.#upgraded.get(schema) ?? schema;
+  }
+
+  targetOf(keywords: Keywords): Schema {
+    return this.#tryToResolve(keywords.$ref, this.resourceOf(keywords)) ?? true;
+  }
+
+  patternOf(source: string): RegExp {
+    return getOrInsert(this.#patterns, source, () => compilePattern(source));
   }
 
   /** Resolves a reference in a schema of `from`. */
-  resolve(
-    reference: string,
-    from: Resource,
-  ): { schema: Schema; resource: Resource; anchor: string } {
+  resolve(reference: string, from: Resource): Target {
+    return getOrInsert(from.targets, reference, () => this.#find(reference, from));
+  }
+
+  /**
+   * Yields each reference that the root reaches, with its target. It looks into a target only after
+   * it has yielded it. A reference that leads nowhere is left to fail when a value needs it.
+   */
+  *references(): Generator<[reference: string, target: Schema]> {
+    const reached = new Set<Schema>([this.root]);
+    for (const schema of reached) {
+      if (typeof schema !== "object") continue;
+
+      const keywords = this.keywordsOf(schema);
+      for (const reference of [keywords.$ref, keywords.$dynamicRef]) {
+        const target = this.#tryToResolve(reference, this.resourceOf(schema));
+        if (target === undefined) continue;
+        yield [reference as string, target];
+        reached.add(target);
+      }
+      for (const [keyword, value] of Object.entries(keywords)) {
+        if (keyword === "$defs" || keyword === "definitions") continue;
+        for (const inner of subschemasOf(keyword, value)) reached.add(inner.schema);
+      }
+    }
+  }
+
+  #tryToResolve(reference: unknown, from: Resource): Schema | undefined {
+    if (typeof reference !== "string") return undefined;
+    try {
+      return this.resolve(reference, from).schema;
+    } catch (error) {
+      if (error instanceof JsonSchemaError) return undefined;
+      throw error;
+    }
+  }
+
+  #find(reference: string, from: Resource): Target {
     let url: URL;
     let fragment: string;
     try {
@@ -154,71 +212,118 @@ export class SchemaDocuments {
   #index(root: Schema, uri: string): Resource {
     const own = typeof root === "object" && typeof root.$id === "string" ? root.$id : undefined;
     const base = own === undefined ? uri : resolveId(own, uri);
-    const resource = this.#newResource(root, base, true);
+    const resource = this.#newResource(root, base, this.#defaultDialect);
     this.#resources.set(uri, resource);
     if (typeof root === "object") this.#walk(root, resource);
     return resource;
   }
 
-  #newResource(root: Schema, uri: string, asserts: boolean): Resource {
-    const dialect = typeof root === "object" ? root.$schema : undefined;
+  #newResource(root: Schema, uri: string, around: Dialect): Resource {
     const resource: Resource = {
       uri,
       root,
+      dialect: this.#dialectOf(root) ?? around,
       anchors: new Map(),
       dynamicAnchors: new Map(),
-      asserts: dialect === undefined ? asserts : this.#asserts(dialect),
+      targets: new Map(),
     };
     this.#resources.set(uri, resource);
     return resource;
   }
 
-  #asserts(dialect: unknown): boolean {
-    const uri = String(dialect).replace(/#$/, "");
-    if (uri === SCHEMA_2020_12) return true;
+  /** The dialect that a schema names in `$schema`, if it has that keyword. */
+  #dialectOf(schema: Schema): Dialect | undefined {
+    if (typeof schema !== "object" || schema.$schema === undefined) return undefined;
+
+    const uri = String(schema.$schema).replace(/#$/, "");
+    if (uri === SCHEMA_2020_12) return { draft: "2020-12", asserts: true };
+    if (uri.replace(/^https:/, "http:") === SCHEMA_07) return { draft: "07", asserts: true };
+
     const meta = this.#documents.get(uri) as { $vocabulary?: Record<string, boolean> } | undefined;
     if (meta === undefined) {
       throw new JsonSchemaError(
         "dialect",
-        `The schema is written for ${uri}, and only 2020-12 is read: rewrite it (a list under "items" is now ` +
-          `"prefixItems", "dependencies" are "dependentSchemas") and set "$schema": "${SCHEMA_2020_12}"`,
+        `The schema is written for ${uri}, and only drafts 2020-12 and 07 are read: rewrite it, ` +
+          `and set "$schema" to "${SCHEMA_2020_12}" or "${SCHEMA_07}#"`,
       );
     }
-    return meta.$vocabulary === undefined || Object.hasOwn(meta.$vocabulary, VALIDATION);
+    const asserts = meta.$vocabulary === undefined || Object.hasOwn(meta.$vocabulary, VALIDATION);
+    return { draft: "2020-12", asserts };
   }
 
   /** Notes identifiers and anchors below a schema, without the host's stack. */
-  #walk(start: Record<string, unknown>, from: Resource): void {
-    const pending: [Record<string, unknown>, Resource][] = [[start, from]];
+  #walk(start: Keywords, from: Resource): void {
+    const pending: [Keywords, Resource][] = [[start, from]];
     for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
       const [schema, around] = next;
       if (this.#resourceOf.has(schema)) continue;
-      let resource = around;
-      if (typeof schema.$id === "string" && schema !== around.root) {
-        resource = this.#newResource(schema, resolveId(schema.$id, around.uri), around.asserts);
-      }
+
+      const resource = this.#resourceBegunBy(schema, around) ?? around;
       this.#resourceOf.set(schema, resource);
-      const { $anchor, $dynamicAnchor } = schema;
-      if (typeof $anchor === "string") resource.anchors.set($anchor, schema);
-      if (typeof $dynamicAnchor === "string") {
-        resource.anchors.set($dynamicAnchor, schema);
-        resource.dynamicAnchors.set($dynamicAnchor, schema);
-      }
+      if (resource.dialect.draft === "07") this.#noteDraft07(schema, resource);
+      else noteAnchors(schema, resource);
+
       for (const [keyword, value] of Object.entries(schema)) {
         if (keyword.startsWith("unevaluated")) this.usesUnevaluated = true;
         if (keyword === "default") this.usesDefaults = true;
-        for (const inner of schemasOf(keyword, value)) {
-          if (isSchema(inner) && typeof inner === "object") pending.push([inner, resource]);
+        if (keyword === "writeOnly") this.usesWriteOnly = true;
+        for (const { schema: inner } of subschemasOf(keyword, value)) {
+          if (typeof inner === "object") pending.push([inner, resource]);
         }
       }
     }
   }
+
+  #resourceBegunBy(schema: Keywords, around: Resource): Resource | undefined {
+    const { $id, $ref } = schema;
+    if (typeof $id !== "string" || schema === around.root) return undefined;
+
+    // In draft-07, `$ref` hides the keywords beside it, and `"$id": "#name"` is an anchor.
+    const isDraft07 = around.dialect.draft === "07";
+    if (isDraft07 && $ref !== undefined) return undefined;
+    const uri = resolveId($id, around.uri);
+    if (isDraft07 && uri === around.uri) return undefined;
+    return this.#newResource(schema, uri, around.dialect);
+  }
+
+  #noteDraft07(schema: Keywords, resource: Resource): void {
+    const keywords = upgradeKeywords(schema);
+    this.#upgraded.set(schema, keywords);
+    this.#resourceOf.set(keywords, resource);
+
+    const anchor = typeof schema.$id === "string" ? schema.$id.split("#")[1] : undefined;
+    if (anchor && schema.$ref === undefined) resource.anchors.set(anchor, schema);
+  }
 }
 
+function noteAnchors(schema: Keywords, resource: Resource): void {
+  const { $anchor, $dynamicAnchor } = schema;
+  if (typeof $anchor === "string") resource.anchors.set($anchor, schema);
+  if (typeof $dynamicAnchor === "string") {
+    resource.anchors.set($dynamicAnchor, schema);
+    resource.dynamicAnchors.set($dynamicAnchor, schema);
+  }
+}
+
+/** Returns the URI of an `$id`, without a fragment. */
 function resolveId(id: string, base: string): string {
   try {
-    return new URL(id, base).href.replace(/#$/, "");
+    return new URL(id, base).href.replace(/#.*/s, "");
   } catch {
     throw new JsonSchemaError("invalid", `"${id}" is not an identifier`);
+  }
+}
+
+function compilePattern(source: string): RegExp {
+  try {
+    return new RegExp(source, "u");
+  } catch (error) {
+    try {
+      // Many published patterns have escapes such as `\_`, which only the older syntax allows.
+      return new RegExp(source);
+    } catch {
+      const reason = (error as Error).message;
+      throw new JsonSchemaError("invalid", `The pattern of the schema is wrong: ${reason}`);
+    }
   }
 }

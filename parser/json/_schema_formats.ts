@@ -1,7 +1,8 @@
 /**
- * The formats of JSON Schema 2020-12 (validation, section 7.3). `idn-email` and `idn-hostname` are
- * absent, since they need the tables of IDNA2008.
+ * The formats of JSON Schema 2020-12 (validation, section 7.3) and of OpenAPI 3.1. `idn-email` and
+ * `idn-hostname` are absent, since they need the tables of IDNA2008.
  */
+import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
 
 const MINUTES_PER_DAY = 1_440;
 const MAX_HOSTNAME_LENGTH = 253;
@@ -154,7 +155,7 @@ export function isRegex(text: string): boolean {
   }
 }
 
-/** The test of each format, by name. */
+/** The test of each format of JSON Schema, by name. */
 export const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["date-time", isDateTime],
   ["date", isDate],
@@ -174,3 +175,29 @@ export const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["relative-json-pointer", isRelativeJsonPointer],
   ["regex", isRegex],
 ]);
+
+function isSignedInteger(value: Numeric, bits: bigint): boolean {
+  const number = decimalOf(value);
+  const limit = 2n ** (bits - 1n);
+  return number.isInteger && number.compare(decimalOf(-limit)) >= 0 &&
+    number.compare(decimalOf(limit)) < 0;
+}
+
+/** The test of each format that OpenAPI has for numbers, by name. */
+export const NUMBER_FORMATS: ReadonlyMap<string, (value: Numeric) => boolean> = new Map([
+  ["int32", (value) => isSignedInteger(value, 32n)],
+  ["int64", (value) => isSignedInteger(value, 64n)],
+  ["float", (value) => Number.isFinite(Math.fround(Number(value)))],
+  ["double", (value) => Number.isFinite(Number(value))],
+]);
+
+/** The known formats. OpenAPI's `password` only tells a form to hide a string. */
+export function formatNames(): string[] {
+  return [...FORMATS.keys(), "password", ...NUMBER_FORMATS.keys()];
+}
+
+/** Tells whether a value has a format. An unknown format, or one for another type, admits it. */
+export function hasFormat(value: unknown, format: string): boolean {
+  if (typeof value === "string") return FORMATS.get(format)?.(value) ?? true;
+  return !isNumeric(value) || (NUMBER_FORMATS.get(format)?.(value) ?? true);
+}

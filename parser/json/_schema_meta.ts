@@ -1,7 +1,8 @@
-/** The rules for schemas of JSON Schema 2020-12, as schemas: what the core and validation documents say of each keyword. */
+/** The rules for schemas of drafts 2020-12 and 07, as schemas: what their core and validation documents say of each keyword. */
 
-/** The URI of the dialect. */
+/** The URIs of the dialects. */
 export const SCHEMA_2020_12 = "https://json-schema.org/draft/2020-12/schema";
+export const SCHEMA_07 = "http://json-schema.org/draft-07/schema";
 
 const VOCABULARY = "https://json-schema.org/draft/2020-12/vocab/";
 const any = { $dynamicRef: "#meta" };
@@ -88,6 +89,56 @@ const PARTS: Readonly<Record<string, Record<string, unknown>>> = {
 /** The keywords of all vocabularies. */
 export const KEYWORDS: readonly string[] = Object.values(PARTS).flatMap(Object.keys);
 
+/** The keywords of draft 2020-12 that draft-07 does not have. */
+export const NEWER_KEYWORDS: readonly string[] = [
+  "$anchor",
+  "$defs",
+  "$dynamicAnchor",
+  "$dynamicRef",
+  "$vocabulary",
+  "contentSchema",
+  "dependentRequired",
+  "dependentSchemas",
+  "deprecated",
+  "maxContains",
+  "minContains",
+  "prefixItems",
+  "unevaluatedItems",
+  "unevaluatedProperties",
+];
+
+/** The rules of draft-07. Published schemas refer to its definitions by these names. */
+function draft07(): Record<string, unknown> {
+  const schema = { $ref: "#" };
+  const schemas = { ...many, items: schema };
+  const byName = { ...named, additionalProperties: schema };
+  const counterparts = new Map<unknown, unknown>([[any, schema], [many, schemas], [named, byName]]);
+  const shared = Object.values(PARTS).flatMap(Object.entries)
+    .filter(([keyword]) => !NEWER_KEYWORDS.includes(keyword))
+    .map(([keyword, rule]) => [keyword, counterparts.get(rule) ?? rule]);
+
+  return {
+    $schema: SCHEMA_07,
+    $id: SCHEMA_07,
+    type: ["object", "boolean"],
+    properties: {
+      ...Object.fromEntries(shared),
+      $id: uri,
+      definitions: byName,
+      items: { anyOf: [schema, schemas] },
+      additionalItems: schema,
+      dependencies: { type: "object", additionalProperties: { anyOf: [schema, names] } },
+    },
+    definitions: {
+      schemaArray: schemas,
+      nonNegativeInteger: count,
+      nonNegativeIntegerDefault0: count,
+      simpleTypes: { enum: types },
+      stringArray: names,
+    },
+  };
+}
+
 function part(name: string, properties: Record<string, unknown>): Record<string, unknown> {
   return {
     $schema: SCHEMA_2020_12,
@@ -98,8 +149,9 @@ function part(name: string, properties: Record<string, unknown>): Record<string,
   };
 }
 
-/** The documents of the dialect, by URI. */
+/** The documents of the dialects, by URI. */
 export const METASCHEMAS: Readonly<Record<string, unknown>> = {
+  [SCHEMA_07]: /* @__PURE__ */ draft07(),
   [SCHEMA_2020_12]: {
     $schema: SCHEMA_2020_12,
     $id: SCHEMA_2020_12,

@@ -64,14 +64,20 @@ type OfType<Source, Around extends Scope, Name> = Name extends "string" ? string
 
 type ArrayOf<Source, Around extends Scope> = Source extends
   { prefixItems: infer Prefix extends readonly unknown[] }
-  ? TupleOf<Source, Around, { -readonly [Index in keyof Prefix]: Part<Prefix[Index], Around> }>
+  ? TupleOf<Source, Around, PartsOf<Prefix, Around>, "items">
+  : Source extends { items: infer Prefix extends readonly unknown[] }
+    ? TupleOf<Source, Around, PartsOf<Prefix, Around>, "additionalItems">
   : Source extends { items: infer Item } ? Part<Item, Around>[]
   : unknown[];
 
-/** The items of `prefixItems` are optional, unless `minItems` is their number. */
-type TupleOf<Source, Around extends Scope, Head> = Head extends unknown[] ? [
+type PartsOf<List, Around extends Scope> = {
+  -readonly [Index in keyof List]: Part<List[Index], Around>;
+};
+
+/** The items of a tuple are optional, unless `minItems` is their number. `Rest` has the others. */
+type TupleOf<Source, Around extends Scope, Head, Rest extends string> = Head extends unknown[] ? [
     ...(Source extends { minItems: Head["length"] } ? Head : Partial<Head>),
-    ...(Source extends { items: infer Item } ? Part<Item, Around> : unknown)[],
+    ...(Source extends Record<Rest, infer Item> ? Part<Item, Around> : unknown)[],
   ]
   : never;
 

@@ -3,7 +3,7 @@
  * edits that keep comments, JSON Pointer, Patch and Schema, JSONPath with I-Regexp, and documents read lazily.
  *
  * Nothing here recurses over its input: a million levels parse, print and compare. There is no transformation language
- * like jq's, and JSON Schema is draft 2020-12 only.
+ * like jq's, and JSON Schema is drafts 2020-12 and 07 only.
  *
  * @example
  * ```ts

@@ -58,14 +58,13 @@ Deno.test("`JsonSchema.strict()` keeps exactly the declared properties", () => {
     [{ allOf: [{ properties: { x: A } }, { properties: { x: B } }] }, { x: all }, { x: ab }],
     [{ anyOf: [A, B] }, all, ab],
     [{ oneOf: [A, B] }, { a: "a", b: 1 }, a],
-    [{ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }, a],
     [{ ...A, anyOf: [{ required: ["a"] }, { required: ["c"] }] }, all, a],
     [{ $ref: "#/$defs/a", $defs: { a: A } }, all, a],
     [{ properties: { x: { $ref: "#" } } }, { x: { x: all, y: 1 } }, { x: { x: {} } }],
     [{ if: A, then: B, else: { properties: { admin: true } } }, all, ab],
     [{ ...A, if: { properties: { b: { const: "c" } } }, then: { required: ["c"] } }, all, ab],
     [{ ...A, dependentSchemas: { a: B, c: { properties: { admin: true } } } }, all, ab],
-    [{ ...A, not: { properties: { admin: STRING } } }, all, a],
+    [{ ...A, not: { properties: { admin: STRING }, required: ["admin"] } }, all, a],
     [{ additionalProperties: A }, { x: all }, { x: a }],
     [{ unevaluatedProperties: A }, { x: all }, { x: a }],
     [{ patternProperties: { "^x": A } }, { x1: all, y: 1 }, { x1: a }],
@@ -87,6 +86,12 @@ Deno.test("`JsonSchema.strict()` does not count undeclared properties towards a 
   });
   assertEquals(check({ items: A, uniqueItems: true }, [{ a: "a" }, { a: "a", b: 1 }]), {
     issues: [{ path: [], message: "must have no item twice" }],
+  });
+  assertEquals(check({ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }), {
+    issues: [{ path: [], message: "must fit one alternative only, and fits 2" }],
+  });
+  assertEquals(check({ ...A, not: { properties: { admin: STRING } } }, { a: "a", admin: true }), {
+    issues: [{ path: [], message: "must not fit the schema under `not`" }],
   });
 });
 

@@ -42,7 +42,7 @@ Deno.test("`JsonSchema()` refuses schemas that are wrong, of another draft, or l
     [{ minLength: -1 }, "invalid", "at least 0"],
     [{ properties: { a: 5 } }, "invalid", '"/properties/a"'],
     [[], "invalid", "an object"],
-    [{ $schema: "http://json-schema.org/draft-07/schema#" }, "dialect", "prefixItems"],
+    [{ $schema: "http://json-schema.org/draft-04/schema#" }, "dialect", "2020-12 and 07"],
   ];
   for (const [schema, code, message] of cases) {
     const error = assertThrows(() => new JsonSchema(schema), JsonSchemaError, message);

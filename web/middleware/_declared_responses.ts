@@ -1,29 +1,27 @@
 /** Reduces a route's JSON responses to what their schemas declare. */
 import {
+  type Chooser,
   DeclaredProperties,
   type Keywords,
   resolveLocalReference,
+  type SchemaJudge,
+  type SchemaReader,
   type Subschema,
+  unionsOf,
+  WITHHELD,
 } from "../../_internal/declared_properties.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isRecord } from "../../_internal/records.ts";
-import {
-  checkSchema,
-  describePath,
-  type SchemaIssue,
-  type StandardSchema,
-} from "../../_internal/standard_schema.ts";
-import { jsonSchemaOf } from "../_json_schema_of.ts";
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { jsonText } from "../_json_text.ts";
+import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
+import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
+import { validatedOutput } from "./_validated_output.ts";
 
 /** Returns the declared part of a parsed body, or throws if that cannot be told. */
 type Filter = (body: unknown) => unknown;
 
 const JSON_TYPE = /^[^;]*[/+]json\s*(?:;|$)/i;
-const ISO_DATE = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
-
-/** Where a library does not know a shape, an object could carry anything. */
-const SCALAR = { type: ["string", "number", "boolean", "null"] };
 
 /**
  * Makes the function that filters a route's responses. It throws a `TypeError` for a body that
@@ -53,6 +51,8 @@ export function responseFilter(
 
       const body: unknown = JSON.parse(text);
       const declared = await filter(body);
+      if (declared === WITHHELD) throw new TypeError("all of it is writeOnly");
+
       const filtered = new Response(declared === body ? text : jsonText(declared), {
         status,
         statusText,
@@ -70,31 +70,50 @@ export function responseFilter(
  * Prefers the JSON Schema to running the validator: a handler returns the schema's output, which
  * need not be valid input, and some libraries keep unknown properties.
  */
-function filterOf(schema: StandardSchema): Filter {
-  let root: Keywords | undefined;
-  try {
-    root = jsonSchemaOf(schema, "output", SCALAR);
-  } catch {
-    // The validator still knows what it declares.
+function filterOf(schema: StandardSchema & { "~judge"?(): unknown }): Filter {
+  if (schema["~judge"] !== undefined) {
+    return (body) => {
+      const judge = schema["~judge"]!() as SchemaJudge;
+      return new Branches(judge.reader, judge).pick(body);
+    };
   }
-  if (root === undefined) return (body) => validatedOutput(schema, body);
 
-  let isAmbiguous = false;
-  const chooseBranches = (inner: Keywords, value: object) => {
-    const branches = branchesOf(inner, value, root);
-    isAmbiguous ||= "if" in inner || branches.length > unionsOf(inner).length;
-    return branches;
-  };
-  const declared = new DeclaredProperties(root, chooseBranches, "writeOnly");
+  const library = readLibrarySchema(schema);
+  if (library === undefined) return (body) => validatedOutput(schema, body);
+  const { reader, checks } = library;
+  if (checks === undefined) return (body) => pickByValidator(schema, reader, body);
+  return (body) => pickByChecks(reader, checks, body);
+}
 
-  return async (body) => {
-    isAmbiguous = false;
-    const picked = declared.pick(body);
-    // Only constraints tell these alternatives apart, and only the validator knows them all.
-    return isAmbiguous
-      ? commonPart(picked, await validatedOutput(schema, structuredClone(picked)))
-      : picked;
-  };
+/** Lets a library's own checks decide between alternatives of the same shape. */
+async function pickByChecks(
+  reader: SchemaReader,
+  checks: NonNullable<LibrarySchema["checks"]>,
+  body: unknown,
+): Promise<unknown> {
+  const verdicts = new Verdicts(checks);
+  while (true) {
+    const shapes = new Shapes(reader, (keywords, value) => verdicts.passes(keywords, value));
+    const admits = (schema: Subschema, value: unknown) => shapes.fits(schema, value);
+    const picked = new Branches(reader, { admits }).pick(body);
+    if (await verdicts.settle()) return picked;
+  }
+}
+
+/** Where only constraints tell alternatives apart, sends no more than the whole validator returns. */
+async function pickByValidator(
+  schema: StandardSchema,
+  reader: SchemaReader,
+  body: unknown,
+): Promise<unknown> {
+  const branches = new Branches(reader, {});
+  const picked = branches.pick(body);
+  if (!branches.isAmbiguous) return picked;
+
+  // The validator needs the `writeOnly` properties that it requires.
+  const declared = new DeclaredProperties(reader, branches).pick(body);
+  const output = await validatedOutput(schema, structuredClone(declared));
+  return branches.pick(commonPart(declared, output));
 }
 
 /** A value without the properties that another lacks. Its own values stay, which a validator may transform. */
@@ -108,118 +127,79 @@ function commonPart(value: unknown, other: unknown): unknown {
   return Object.fromEntries(kept.map((name) => [name, commonPart(value[name], other[name])]));
 }
 
-function branchesOf(schema: Keywords, value: object, root: Keywords): Subschema[] {
-  if ("$dynamicRef" in schema) throw new TypeError("Cannot follow a $dynamicRef");
-  if (Array.isArray(value) && schema.items === false) {
-    const { length } = (schema.prefixItems ?? []) as Subschema[];
-    if (value.length > length) throw new TypeError("it has more items than its tuple");
-  }
-  if (!hasType(schema, value)) {
-    const found = Array.isArray(value) ? "an array" : "an object";
-    throw new TypeError(
-      `it has ${found} where its schema has ${[schema.type].flat().join(" or ")}`,
-    );
-  }
+/** Chooses the schemas that apply to the parts of one body. */
+class Branches implements Chooser {
+  /** Whether it took several branches because the judge could not decide between them. */
+  isAmbiguous = false;
+  readonly #reader: SchemaReader;
+  readonly #judge: Partial<SchemaJudge>;
+  readonly #shapes: Shapes;
 
-  const branches = [schema.then, schema.else].filter(Boolean) as Subschema[];
-  for (const union of unionsOf(schema)) {
-    const fitting = union.filter((branch) => hasShape(branch, value, root));
-    if (fitting.length === 0) throw new TypeError("it fits no alternative of its schema");
-    branches.push(...fitting);
-  }
-  return branches.filter((branch) => typeof branch === "boolean" || hasType(branch, value));
-}
-
-function unionsOf(schema: Keywords): Subschema[][] {
-  return [schema.anyOf, schema.oneOf].filter(Array.isArray);
-}
-
-function hasType(schema: Keywords, value: unknown): boolean {
-  if (schema.type === undefined) return true;
-
-  const types = [schema.type].flat();
-  if (value === null) return types.includes("null");
-  if (Array.isArray(value)) return types.includes("array");
-  return types.includes(typeof value) || Number.isInteger(value) && types.includes("integer");
-}
-
-/**
- * Tells the alternatives of a union apart as the type checker does: by types, literals and required
- * properties. Undeclared properties do not count, since they are about to be removed.
- */
-function hasShape(schema: Subschema | undefined, value: unknown, root: Keywords): boolean {
-  if (typeof schema !== "object") return schema !== false;
-  if (!hasType(schema, value)) return false;
-
-  const literals = "const" in schema ? [schema.const] : schema.enum as unknown[] | undefined;
-  if (literals?.every((literal) => JSON.stringify(literal) !== JSON.stringify(value))) return false;
-
-  const fits = (inner: Subschema | undefined) => hasShape(inner, value, root);
-  if (typeof schema.$ref === "string" && !fits(resolveLocalReference(root, schema.$ref))) {
-    return false;
-  }
-  if (!((schema.allOf ?? []) as Subschema[]).every(fits)) return false;
-  if (!unionsOf(schema).every((union) => union.some(fits))) return false;
-
-  return typeof value !== "object" || value === null || partsHaveShape(schema, value, root);
-}
-
-function partsHaveShape(schema: Keywords, value: object, root: Keywords): boolean {
-  if (Array.isArray(value)) {
-    const prefix = (schema.prefixItems ?? []) as Subschema[];
-    return value.every((item, index) =>
-      hasShape(prefix[index] ?? schema.items as Subschema, item, root)
-    );
+  constructor(reader: SchemaReader, judge: Partial<SchemaJudge>) {
+    this.#reader = reader;
+    this.#judge = judge;
+    this.#shapes = new Shapes(reader);
   }
 
-  const required = (schema.required ?? []) as string[];
-  if (!required.every((name) => Object.hasOwn(value, name))) return false;
-
-  const properties = (schema.properties ?? {}) as Record<string, Subschema>;
-  const others = schema.patternProperties ? true : schema.additionalProperties as Subschema || true;
-  return Object.entries(value).every(([name, member]) =>
-    hasShape(Object.hasOwn(properties, name) ? properties[name] : others, member, root)
-  );
-}
-
-/** Runs a validator on a body. Where it refuses the text of a date or a `bigint`, it gets the value. */
-async function validatedOutput(schema: StandardSchema, body: unknown): Promise<unknown> {
-  const holder = { body };
-  let result = await checkSchema(schema, body);
-  if (result.issues !== undefined) {
-    for (const issue of result.issues) revive(holder, issue);
-    result = await checkSchema(schema, holder.body);
-  }
-  if (result.issues !== undefined) {
-    // An issue of a union does not lead to the date.
-    const withDates = JSON.parse(jsonText(holder.body)!, (_key, value) => dateOrSame(value));
-    const retried = await checkSchema(schema, withDates);
-    if (retried.issues === undefined) result = retried;
+  /** Returns the part of the body that may be sent. */
+  pick(body: unknown): unknown {
+    return new DeclaredProperties(this.#reader, this, this.#reader.usesWriteOnly).pick(body);
   }
 
-  // The validator may have removed properties in place, so the body must not pass for unchanged.
-  if (result.issues === undefined) return JSON.parse(jsonText(result.value) ?? "null");
-
-  const [issue] = result.issues;
-  throw new TypeError(`it breaks its schema at "${describePath(issue?.path)}": ${issue?.message}`);
-}
-
-function dateOrSame(value: unknown): unknown {
-  return typeof value === "string" && ISO_DATE.test(value) ? new Date(value) : value;
-}
-
-function revive(holder: Keywords, { path = [] }: SchemaIssue): void {
-  let parent = holder;
-  let key = "body";
-  for (const step of path) {
-    const inner = parent[key];
-    key = describePath([step]);
-    if (typeof inner !== "object" || inner === null || !Object.hasOwn(inner, key)) return;
-    parent = inner as Keywords;
+  matches(schema: Subschema, item: unknown): boolean {
+    return this.#judge.admits?.(schema, item) ?? this.#shapes.fits(schema, item);
   }
 
-  const text = parent[key];
-  if (typeof text !== "string") return;
-  if (ISO_DATE.test(text)) parent[key] = new Date(text);
-  else if (/^-?\d+$/.test(text)) parent[key] = BigInt(text);
+  branchesOf(keywords: Keywords, value: unknown): Subschema[][] {
+    if (isContainer(value)) this.#assertReducible(keywords, value);
+
+    const groups = unionsOf(keywords).map((union) => this.#alternativesOf(union, value));
+    if ("$dynamicRef" in keywords) groups.push([{ $ref: keywords.$dynamicRef }]);
+    return "if" in keywords ? [...groups, ...this.#conditionalsOf(keywords, value)] : groups;
+  }
+
+  #assertReducible(keywords: Keywords, value: object): void {
+    const { $ref, prefixItems = [] } = keywords as { $ref?: string; prefixItems?: Subschema[] };
+    if ("$dynamicRef" in keywords) throw new TypeError("Cannot follow a $dynamicRef");
+    if ($ref !== undefined && resolveLocalReference(this.#reader.root, $ref) === undefined) {
+      throw new TypeError(`Cannot follow the $ref "${$ref}"`);
+    }
+    if (Array.isArray(value) && keywords.items === false && value.length > prefixItems.length) {
+      throw new TypeError("it has more items than its tuple");
+    }
+    if (!hasType(keywords, value)) {
+      const found = Array.isArray(value) ? "an array" : "an object";
+      const wanted = [keywords.type].flat().join(" or ");
+      throw new TypeError(`it has ${found} where its schema has ${wanted}`);
+    }
+  }
+
+  /** A scalar that belongs to no alternative is sent unless one that comes close is `writeOnly`. */
+  #alternativesOf(union: Subschema[], value: unknown): Subschema[] {
+    const fitting = union.filter((branch) => this.#shapes.fits(branch, value));
+    if (fitting.length === 1) return fitting;
+
+    const { admits } = this.#judge;
+    this.isAmbiguous ||= admits === undefined && isContainer(value);
+    const admitted = fitting.filter((branch) => admits?.(branch, value) ?? true);
+    if (admitted.length > 0) return admitted;
+
+    if (isContainer(value)) throw new TypeError("it fits no alternative of its schema");
+    return fitting.length > 0 ? fitting : union;
+  }
+
+  #conditionalsOf(keywords: Keywords, value: unknown): Subschema[][] {
+    const { if: condition, then = true, else: otherwise = true } = keywords as Record<
+      string,
+      Subschema
+    >;
+    const holds = this.#judge.satisfies?.(condition!, value);
+    // A condition may declare a property, but does not close an object that is open without it.
+    if (holds !== undefined) return holds ? [[condition!, true], [then]] : [[otherwise]];
+
+    this.isAmbiguous ||= isContainer(value);
+    return [then, otherwise]
+      .filter((branch) => typeof branch === "object" && hasType(branch, value))
+      .map((branch) => [branch]);
+  }
 }

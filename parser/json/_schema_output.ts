@@ -1,0 +1,94 @@
+/** Makes the value that a typed or a strict schema returns. */
+import {
+  type Chooser,
+  DeclaredProperties,
+  type Keywords,
+  unionsOf,
+} from "../../_internal/declared_properties.ts";
+import { Defaults } from "./_schema_defaults.ts";
+import type { SchemaDocuments } from "./_schema_documents.ts";
+import type { Evaluation } from "./_schema_evaluation.ts";
+import type { Schema } from "./_schema_keywords.ts";
+import type { Problem } from "./_schema_problems.ts";
+
+/** A value, which is of use only if there are no problems. */
+export interface SchemaOutput {
+  readonly value: unknown;
+  readonly problems: readonly Problem[];
+}
+
+/** Two passes are usual. A schema whose defaults undo their own conditions would need no end of them. */
+const MAX_PASSES = 10;
+
+/** Adds the defaults to a valid value, and checks it again, since they may meet a condition. */
+export function typedOutput(
+  documents: SchemaDocuments,
+  evaluation: Evaluation,
+  valid: unknown,
+): SchemaOutput {
+  const value = withDefaults(documents, evaluation, valid, false);
+  return { value, problems: evaluation.problemsOf(documents.root, value) };
+}
+
+/**
+ * Adds the defaults to a valid value, and removes its undeclared properties. Either step can change
+ * which schemas apply, so both are repeated until the value stays the same or becomes invalid.
+ */
+export function strictOutput(
+  documents: SchemaDocuments,
+  evaluation: Evaluation,
+  valid: unknown,
+): SchemaOutput {
+  const declared = new DeclaredProperties(documents, chooserOf(evaluation));
+  let value = valid;
+  for (let pass = 0; pass < MAX_PASSES; pass++) {
+    // Defaults come first, since the branch that they select may declare a property that was sent.
+    const filled = withDefaults(documents, evaluation, value, true);
+    // That branch has not seen the value yet. This throws if it would follow it too far down.
+    evaluation.problemsOf(documents.root, filled);
+
+    const picked = declared.pick(filled);
+    const problems = evaluation.problemsOf(documents.root, picked);
+    if (problems.length > 0 || Object.is(picked, value)) return { value: picked, problems };
+    value = picked;
+  }
+
+  const describe = () => "must not need a default that its schema then removes";
+  return { value, problems: [{ keyword: "default", describe }] };
+}
+
+function withDefaults(
+  documents: SchemaDocuments,
+  evaluation: Evaluation,
+  value: unknown,
+  isStrict: boolean,
+): unknown {
+  if (!documents.usesDefaults) return value;
+
+  const satisfies = (schema: Schema, part: unknown) => evaluation.satisfies(schema, part);
+  return new Defaults(documents, satisfies, isStrict).add(documents.root, value);
+}
+
+function chooserOf(evaluation: Evaluation): Chooser {
+  const matches = (schema: Schema, value: unknown) => evaluation.satisfies(schema, value);
+
+  const branchesOf = (keywords: Keywords, value: unknown) => {
+    const groups = unionsOf(keywords).map((union) => {
+      const matching = union.filter((branch) => matches(branch, value));
+      // After a default, none may match until the undeclared properties are gone.
+      return matching.length > 0 ? matching : union;
+    });
+
+    const { if: condition, then = true, else: otherwise = true } = keywords as Record<
+      string,
+      Schema
+    >;
+    if (condition === undefined) return groups;
+    if (matches(condition, value)) return [...groups, [condition], [then]];
+
+    // Without the properties that made it fail, the condition would hold.
+    const tested = typeof condition === "object" ? Object.keys(condition.properties ?? {}) : [];
+    return [...groups, [{ required: tested }], [otherwise]];
+  };
+  return { matches, branchesOf };
+}

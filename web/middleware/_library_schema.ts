@@ -1,0 +1,177 @@
+/** Reads the schema that a validation library has for a response. */
+import {
+  type Keywords,
+  resolveLocalReference,
+  type SchemaReader,
+} from "../../_internal/declared_properties.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { isRecord } from "../../_internal/records.ts";
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
+import { libraryOptionsOf } from "../_json_schema_of.ts";
+import { validatedOutput } from "./_validated_output.ts";
+
+/** One constraint, as its library checks it. JSON Schema cannot express a refinement. */
+type Check = (value: unknown) => boolean | Promise<boolean>;
+
+/** The JSON Schema of a library's output. */
+export interface LibrarySchema {
+  readonly reader: SchemaReader;
+  /** The checks that the keyword {@linkcode CHECKS} refers to, if the library lets us run them apart. */
+  readonly checks: readonly Check[] | undefined;
+}
+
+/** The parts of a schema of zod that its conversion shows. */
+interface ZodNode extends StandardSchema {
+  readonly _zod: {
+    readonly def: {
+      type: string;
+      check?: string;
+      checks?: { _zod: { def: { check: string } } }[];
+      in?: ZodNode;
+      innerType?: ZodNode;
+      options?: ZodNode[];
+    };
+  };
+  meta?(): Keywords | undefined;
+}
+
+interface ValibotAction {
+  readonly kind: string;
+  "~run"(dataset: { typed: true; value: unknown }, config: object): { issues?: unknown };
+}
+
+/** Our keyword for the indexes of a subschema's checks. */
+const CHECKS = "x-checks";
+
+/** Where a library does not know a shape, an object could carry anything. */
+const SCALAR = { type: ["string", "number", "boolean", "null"] };
+
+const ZOD_SCALARS = ["string", "number", "bigint", "date"];
+
+/** Converts a schema, or returns `undefined` if its library cannot. */
+export function readLibrarySchema(schema: StandardSchema): LibrarySchema | undefined {
+  // zod refuses two parts with the same `id`, which a filter does not need.
+  const withoutIds = {
+    metadata: { get: (node: ZodNode) => ({ ...node.meta?.(), id: undefined }) },
+  };
+  return convert(schema, {}) ??
+    (schema["~standard"].vendor === "zod" ? convert(schema, withoutIds) : undefined);
+}
+
+function convert(schema: StandardSchema, options: Keywords): LibrarySchema | undefined {
+  const { vendor, jsonSchema } = schema["~standard"];
+  const libraryOptions = { ...libraryOptionsOf(vendor, SCALAR), ...options };
+  const checks = collectChecks(vendor, libraryOptions);
+  try {
+    const root = jsonSchema?.output({ target: "draft-2020-12", libraryOptions });
+    return root && { reader: readerOf(root), checks };
+  } catch {
+    // The validator still knows what it declares.
+    return undefined;
+  }
+}
+
+/** Adds the hook to a library's options that fills the returned list during the conversion. */
+function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | undefined {
+  const checks: Check[] = [];
+  const attach = (keywords: Keywords, check: Check) => {
+    keywords[CHECKS] = [...keywords[CHECKS] as number[] ?? [], checks.push(check) - 1];
+  };
+
+  if (vendor === "zod") {
+    const describe = libraryOptions.override as (node: unknown) => void;
+    libraryOptions.override = (node: { zodSchema: ZodNode; jsonSchema: Keywords }) => {
+      describe(node);
+      const { zodSchema, jsonSchema } = node;
+      if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
+      // The output of a transform does not have the annotations of its input.
+      const input = zodSchema._zod.def.in;
+      if (input !== undefined && isWriteOnly(input)) jsonSchema.writeOnly = true;
+    };
+    return checks;
+  }
+
+  if (vendor === "valibot") {
+    libraryOptions.overrideAction = (
+      { valibotAction: action, jsonSchema }: { valibotAction: ValibotAction; jsonSchema: Keywords },
+    ) => {
+      if (action.kind !== "validation") return;
+      attach(jsonSchema, (value) => !action["~run"]({ typed: true, value }, {}).issues);
+    };
+    return checks;
+  }
+  return undefined;
+}
+
+/** zod checks a container with all that is in it, so only a refinement is worth that. */
+function hasChecks({ _zod: { def } }: ZodNode): boolean {
+  if (def.type === "template_literal" || def.check !== undefined) return true;
+  const isScalar = ZOD_SCALARS.includes(def.type);
+  return (def.checks ?? []).some((check) => isScalar || check._zod.def.check === "custom");
+}
+
+function isWriteOnly(node: ZodNode): boolean {
+  const { in: input, innerType, options = [] } = node._zod.def;
+  return node.meta?.()?.writeOnly === true ||
+    [input, innerType, ...options].some((inner) => inner !== undefined && isWriteOnly(inner));
+}
+
+function passes(schema: StandardSchema, value: unknown): Promise<boolean> {
+  return validatedOutput(schema, structuredClone(value)).then(() => true, () => false);
+}
+
+function readerOf(root: Keywords): SchemaReader {
+  const patterns = new Map<string, RegExp>();
+  return {
+    root,
+    usesWriteOnly: JSON.stringify(root).includes('"writeOnly":true'),
+    keywordsOf: (schema) => schema,
+    targetOf: (keywords) => resolveLocalReference(root, keywords.$ref as string) ?? true,
+    patternOf: (source) => getOrInsert(patterns, source, () => new RegExp(source, "u")),
+    isObject: isRecord,
+  };
+}
+
+/**
+ * The verdicts of a library's checks on the parts of one body. A check may be asynchronous, so one
+ * that has not run counts as passed, and the caller starts again after {@linkcode Verdicts.settle}.
+ */
+export class Verdicts {
+  readonly #checks: readonly Check[];
+  readonly #known = new Map<Check, Map<unknown, boolean>>();
+  #pending: [Check, unknown][] = [];
+
+  constructor(checks: readonly Check[]) {
+    this.#checks = checks;
+  }
+
+  /** Tells whether a value passes the constraints of one schema, as far as that is known. */
+  passes(keywords: Keywords, value: unknown): boolean {
+    const { minItems = 0, maxItems = Infinity } = keywords as Record<string, number>;
+    if (Array.isArray(value) && (value.length < minItems || value.length > maxItems)) return false;
+
+    return ((keywords[CHECKS] ?? []) as number[]).every((index) => {
+      const check = this.#checks[index]!;
+      const verdicts = getOrInsert(this.#known, check, () => new Map());
+      if (!verdicts.has(value)) {
+        verdicts.set(value, true);
+        this.#pending.push([check, value]);
+      }
+      return verdicts.get(value);
+    });
+  }
+
+  /** Runs the checks that were asked for, and tells whether all of them passed. */
+  async settle(): Promise<boolean> {
+    const pending = this.#pending;
+    this.#pending = [];
+
+    let allPassed = true;
+    for (const [check, value] of pending) {
+      if (await check(value)) continue;
+      this.#known.get(check)!.set(value, false);
+      allPassed = false;
+    }
+    return allPassed;
+  }
+}

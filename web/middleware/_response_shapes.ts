@@ -1,0 +1,108 @@
+/** Tells which alternatives of a union a part of a response belongs to. */
+import {
+  type Keywords,
+  type SchemaReader,
+  type Subschema,
+  unionsOf,
+} from "../../_internal/declared_properties.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+
+/** Checks the constraints of one schema on one value, without those of its subschemas. */
+export type Constraints = (keywords: Keywords, value: unknown) => boolean;
+
+/** Tells whether a parsed value has the `type` of a schema. */
+export function hasType(schema: Keywords, value: unknown): boolean {
+  if (schema.type === undefined) return true;
+
+  const types = [schema.type].flat();
+  if (value === null) return types.includes("null");
+  if (Array.isArray(value)) return types.includes("array");
+  return types.includes(typeof value) || Number.isInteger(value) && types.includes("integer");
+}
+
+/** Whether a parsed value is an object or an array. */
+export function isContainer(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+/**
+ * Tells alternatives apart as the type checker does: by types, literals and required properties.
+ * Undeclared properties do not count, since they are about to be removed. It serves one body, and
+ * remembers the verdict of each reference, which keeps the work linear on a recursive schema.
+ */
+export class Shapes {
+  readonly #reader: SchemaReader;
+  readonly #constraints: Constraints | undefined;
+  readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
+  readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
+
+  /** @param constraints What else a value must pass. */
+  constructor(reader: SchemaReader, constraints?: Constraints) {
+    this.#reader = reader;
+    this.#constraints = constraints;
+  }
+
+  /** Tells whether a value has the shape of a schema. Without a schema, any value has. */
+  fits(schema: Subschema | undefined, value: unknown): boolean {
+    if (typeof schema !== "object") return schema !== false;
+
+    const keywords = this.#reader.keywordsOf(schema);
+    if (!hasType(keywords, value) || !this.#hasLiteral(keywords, value)) return false;
+    if (typeof keywords.$ref === "string" && !this.#fitsTarget(keywords, value)) return false;
+
+    const fits = (inner: Subschema) => this.fits(inner, value);
+    if (!((keywords.allOf ?? []) as Subschema[]).every(fits)) return false;
+    // Every alternative is tried, so that one walk meets all the constraints that may matter.
+    if (!unionsOf(keywords).every((union) => union.map(fits).includes(true))) return false;
+
+    if (isContainer(value) && !this.#partsFit(keywords, value)) return false;
+    return this.#constraints?.(keywords, value) ?? true;
+  }
+
+  #fitsTarget(keywords: Keywords, value: unknown): boolean {
+    const target = this.#reader.targetOf(keywords);
+    const verdicts = getOrInsert(this.#verdicts, target, () => new Map());
+    if (!verdicts.has(value)) verdicts.set(value, this.fits(target, value));
+    return verdicts.get(value)!;
+  }
+
+  #hasLiteral(keywords: Keywords, value: unknown): boolean {
+    if ("const" in keywords) return isSame(keywords.const, value);
+    const literals = keywords.enum as unknown[] | undefined;
+    if (literals === undefined) return true;
+
+    const { scalars, containers } = getOrInsert(this.#enums, literals, () => ({
+      scalars: new Set(literals),
+      containers: literals.filter(isContainer),
+    }));
+    return scalars.has(value) || containers.some((literal) => isSame(literal, value));
+  }
+
+  #partsFit(keywords: Keywords, value: object): boolean {
+    if (Array.isArray(value)) {
+      const prefix = (keywords.prefixItems ?? []) as Subschema[];
+      return value.every((item, at) => this.fits(prefix[at] ?? keywords.items as Subschema, item));
+    }
+
+    const required = (keywords.required ?? []) as string[];
+    if (!required.every((name) => Object.hasOwn(value, name))) return false;
+
+    const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
+    const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
+    return Object.entries(value).every(([name, member]) =>
+      this.fits(Object.hasOwn(properties, name) ? properties[name] : others as Subschema, member)
+    );
+  }
+}
+
+/** Compares a value with a literal, and goes no deeper than the literal. */
+function isSame(literal: unknown, value: unknown): boolean {
+  if (!isContainer(literal)) return literal === value;
+  // An exact number stands for the number that it writes.
+  if (!isContainer(value)) return JSON.stringify(literal) === JSON.stringify(value);
+
+  const entries = Object.entries(literal);
+  return Array.isArray(literal) === Array.isArray(value) &&
+    entries.length === Object.keys(value).length &&
+    entries.every(([name, part]) => isSame(part, (value as Keywords)[name]));
+}
