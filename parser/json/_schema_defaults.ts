@@ -7,19 +7,21 @@ import type { Schema } from "./_schema_keywords.ts";
 type Members = Record<string, unknown>;
 type Satisfies = (schema: Schema, value: unknown) => boolean;
 
-/** One pass over a value. It goes only where validation went, which limits its depth. */
+/** Completes one value. It goes only where validation went, which limits its depth. */
 export class Defaults {
   readonly #reader: SchemaReader;
   readonly #satisfies: Satisfies;
   readonly #skipsEndless: boolean;
-  /** The schemas whose defaults are being completed, at which a recursive schema ends. */
+  /** The schema that each object or array made from a default comes from. */
+  readonly #origins = new Map<unknown, Schema>();
+  /** The schemas of the defaults around the current part, at which a recursive schema ends. */
   readonly #open = new Set<Schema>();
   /** The schemas whose default would get the same default inside it. */
   readonly #endless = new Set<Schema>();
   /** The results by schema and value, since several schemas may lead to the same pair. */
   readonly #results = new Map<Schema, Map<unknown, unknown>>();
 
-  /** @param skipsEndless Whether to leave out a default to which each pass would add a level. */
+  /** @param skipsEndless Whether to leave out a default to which each call would add a level. */
   constructor(reader: SchemaReader, satisfies: Satisfies, skipsEndless: boolean) {
     this.#reader = reader;
     this.#satisfies = satisfies;
@@ -27,12 +29,26 @@ export class Defaults {
   }
 
   /** Returns the value with its defaults. Only the parts that gain a default are copied. */
-  add(schema: Schema | undefined, value: unknown): unknown {
+  complete(value: unknown): unknown {
+    while (true) {
+      const known = this.#endless.size;
+      const result = this.#add(this.#reader.root, value);
+      if (!this.#skipsEndless || this.#endless.size === known) return result;
+      // A default shows that it is endless only after it has been added.
+      this.#results.clear();
+    }
+  }
+
+  #add(schema: Schema | undefined, value: unknown): unknown {
     if (typeof schema !== "object") return value;
     if (!Array.isArray(value) && !this.#reader.isObject(value)) return value;
 
     const results = getOrInsert(this.#results, schema, () => new Map());
     if (results.has(value)) return results.get(value);
+
+    const origin = this.#origins.get(value);
+    const opens = origin !== undefined && !this.#open.has(origin);
+    if (opens) this.#open.add(origin);
 
     const keywords = this.#reader.keywordsOf(schema);
     const branches = unionsOf(keywords)
@@ -43,8 +59,11 @@ export class Defaults {
     for (
       const inner of [this.#target(keywords), ...keywords.allOf as Schema[] ?? [], ...branches]
     ) {
-      result = this.add(inner, result);
+      result = this.#add(inner, result);
     }
+
+    if (opens) this.#open.delete(origin);
+    if (origin !== undefined) this.#origins.set(result, origin);
     results.set(value, result);
     return result;
   }
@@ -52,7 +71,7 @@ export class Defaults {
   #addToItems(schema: Members, items: unknown[]): unknown[] {
     const prefix = (schema.prefixItems ?? []) as Schema[];
     const result = items.map((item, index) =>
-      this.add(prefix[index] ?? schema.items as Schema, item)
+      this.#add(prefix[index] ?? schema.items as Schema, item)
     );
     return result.every((item, index) => Object.is(item, items[index])) ? items : result;
   }
@@ -63,7 +82,7 @@ export class Defaults {
       const [name, inner] of Object.entries((schema.properties ?? {}) as Record<string, Schema>)
     ) {
       const given = Object.hasOwn(members, name) ? members[name] : undefined;
-      const member = given === undefined ? this.#defaultOf(inner) : this.add(inner, given);
+      const member = given === undefined ? this.#defaultOf(inner) : this.#add(inner, given);
       if (Object.is(member, given)) continue;
 
       if (result === members) result = { ...members };
@@ -75,17 +94,14 @@ export class Defaults {
   /** A copy of a schema's default. The draft allows one that breaks the schema, which is left out. */
   #defaultOf(schema: Schema | undefined): unknown {
     if (typeof schema !== "object") return undefined;
-    if (this.#open.has(schema)) {
-      this.#endless.add(schema);
-      return undefined;
-    }
+    if (this.#open.has(schema)) this.#endless.add(schema);
+    if ((this.#skipsEndless ? this.#endless : this.#open).has(schema)) return undefined;
 
-    this.#open.add(schema);
     const value = structuredClone(this.#declaredDefaultOf(schema));
-    const isUsable = value !== undefined && this.#satisfies(schema, value);
-    const result = isUsable ? this.add(schema, value) : undefined;
-    this.#open.delete(schema);
-    return this.#endless.delete(schema) && this.#skipsEndless ? undefined : result;
+    if (value === undefined || !this.#satisfies(schema, value)) return undefined;
+
+    if (typeof value === "object") this.#origins.set(value, schema);
+    return this.#add(schema, value);
   }
 
   /** The `default` of a schema, or else of the one that it refers to. */

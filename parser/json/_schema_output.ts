@@ -66,7 +66,7 @@ function withDefaults(
   if (!documents.usesDefaults) return value;
 
   const satisfies = (schema: Schema, part: unknown) => evaluation.satisfies(schema, part);
-  return new Defaults(documents, satisfies, isStrict).add(documents.root, value);
+  return new Defaults(documents, satisfies, isStrict).complete(value);
 }
 
 function chooserOf(evaluation: Evaluation): Chooser {

@@ -1,0 +1,137 @@
+// @ts-nocheck: tests need no type annotations
+/** Schemas drawn from the keywords of Ajv's meta-schemas, with Ajv as the judge. */
+import { assert, assertEquals } from "@std/assert";
+import { Ajv } from "npm:ajv@8.21.0";
+import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
+import { Random } from "../../_internal/random.ts";
+import { chooseSeed } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { Applicable, pathsOf } from "./_test_applicable.ts";
+import {
+  AJV_OPTIONS,
+  DRAWN_KEYWORDS,
+  drawSchema,
+  drawValue,
+  judgedKeywords,
+} from "./_test_schemas.ts";
+import { JsonSchema } from "./mod.ts";
+
+const CASES = IS_SOAK ? 2_000 : 40;
+const VALUES_PER_CASE = 12;
+const DRAFT_07 = "http://json-schema.org/draft-07/schema#";
+
+/** The keywords of the meta-schemas that describe a value or name a schema, and check nothing. */
+const ANNOTATIONS = [
+  ...["$comment", "$defs", "$id", "$schema", "$vocabulary", "definitions"],
+  ...["title", "description", "deprecated", "readOnly", "examples"],
+  ...["contentEncoding", "contentMediaType", "contentSchema"],
+];
+/** `strict()` refuses references that need these. The published suite has their cases. */
+const ANCHORS = ["$anchor", "$dynamicAnchor", "$dynamicRef"];
+
+function keywordsOf(ajv, parts) {
+  return parts.flatMap((uri) => Object.keys(ajv.getSchema(uri).schema.properties));
+}
+
+const meta = new Ajv2020();
+const KEYWORDS_2020 = keywordsOf(
+  meta,
+  meta.getSchema(meta.defaultMeta()).schema.allOf
+    .map(({ $ref }) => new URL($ref, meta.defaultMeta()).href),
+);
+const KEYWORDS_07 = keywordsOf(new Ajv(), [DRAFT_07]);
+
+/** Runs the cases of a seed, and returns how often each of them said that it saw something. */
+function runCases(check) {
+  const seed = chooseSeed();
+  const seen = {};
+  for (let index = 0; index < CASES; index++) {
+    const see = (name) => seen[name] = (seen[name] ?? 0) + 1;
+    check(new Random(seed + index), `seed ${seed + index}`, see);
+  }
+  return seen;
+}
+
+/** `strict()` refuses a default that breaks its own schema. */
+function dropBrokenDefaults(schema, judge, pointer = "#") {
+  if (typeof schema !== "object" || schema === null) return;
+  if ("default" in schema && !judge.isValid(schema.default, pointer)) delete schema.default;
+  for (const [step, inner] of Object.entries(schema)) {
+    dropBrokenDefaults(inner, judge, `${pointer}/${encodeURIComponent(step)}`);
+  }
+}
+
+Deno.test("The generator draws every keyword of the meta-schemas that checks something", () => {
+  const known = [...DRAWN_KEYWORDS, ...ANNOTATIONS, ...ANCHORS];
+  assertEquals([...KEYWORDS_2020, ...KEYWORDS_07].filter((name) => !known.includes(name)), []);
+});
+
+Deno.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten for 2020-12", () => {
+  const ajv = new Ajv(AJV_OPTIONS);
+  const seen = runCases((random, name, see) => {
+    const source = { $schema: DRAFT_07, ...drawSchema(random, KEYWORDS_07) };
+    const judge = new Applicable(ajv, source);
+    const schema = new JsonSchema(source, { checkFormats: true });
+    const upgraded = schema["~standard"].jsonSchema.input({ target: "draft-2020-12" });
+    const rewritten = new JsonSchema(upgraded, { checkFormats: true });
+
+    for (let count = 0; count < VALUES_PER_CASE; count++) {
+      const value = drawValue(random, source);
+      const isValid = judge.isValid(value);
+      const context = `${name}: ${JSON.stringify({ source, value })}`;
+      assertEquals([schema.isValid(value), rewritten.isValid(value)], [isValid, isValid], context);
+      see(isValid ? "valid" : "invalid");
+    }
+  });
+  assert(seen.valid > CASES && seen.invalid > CASES, JSON.stringify(seen));
+});
+
+Deno.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open", () => {
+  const ajv = new Ajv2020(AJV_OPTIONS);
+  const seen = runCases((random, name, see) => {
+    const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0 });
+    const judge = new Applicable(ajv, source);
+    const { validate } = JsonSchema.strict(source)["~standard"];
+
+    for (let count = 0; count < VALUES_PER_CASE; count++) {
+      const value = drawValue(random, source);
+      let expected = value;
+      while (judge.isValid(expected)) {
+        const reduced = judge.reduce(expected);
+        if (pathsOf(reduced).length === pathsOf(expected).length) break;
+        expected = reduced;
+      }
+
+      const context = `${name}: ${JSON.stringify({ source, value })}`;
+      assertEquals(validate(value).value, judge.isValid(expected) ? expected : undefined, context);
+      if (judge.isValid(expected)) see(expected === value ? "whole" : "reduced");
+    }
+  });
+  assert(seen.whole > CASES / 2 && seen.reduced > CASES / 2, JSON.stringify(seen));
+});
+
+Deno.test("`JsonSchema.strict()` returns a valid value, which a second pass does not change", () => {
+  const ajv = new Ajv2020(AJV_OPTIONS);
+  const seen = runCases((random, name, see) => {
+    const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0.7 });
+    const judge = new Applicable(ajv, source);
+    dropBrokenDefaults(source, judge);
+    const { validate } = JsonSchema.strict(source)["~standard"];
+
+    for (let count = 0; count < VALUES_PER_CASE; count++) {
+      const value = drawValue(random, source);
+      const before = structuredClone(value);
+      const context = `${name}: ${JSON.stringify({ source, value })}`;
+      const result = validate(value);
+      assertEquals(value, before, context);
+      if (result.issues !== undefined) continue;
+
+      assert(judge.isValid(value) && judge.isValid(result.value), context);
+      assertEquals(validate(result.value), result, context);
+      const { kept } = judge.survey(result.value);
+      assertEquals(pathsOf(result.value).filter((path) => !kept.has(path)), [], context);
+      if (pathsOf(result.value).some((path) => !pathsOf(value).includes(path))) see("filled");
+    }
+  });
+  assert(seen.filled > CASES / 8, JSON.stringify(seen));
+});

@@ -1,0 +1,177 @@
+// @ts-nocheck: tests need no type annotations
+/** Strict routes with drawn JSON Schemas and schemas of zod. Ajv decides which subschemas apply. */
+import { assert, assertEquals } from "@std/assert";
+import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
+import { z } from "npm:zod@4.6.7";
+import { Random } from "../../_internal/random.ts";
+import { chooseSeed } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { Applicable } from "../../parser/json/_test_applicable.ts";
+import {
+  AJV_OPTIONS,
+  drawSchema,
+  drawValue,
+  judgedKeywords,
+  KEYWORDS_2020_12,
+} from "../../parser/json/_test_schemas.ts";
+import { JsonSchema } from "../../parser/json/mod.ts";
+import { App } from "../app.ts";
+import { validate } from "./validate.ts";
+
+const CASES = IS_SOAK ? 2_000 : 40;
+const VALUES_PER_CASE = 10;
+
+const ajv = new Ajv2020(AJV_OPTIONS);
+
+/** Returns a function that sends a value through a strict route. */
+function routeOf(schema) {
+  let body;
+  let logged;
+  const handler = validate({ strict: true, responses: { 200: schema } }, (c) => c.json(body));
+  const app = new App({ logError: (error) => logged = error.message }).get("/", handler);
+  return async (value) => {
+    body = value;
+    const response = await app.request("/");
+    return response.ok ? { sent: await response.json() } : { logged };
+  };
+}
+
+/** Sends valid values of each drawn schema, and compares what arrives with the judge's reduction. */
+async function runCases(draw) {
+  const seed = chooseSeed();
+  const seen = { sent: 0, withheld: 0 };
+  for (let index = 0; index < CASES; index++) {
+    const random = new Random(seed + index);
+    const { schema, source, judged } = draw(random);
+    const judge = new Applicable(ajv, judged, { isResponse: true });
+    const send = routeOf(schema);
+
+    for (let count = 0; count < VALUES_PER_CASE; count++) {
+      const value = drawValue(random, judged);
+      if (!judge.isValid(value)) continue;
+
+      const { marked } = judge.survey(value);
+      const expected = marked.has("")
+        ? { logged: "Cannot send the 200 response: all of it is writeOnly" }
+        : { sent: judge.reduce(value) };
+      const context = `seed ${seed + index}: ${JSON.stringify({ source, value })}`;
+      assertEquals(await send(value), expected, context);
+      if (!marked.has("")) seen[marked.size > 0 ? "withheld" : "sent"]++;
+    }
+  }
+  assert(seen.sent > CASES / 2 && seen.withheld > CASES / 4, JSON.stringify(seen));
+}
+
+/**
+ * Returns a schema as a response is held to it: undeclared properties do not count, and so a value
+ * may fit several alternatives of a `oneOf`.
+ */
+function relaxed(schema) {
+  if (Array.isArray(schema)) return schema.map(relaxed);
+  if (typeof schema !== "object" || schema === null) return schema;
+
+  const copy = Object.fromEntries(
+    Object.entries(schema).map(([key, inner]) => [key, relaxed(inner)]),
+  );
+  for (const keyword of ["additionalProperties", "unevaluatedProperties"]) {
+    if (copy[keyword] !== false) continue;
+    delete copy[keyword];
+    copy.properties ??= {};
+  }
+  if ("oneOf" in copy) copy.allOf = [...copy.allOf ?? [], { anyOf: copy.oneOf }];
+  delete copy.oneOf;
+  delete copy.maxProperties;
+  delete copy.maxContains;
+  return copy;
+}
+
+Deno.test("A strict route sends what a JSON Schema declares, and nothing that is `writeOnly`", () =>
+  runCases((random) => {
+    const keywords = judgedKeywords(random, KEYWORDS_2020_12);
+    const chances = { default: 0, propertyNames: 0, writeOnly: 0.15 };
+    let source = drawSchema(random, keywords, chances);
+    delete source.writeOnly;
+    // A condition is judged exactly, which the judge cannot do in a schema that it has relaxed.
+    if (/"(?:if|not)":/.test(JSON.stringify(source))) source = relaxed(source);
+    return { schema: JsonSchema.strict(source), source, judged: relaxed(source) };
+  }));
+
+const pickShape = (random, part) =>
+  Object.fromEntries(
+    random.shuffled(["a", "b", "c"]).slice(random.below(3)).map((name) => [name, part()]),
+  );
+
+/** The shapes of JSON Schema in zod. The annotation beside a refinement tells Ajv what it checks. */
+const ZOD_SCALARS = [
+  () => z.string(),
+  () => z.string().min(2),
+  () => z.string().regex(/^x/),
+  () => z.string().refine((text) => text !== "").meta({ minLength: 1 }),
+  () => z.string().refine((text) => Promise.resolve(text === "")).meta({ maxLength: 0 }),
+  () => z.iso.date(),
+  () => z.number(),
+  () => z.int().positive(),
+  () => z.boolean(),
+  () => z.literal("x"),
+  () => z.enum(["", "xy"]),
+  () => z.unknown(),
+];
+const ZOD_COMPOSITES = [
+  ({ object }) => object(),
+  ({ object }) => object().strict(),
+  ({ object }) => object().loose(),
+  ({ object, part }) => object().catchall(part()),
+  ({ object }) => object().partial(),
+  ({ object, shape }) => {
+    const base = object();
+    return z.union([base, base.extend(shape())]);
+  },
+  ({ object }) => z.union([object(), object(), object()]),
+  ({ object }) => z.xor([object(), object()]),
+  ({ object }) =>
+    z.discriminatedUnion("a", ["x", "xy"].map((tag) => object().extend({ a: z.literal(tag) }))),
+  ({ object }) => object().and(object()),
+  ({ object, part }) => {
+    const refined = object().extend({ a: z.string() }).refine(({ a }) => a === "x")
+      .meta({ allOf: [{ properties: { a: { const: "x" } } }] });
+    return z.union([refined, z.object({ b: part().optional() })]);
+  },
+  ({ part }) => z.union([part(), part()]),
+  ({ part }) => z.array(part()),
+  ({ part }) => z.array(part()).min(2),
+  ({ part }) => z.tuple([part(), part()]),
+  ({ part }) => z.record(z.string(), part()),
+  ({ shape }) => {
+    const members = shape();
+    const node = z.lazy(() => z.object({ ...members, c: node.optional() }));
+    return node;
+  },
+];
+const ZOD_WRAPPERS = [
+  (schema) => schema.meta({ writeOnly: true }),
+  (schema) => schema.nullable(),
+  (schema) => schema.nullish(),
+  (schema) => schema.optional(),
+  (schema) => schema.readonly(),
+  (schema) => z.lazy(() => schema),
+  (schema, random) => schema.meta({ id: `Part${random.below(1e9)}` }),
+];
+
+function drawZod(random, depth) {
+  const part = () => {
+    let schema = depth > 0 && random.chance(0.5)
+      ? drawZod(random, depth - 1)
+      : random.pick(ZOD_SCALARS)();
+    for (const wrap of ZOD_WRAPPERS) if (random.chance(0.15)) schema = wrap(schema, random);
+    return schema;
+  };
+  const shape = () => pickShape(random, part);
+  return random.pick(ZOD_COMPOSITES)({ part, shape, object: () => z.object(shape()) });
+}
+
+Deno.test("A strict route sends what a schema of zod declares, and nothing that is `writeOnly`", () =>
+  runCases((random) => {
+    const schema = drawZod(random, 2);
+    const { $schema: _, ...source } = z.toJSONSchema(schema);
+    return { schema, source, judged: relaxed(source) };
+  }));
