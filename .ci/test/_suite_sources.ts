@@ -62,7 +62,7 @@ export const SOURCES: readonly Source[] = [
   {
     folder: "json/schema",
     origin: "json-schema-org/JSON-Schema-Test-Suite@44401e0c046704b476ec9d2e2fccdaee618f259d",
-    paths: below("", ["tests/draft2020-12", "remotes"]),
+    paths: below("", ["tests/draft2020-12", "tests/draft7", "remotes"]),
   },
   {
     folder: "json/patch",

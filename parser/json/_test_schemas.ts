@@ -242,3 +242,41 @@ export function judgedKeywords(random, keywords) {
     : ["contains", "anyOf", "oneOf", "if", "dependentSchemas"];
   return keywords.filter((keyword) => !left.includes(keyword));
 }
+
+const operation = (op) => ({
+  type: "object",
+  properties: { op: { const: op }, of: { type: "array", items: { $ref: "#" } } },
+  required: ["op", "of"],
+});
+
+/** A recursive union, in which three alternatives lead to the same children. */
+export const FILTER = {
+  anyOf: [
+    ...["and", "or", "not"].map(operation),
+    { type: "object", properties: { field: { type: "string" } }, required: ["field"] },
+  ],
+};
+
+/** Returns a value of `FILTER` with a leaf inside some levels of `not`. */
+export function nestedFilter(levels, leaf = { field: "a" }) {
+  let filter = leaf;
+  for (let level = 0; level < levels; level++) filter = { op: "not", of: [filter] };
+  return filter;
+}
+
+/** Returns a copy of a value that throws when any one member or item is read too often. */
+export function withReadLimit(value, limit, name = "The value") {
+  if (typeof value !== "object" || value === null) return value;
+
+  const copy = Array.isArray(value) ? [] : {};
+  for (const [key, part] of Object.entries(value)) {
+    const limited = withReadLimit(part, limit, name);
+    let reads = 0;
+    const get = () => {
+      if (++reads > limit) throw new Error(`${name}: "${key}" was read more than ${limit} times`);
+      return limited;
+    };
+    Object.defineProperty(copy, key, { get, enumerable: true });
+  }
+  return copy;
+}

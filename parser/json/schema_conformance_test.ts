@@ -1,4 +1,4 @@
-/** JSON-Schema-Test-Suite (json-schema-org), draft 2020-12: every required case. */
+/** JSON-Schema-Test-Suite (json-schema-org), drafts 2020-12 and 07: every required case. */
 import { assertEquals } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { FORMATS } from "./_schema_formats.ts";
@@ -23,47 +23,58 @@ function filesIn(folder: string): string[] {
   }
 }
 
-const files = filesIn(`${ROOT}/tests/draft2020-12`).filter((file) => !file.includes("/optional/"));
-const ignore = files.length === 0;
+const DRAFTS = [
+  { draft: "2020-12", folder: "draft2020-12", leastCases: 1200 },
+  { draft: "07", folder: "draft7", leastCases: 900 },
+] as const;
+const DRAFT_FOLDER = /\/remotes\/(?:draft[\d-]+|v1)\//;
+
+const ignore = filesIn(`${ROOT}/tests`).length === 0;
 const note = ignore ? " (ignored: the suite json/schema is absent)" : "";
 
-Deno.test({
-  name: `\`JsonSchema\` passes all required cases of the JSON Schema suite, draft 2020-12${note}`,
-  ignore,
-  fn() {
-    const read = (file: string) => JSON.parse(Deno.readTextFileSync(file));
-    const remotes = `${ROOT}/remotes`;
-    // The suite serves this folder; here its files are handed over.
-    const documents = Object.fromEntries(
-      filesIn(remotes).filter((file) => !/\/(?:draft[3467]|draft2019-09|v1)\//.test(file))
-        .map((file) => [`http://localhost:1234${file.slice(remotes.length)}`, read(file)]),
-    );
-    const failures: string[] = [];
-    let count = 0;
-    for (const file of files) {
-      for (const { description, schema, tests } of read(file) as Group[]) {
-        for (const test of tests) {
-          count++;
-          const name = `${file.split("/").at(-1)}: ${description}: ${test.description}`;
-          try {
-            const compiled = new JsonSchema(schema, { documents });
-            const issues = compiled.validate(test.data);
-            const exact = parse(JSON.stringify(test.data), { numbers: "source" });
-            if (
-              compiled.isValid(test.data) !== test.valid || (issues.length === 0) !== test.valid
-            ) {
-              failures.push(`${name}: ${JSON.stringify(issues[0])}`);
-            } else if (compiled.isValid(exact) !== test.valid) failures.push(`${name}: exact`);
-          } catch (error) {
-            failures.push(`${name}: ${error}`);
+for (const { draft, folder, leastCases } of DRAFTS) {
+  Deno.test({
+    name:
+      `\`JsonSchema\` passes all required cases of the JSON Schema suite, draft ${draft}${note}`,
+    ignore,
+    fn() {
+      const read = (file: string) => JSON.parse(Deno.readTextFileSync(file));
+      const remotes = `${ROOT}/remotes`;
+      // The suite serves this folder; here its files are handed over.
+      const documents = Object.fromEntries(
+        filesIn(remotes).filter((file) => file.includes(`/${folder}/`) || !DRAFT_FOLDER.test(file))
+          .map((file) => [`http://localhost:1234${file.slice(remotes.length)}`, read(file)]),
+      );
+      const files = filesIn(`${ROOT}/tests/${folder}`).filter((file) =>
+        !file.includes("/optional/")
+      );
+      const failures: string[] = [];
+      let count = 0;
+      for (const file of files) {
+        for (const { description, schema, tests } of read(file) as Group[]) {
+          for (const test of tests) {
+            count++;
+            const name = `${file.split("/").at(-1)}: ${description}: ${test.description}`;
+            try {
+              const compiled = new JsonSchema(schema, { documents, draft });
+              const issues = compiled.validate(test.data);
+              const exact = parse(JSON.stringify(test.data), { numbers: "source" });
+              if (
+                compiled.isValid(test.data) !== test.valid || (issues.length === 0) !== test.valid
+              ) {
+                failures.push(`${name}: ${JSON.stringify(issues[0])}`);
+              } else if (compiled.isValid(exact) !== test.valid) failures.push(`${name}: exact`);
+            } catch (error) {
+              failures.push(`${name}: ${error}`);
+            }
           }
         }
       }
-    }
-    assertEquals(failures, []);
-    assertEquals(count >= 1200, true, `${count} cases`);
-  },
-});
+      assertEquals(failures, []);
+      assertEquals(count >= leastCases, true, `${count} cases`);
+    },
+  });
+}
 
 Deno.test({
   name: `\`JsonSchema.strict()\` passes the suite's cases for the formats that it checks${note}`,

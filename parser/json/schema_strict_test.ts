@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { JsonSchema, JsonSchemaError } from "./mod.ts";
+import { JsonSchema, JsonSchemaError, SchemaValidationError } from "./mod.ts";
 
 const STRING = { type: "string" };
 const A = { type: "object", properties: { a: STRING }, required: ["a"] };
@@ -172,4 +172,146 @@ Deno.test("`JsonSchema.strict()` refuses numbers that have lost their digits", (
     [false, false, true],
   );
   assertThrows(() => JsonSchema.strict({ type: "string", maxLength: NaN }), Error, "maxLength");
+});
+
+Deno.test("`JsonSchema.strict()` keeps what a matching alternative leaves open", () => {
+  const open = { type: "object" };
+  const ping = { type: "object", properties: { type: { const: "ping" } } };
+  const all = { a: "a", b: "b", admin: true };
+  const either = (name: string) => ({ anyOf: [{ properties: { [name]: true } }, open] });
+  const cases: [schema: object, input: unknown, output: unknown][] = [
+    [{ anyOf: [ping, open] }, { id: 1 }, { id: 1 }],
+    [{ anyOf: [{ properties: { x: A } }, { properties: { x: open } }] }, { x: all }, { x: all }],
+    [{ anyOf: [{ items: A }, { type: "array" }] }, [all], [all]],
+    [{ anyOf: [{ const: 1 }, A, { ...B, const: all }] }, all, all],
+    [{ allOf: [..."cdefghijkl"].map(either) }, all, all],
+    [{ ...A, anyOf: [B, open] }, all, { a: "a", b: "b" }],
+    [{ allOf: [A, open] }, all, { a: "a" }],
+    [{ items: A, contains: B }, [all], [{ a: "a", b: "b" }]],
+    [{ ...A, dependentRequired: { a: ["b"] } }, all, { a: "a", b: "b" }],
+  ];
+  for (const [schema, input, value] of cases) {
+    assertEquals(check(schema, input), { value }, JSON.stringify(schema));
+  }
+});
+
+Deno.test("A typed or strict schema checks a value again with its defaults", () => {
+  const payment = {
+    type: "object",
+    properties: { kind: { enum: ["card", "cash"], default: "card" } },
+    if: { properties: { kind: { const: "card" } }, required: ["kind"] },
+    then: { properties: { number: STRING }, required: ["number"] },
+  };
+  assertEquals(check(payment, {}), { issues: [{ path: ["number"], message: "is required" }] });
+  assertEquals(check(payment, { number: "1" }), { value: { kind: "card", number: "1" } });
+  assertEquals("issues" in JsonSchema.typed(payment)["~standard"].validate({}), true);
+
+  const tls = { properties: { mode: { default: "tls" } }, dependentRequired: { mode: ["cert"] } };
+  assertEquals(check(tls, {}), {
+    issues: [{ path: ["cert"], message: 'is required beside "mode"' }],
+  });
+  assertEquals(
+    check({ properties: { a: true, b: { default: 1 } }, maxProperties: 2 }, { a: 1, z: 1 }),
+    {
+      value: { a: 1, b: 1 },
+    },
+  );
+});
+
+Deno.test("`JsonSchema.strict()` leaves out a default that would contain itself", () => {
+  const size = { default: 1 };
+  const schemas = [
+    { properties: { size, next: { $ref: "#", default: {} } } },
+    {
+      properties: { size, next: { default: {} } },
+      allOf: [{ properties: { next: { $ref: "#" } } }],
+    },
+  ];
+  for (const schema of schemas) assertEquals(check(schema, {}), { value: { size: 1 } });
+});
+
+Deno.test("`JsonSchema.strict()` takes a member that is `undefined` as absent", () => {
+  assertEquals(check({ properties: { a: STRING } }, { a: undefined }), { value: { a: undefined } });
+  assertEquals(check({ required: ["a"] }, { a: undefined }), {
+    issues: [{ path: ["a"], message: "is required" }],
+  });
+});
+
+Deno.test("`JsonSchema.strict()` explains a union by the alternative that was meant", () => {
+  const tagged = (k: string, ...required: string[]) => ({
+    properties: { k: { const: k } },
+    required: ["k", ...required],
+  });
+  const [a, b, c] = [tagged("a", "x"), tagged("b", "x", "y", "z"), tagged("c")];
+  const needs = (...lists: string[][]) => ({ anyOf: lists.map((required) => ({ required })) });
+  const cases: [schema: object, input: unknown, issues: string[]][] = [
+    [{ oneOf: [a, b, c] }, { k: "d" }, ['/k must be one of "a", "b", "c", not "d"']],
+    [{ anyOf: [{ anyOf: [a, b] }, c] }, { k: "d" }, ['/k must be one of "a", "b", "c", not "d"']],
+    [{ oneOf: [a, b, c] }, { k: "b", x: 1 }, ["/y is required", "/z is required"]],
+    [{ oneOf: [a, b, c] }, {}, ["/k is required"]],
+    [needs(["email"], ["phone"]), {}, [' must have "email" or "phone"']],
+    [needs(["user", "key"], ["token"]), {}, [' must have "user" and "key", or "token"']],
+    [{ type: "number" }, NaN, [" must be a number, not NaN"]],
+  ];
+  for (const [schema, input, expected] of cases) {
+    const issues = JsonSchema.strict(schema).validate(input);
+    assertEquals(issues.map(({ path, message }) => `${path} ${message}`), expected);
+  }
+});
+
+Deno.test("`JsonSchema.strict()` knows the formats of OpenAPI 3.1", () => {
+  const cases: [type: string, format: string, valid: unknown, invalid: unknown][] = [
+    ["integer", "int32", -(2 ** 31), 2 ** 31],
+    ["integer", "int64", 2n ** 63n - 1n, 2n ** 63n],
+    ["number", "float", 0.1, 1e39],
+    ["number", "double", 1e39, 10n ** 309n],
+    ["string", "password", "", 1],
+  ];
+  for (const [type, format, valid, invalid] of cases) {
+    const schema = JsonSchema.strict({ type, format });
+    assertEquals([schema.isValid(valid), schema.isValid(invalid)], [true, false], format);
+  }
+  assertThrows(() => JsonSchema.strict({ ...STRING, format: "int32" }), Error, 'type "number"');
+});
+
+Deno.test("`JsonSchema.strict()` reads draft-07, and refuses what that draft ignores", () => {
+  const $schema = "http://json-schema.org/draft-07/schema#";
+  const pair = JsonSchema.strict({
+    $schema,
+    type: "array",
+    items: [{ type: "string" }],
+    additionalItems: { type: "object", properties: { n: { type: "integer", default: 1 } } },
+    minItems: 1,
+  });
+  const parsed: [string, ...{ n: number }[]] = pair.parse(["a", { admin: true }]);
+  assertEquals(parsed, ["a", { n: 1 }]);
+  assertEquals(check({ items: pair }, [["a", {}]]), { value: [["a", { n: 1 }]] });
+
+  const ignored = [{ prefixItems: [A] }, { additionalItems: A }, {
+    items: { $ref: "#", minItems: 1 },
+  }];
+  for (const schema of ignored) {
+    assertThrows(
+      () => JsonSchema.strict({ $schema, ...schema }),
+      Error,
+      "no effect here in draft-07",
+    );
+  }
+});
+
+Deno.test("`JsonSchema.parse()` returns the typed value, or throws all issues", () => {
+  const schema = JsonSchema.strict({
+    type: "object",
+    properties: { host: { type: "string" }, port: { type: "integer", default: 80 } },
+    required: ["host"],
+  });
+  const config: { host: string; port: number } = schema.parse({ host: "a", admin: true });
+  assertEquals(config, { host: "a", port: 80 });
+
+  const message = "The value is invalid: /host is required (and 1 more)";
+  const { issues } = assertThrows(() => schema.parse({ port: "" }), SchemaValidationError, message);
+  assertEquals(issues.map(({ path, keyword }) => [path, keyword]), [["/host", "required"], [
+    "/port",
+    "type",
+  ]]);
 });

@@ -75,3 +75,86 @@ Deno.test("`JsonSchema` follows values down, and numbers of any size", () => {
   const items = Array.from({ length: 50_000 }, (_, i) => ({ id: `${i}` }));
   assertEquals(new JsonSchema({ uniqueItems: true }).isValid(items), true);
 });
+
+Deno.test("`JsonSchema()` checks each schema that a reference leads to", () => {
+  const wrong = { items: [{ type: "string" }] };
+  const uri = "https://example.com/a.json";
+  const makers = [
+    () => new JsonSchema({ $ref: "#/definitions/p", definitions: { p: wrong } }),
+    () => new JsonSchema({ not: { $ref: "#/x/a" }, x: { a: { $ref: "#/x/b" }, b: wrong } }),
+    () => new JsonSchema({ $ref: uri }, { documents: { [uri]: wrong } }),
+  ];
+  for (const make of makers) assertThrows(make, JsonSchemaError, 'is wrong at "/items"');
+
+  const unused = new JsonSchema({ definitions: { p: wrong } }, { documents: { [uri]: wrong } });
+  assertEquals(unused.isValid([1]), true);
+});
+
+Deno.test("`JsonSchema` refuses an object whose data it cannot see", () => {
+  class Hidden {
+    get k() {
+      return "x";
+    }
+  }
+  const counts = { additionalProperties: { type: "integer" } };
+  for (
+    const value of [new Map([["k", "x"]]), new Set(), new Date(), new Uint8Array(), new Hidden()]
+  ) {
+    for (
+      const schema of [{ type: "object", ...counts }, counts, { type: "object" }, { const: {} }]
+    ) {
+      assertEquals(new JsonSchema(schema).isValid(value), false, value.constructor.name);
+    }
+    assertEquals(new JsonSchema({ title: "Anything" }).isValid(value), true);
+  }
+  assertEquals(
+    new JsonSchema(counts).validate(new Map())[0]?.message,
+    "must be a plain object, not an instance of Map",
+  );
+
+  const visible = new class {
+    k = 1;
+  }();
+  assertEquals(new JsonSchema({ type: "object", ...counts }).isValid(visible), true);
+  assertEquals(new JsonSchema({ type: "object" }).isValid(new File([], "a")), true);
+  assertEquals(new JsonSchema(counts).isValid(new File([], "a")), false);
+});
+
+Deno.test("`JsonSchema` reads draft-07 by `$schema` or by the option `draft`", () => {
+  const $schema = "http://json-schema.org/draft-07/schema#";
+  const source = {
+    properties: {
+      pair: { items: [{ type: "string" }], additionalItems: { $ref: "#/properties/pair/items/0" } },
+    },
+    dependencies: { pair: ["name"] },
+  };
+  for (
+    const schema of [
+      new JsonSchema({ $schema, ...source }),
+      new JsonSchema(source, { draft: "07" }),
+    ]
+  ) {
+    assertEquals(schema.validate({ pair: ["a", 1] }).map(({ path, keyword }) => [path, keyword]), [
+      ["", "dependencies"],
+      ["/pair/1", "type"],
+    ]);
+    const { properties } = schema["~standard"].jsonSchema!.input({ target: "draft-2020-12" });
+    assertEquals(properties, {
+      pair: {
+        prefixItems: [{ type: "string" }],
+        items: { $ref: "#/properties/pair/prefixItems/0" },
+      },
+    });
+  }
+  assertEquals(new JsonSchema({ $schema, pattern: "^\\_$" }).isValid("_"), true);
+});
+
+Deno.test("`JsonSchema` checks the formats that it knows under `checkFormats`", () => {
+  const isValid = (format: string, checkFormats?: boolean) =>
+    new JsonSchema({ format }, { checkFormats }).isValid("no");
+  assertEquals([isValid("email"), isValid("email", true), isValid("color", true)], [
+    true,
+    false,
+    true,
+  ]);
+});

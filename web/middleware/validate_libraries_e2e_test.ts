@@ -86,3 +86,63 @@ Deno.test("`openApi()` describes a date and a `bigint` as they are sent", () => 
     }
   }
 });
+
+Deno.test("A strict route withholds `writeOnly` behind each of zod's wrappers", async () => {
+  const secret = z.string().meta({ writeOnly: true });
+  const schemas = [
+    secret.nullable(),
+    secret.nullish(),
+    z.string().meta({ id: "Password", writeOnly: true }),
+    secret.transform((text) => text.trim()),
+    secret.nullable().pipe(z.string()),
+    z.union([secret.meta({ id: "Twice" }), z.number().meta({ id: "Twice" })]),
+  ];
+  for (const [index, pw] of schemas.entries()) {
+    const sent = await send(z.object({ name: z.string(), pw }), { name: "a", pw: "SECRET" });
+    assertEquals(sent, { name: "a" }, `case ${index}`);
+  }
+});
+
+Deno.test("A strict route sends the fields of each alternative that matches, and of no other", async () => {
+  const Public = z.object({ id: z.number() });
+  const valibot = (email) =>
+    toStandardJsonSchema(
+      v.union([v.object({ id: v.number() }), v.object({ id: v.number(), email })]),
+    );
+  const isAdmin = ({ id }) => id === 0;
+  const user = { id: 1, email: "e" };
+  const cases = [
+    [z.union([Public, Public.extend({ email: z.string() })]), user],
+    [z.union([Public, Public.extend({ email: z.string().regex(/E/i) })]), user],
+    [z.union([Public, Public.extend({ email: z.string() }).strict().refine(() => true)]), user],
+    [z.union([Public.extend({ email: z.email() }), Public]), { id: 1 }],
+    [z.union([Public.extend({ email: z.string() }).refine(isAdmin), Public]), { id: 1 }],
+    [z.union([Public.refine(isAdmin).and(z.object({ email: z.string() })), Public]), { id: 1 }],
+    [valibot(v.string()), user],
+    [valibot(v.pipe(v.string(), v.email())), { id: 1 }],
+    [type({ id: "number" }).or({ email: "string" }), user],
+  ];
+  for (const [index, [schema, sent]] of cases.entries()) {
+    assertEquals(await send(schema, { ...user, ...HASH }), sent, `case ${index}`);
+  }
+});
+
+Deno.test("A strict route checks each level of a recursive union of zod once", async () => {
+  let checks = 0;
+  const name = z.string().refine(() => ++checks < 1_000);
+  const Node = z.lazy(() =>
+    z.union(["a", "b"].map((key) => z.object({ name, next: Node.optional(), [key]: z.number() })))
+  );
+  let node;
+  for (let level = 0; level < 100; level++) {
+    node = { name: `${level}`, a: 1, b: 2, ...node && { next: node } };
+  }
+  assertEquals([await send(Node, { ...node, ...HASH }), checks], [node, 100]);
+});
+
+Deno.test("A body that is too deep for a library's recursion gets a 400", async () => {
+  const Nested = z.lazy(() => z.array(Nested));
+  const app = new App().post("/", validate({ json: Nested }, (c) => c.text("OK")));
+  const body = "[".repeat(50_000) + "]".repeat(50_000);
+  assertEquals((await app.request("/", { method: "POST", body })).status, 400);
+});

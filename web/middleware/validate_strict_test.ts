@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { FILTER, nestedFilter } from "../../parser/json/_test_schemas.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import type { RouteHandler } from "../context.ts";
@@ -112,4 +113,50 @@ Deno.test("`validate()` finds a header however its schema spells the name", asyn
   const get = (key: string) => app.request("/", { headers: { "x-key": key } });
   assertEquals(await (await get("ab")).json(), { "X-Key": "ab" });
   assertEquals((await get("a")).status, 400);
+});
+
+Deno.test("A strict route withholds a value that any applicable schema marks `writeOnly`", async () => {
+  const secret = { type: "string", minLength: 8, writeOnly: true };
+  const $defs = { secret };
+  const cases: [pw: object, given: unknown, sent: object][] = [
+    [{ $ref: "#/$defs/secret" }, "secret", {}],
+    [{ allOf: [secret] }, "secret", {}],
+    [{ anyOf: [secret, { type: "null" }] }, "secret", {}],
+    [{ anyOf: [secret, { type: "null" }] }, null, { pw: null }],
+    [{ anyOf: [{ properties: { a: secret } }, { type: "object" }] }, { a: "long secret", b: 1 }, {
+      pw: { b: 1 },
+    }],
+    [{ items: secret }, ["secret"], { pw: [] }],
+    [{ prefixItems: [secret, true] }, ["secret", 1], { pw: [null, 1] }],
+    [secret, { type: "Buffer" }, {}],
+  ];
+  for (const [pw, given, sent] of cases) {
+    const responses = { 200: JsonSchema.strict({ $defs, properties: { pw } }) };
+    const { response } = await respond({ responses }, (c) => c.json({ pw: given }));
+    assertEquals(await response.json(), sent, JSON.stringify(pw));
+  }
+
+  const uri = "https://example.com/secret.json";
+  const loaded = new JsonSchema({ properties: { pw: { $ref: uri } } }, {
+    documents: { [uri]: secret },
+  });
+  const route = { strict: true, responses: { 200: loaded } };
+  assertEquals(await (await respond(route, (c) => c.json({ pw: "a" }))).response.json(), {});
+});
+
+Deno.test("A strict route follows a recursive union, and refuses a body that is too deep", async () => {
+  const Filter = JsonSchema.strict(FILTER);
+  const post = (route: RouteDescription, body: unknown) =>
+    new App().post("/", validate(route as object, (c) => c.json(body)))
+      .request("/", { method: "POST", body: JSON.stringify(body) });
+
+  const leaf = { field: "a", admin: true };
+  const echoed = await post({ json: Filter, responses: { 200: Filter } }, nestedFilter(200, leaf));
+  assertEquals(await echoed.json(), nestedFilter(200));
+
+  const refused = await post({ json: Filter }, nestedFilter(340));
+  assertEquals([refused.status, (await refused.json()).errors], [400, [
+    { in: "json", path: "", message: "is nested too deeply" },
+  ]]);
+  assertEquals((await post({ responses: { 200: Filter } }, nestedFilter(340))).status, 200);
 });
