@@ -1,6 +1,6 @@
 /** Reduces a JSON value to the properties that its JSON Schema declares. */
 import { getOrInsert } from "./get_or_insert.ts";
-import { defineMember } from "./records.ts";
+import { setMember } from "./records.ts";
 
 /** The keywords of a schema. */
 export type Keywords = Record<string, unknown>;
@@ -170,8 +170,8 @@ export class DeclaredProperties {
 
   /** Every way to take one reading from each list. */
   #combine(choices: Reading[][]): Reading[] {
-    let combined: Reading[] = [[]];
-    for (const readings of choices) {
+    let combined = choices[0] ?? [[]];
+    for (const readings of choices.slice(1)) {
       combined = this.#distinct(
         combined.flatMap((left) => readings.map((right) => [...new Set([...left, ...right])])),
       );
@@ -198,9 +198,10 @@ export class DeclaredProperties {
     const picked: unknown[] = [];
     let isChanged = false;
     for (const [index, item] of items.entries()) {
-      const inner = readings.flatMap((reading) =>
-        this.#readingsOfItem(reading, index, item, expansions)
-      );
+      const inner: Reading[] = [];
+      for (const reading of readings) {
+        inner.push(...this.#readingsOfItem(reading, index, item, expansions));
+      }
       const kept = this.#pick(inner, item);
       isChanged ||= !Object.is(kept, item);
 
@@ -240,14 +241,14 @@ export class DeclaredProperties {
     const picked: Keywords = {};
     let isChanged = false;
     for (const [name, member] of Object.entries(members)) {
-      const inner = described.flatMap((reading) =>
-        this.#readingsOfMember(reading, members, name, expansions)
-      );
-      if (isOpen) inner.push([]);
+      const inner: Reading[] = isOpen ? [[]] : [];
+      for (const reading of described) {
+        inner.push(...this.#readingsOfMember(reading, members, name, expansions));
+      }
 
       const kept = inner.length === 0 ? WITHHELD : this.#pick(inner, member);
       isChanged ||= !Object.is(kept, member);
-      if (kept !== WITHHELD) defineMember(picked, name, kept);
+      if (kept !== WITHHELD) setMember(picked, name, kept);
     }
     return isChanged ? picked : members;
   }
@@ -264,10 +265,8 @@ export class DeclaredProperties {
     }
 
     const evaluates = (schema: Keywords) => this.#declarationsIn(schema, name).length > 0;
-    const declared = [
-      ...reading.flatMap((schema) => this.#declarationsIn(schema, name)),
-      ...unevaluatedOf(reading, "unevaluatedProperties", evaluates, expansions),
-    ];
+    const declared = unevaluatedOf(reading, "unevaluatedProperties", evaluates, expansions);
+    for (const schema of reading) declared.push(...this.#declarationsIn(schema, name));
     const isDeclared = declared.length > 0
       ? declared.some((schema) => schema !== false)
       : reading.some((schema) => this.#requires(schema, members, name));

@@ -33,6 +33,13 @@ const BOUNDS: readonly { keyword: string; words: string; holds: (order: number) 
   { keyword: "exclusiveMinimum", words: "above", holds: (order) => order > 0 },
 ];
 
+/** The keywords that limit a size, and its unit in a message. */
+type SizeKeywords = Readonly<Record<"max" | "min" | "unit", string>>;
+
+const LENGTH: SizeKeywords = { max: "maxLength", min: "minLength", unit: "characters" };
+const ITEMS: SizeKeywords = { max: "maxItems", min: "minItems", unit: "items" };
+const MEMBERS: SizeKeywords = { max: "maxProperties", min: "minProperties", unit: "members" };
+
 /** Checks the values of one evaluation. */
 export class Assertions {
   readonly #documents: SchemaDocuments;
@@ -65,7 +72,7 @@ export class Assertions {
 
   #checkType(schema: Keywords, value: unknown, findings: Finding[]): void {
     const fail = (describe: () => string) => findings.push({ keyword: "type", describe });
-    const types = (schema.type === undefined ? [] : [schema.type].flat()) as string[];
+    const types = typeof schema.type === "string" ? [schema.type] : schema.type as string[] ?? [];
     if (this.#strictness.admitsOpaque && isOpaque(value) && types.includes("object")) return;
 
     if (types.length > 0 && !types.some((type) => hasType(value, type))) {
@@ -93,7 +100,7 @@ export class Assertions {
   }
 
   #checkString(schema: Keywords, value: string, findings: Finding[]): void {
-    checkSize(schema, "Length", "characters", () => [...value].length, findings);
+    checkSize(schema, LENGTH, () => [...value].length, findings);
 
     const pattern = schema.pattern as string | undefined;
     if (pattern !== undefined && !this.#documents.patternOf(pattern).test(value)) {
@@ -103,14 +110,14 @@ export class Assertions {
   }
 
   #checkArray(schema: Keywords, value: unknown[], findings: Finding[]): void {
-    checkSize(schema, "Items", "items", () => value.length, findings);
+    checkSize(schema, ITEMS, () => value.length, findings);
     if (schema.uniqueItems === true && !this.#ids.areDistinct(value)) {
       findings.push({ keyword: "uniqueItems", describe: () => "must have no item twice" });
     }
   }
 
   #checkObject(schema: Keywords, value: Keywords, findings: Finding[]): void {
-    checkSize(schema, "Properties", "members", () => namesOf(value).length, findings);
+    checkSize(schema, MEMBERS, () => namesOf(value).length, findings);
 
     for (const name of (schema.required ?? []) as string[]) {
       if (!hasMember(value, name)) findings.push(this.#missing("required", name, ""));
@@ -135,29 +142,27 @@ export class Assertions {
   }
 }
 
-/** Checks a pair of keywords such as `maxItems` and `minItems`. */
 function checkSize(
   schema: Keywords,
-  suffix: "Length" | "Items" | "Properties",
-  unit: string,
+  { max, min, unit }: SizeKeywords,
   measure: () => number,
   findings: Finding[],
 ): void {
-  const most = schema[`max${suffix}`] as number | undefined;
-  const least = schema[`min${suffix}`] as number | undefined;
+  const most = schema[max] as number | undefined;
+  const least = schema[min] as number | undefined;
   if (most === undefined && least === undefined) return;
 
   const size = measure();
   const fail = (keyword: string, wanted: string) =>
     findings.push({ keyword, describe: () => `must have ${wanted} ${unit}, and has ${size}` });
-  if (most !== undefined && !(size <= most)) fail(`max${suffix}`, `at most ${most}`);
-  if (least !== undefined && !(size >= least)) fail(`min${suffix}`, `at least ${least}`);
+  if (most !== undefined && !(size <= most)) fail(max, `at most ${most}`);
+  if (least !== undefined && !(size >= least)) fail(min, `at least ${least}`);
 }
 
 function checkNumber(schema: Keywords, value: Numeric, findings: Finding[]): void {
   for (const { keyword, words, holds } of BOUNDS) {
     const limit = schema[keyword] as Numeric | undefined;
-    if (limit !== undefined && !holds(decimalOf(value).compare(decimalOf(limit)))) {
+    if (limit !== undefined && !holds(compare(value, limit))) {
       findings.push({ keyword, describe: () => `must be ${words} ${limit}, not ${value}` });
     }
   }
@@ -167,6 +172,12 @@ function checkNumber(schema: Keywords, value: Numeric, findings: Finding[]): voi
     const describe = () => `must be a multiple of ${factor}, unlike ${value}`;
     findings.push({ keyword: "multipleOf", describe });
   }
+}
+
+function compare(left: Numeric, right: Numeric): number {
+  // Doubles have the order of the decimals that they stand for.
+  if (Number.isFinite(left) && Number.isFinite(right)) return Number(left) - Number(right);
+  return decimalOf(left).compare(decimalOf(right));
 }
 
 /** Whether `JSON.parse()` may have changed a number that a schema takes as one of these types. */

@@ -278,11 +278,12 @@ export class SchemaDocuments implements SchemaReader {
     const { $id, $ref } = schema;
     if (typeof $id !== "string" || schema === around.root) return undefined;
 
-    // In draft-07, `$ref` hides the keywords beside it, and `"$id": "#name"` is an anchor.
-    const isDraft07 = around.dialect.draft === "07";
-    if (isDraft07 && $ref !== undefined) return undefined;
+    // In draft-07, `$ref` hides the keywords beside it.
+    if (around.dialect.draft === "07" && $ref !== undefined) return undefined;
+
+    // An `$id` such as `#name` or `#/definitions/a` names a place in a resource, and begins none.
     const uri = resolveId($id, around.uri);
-    if (isDraft07 && uri === around.uri) return undefined;
+    if (uri === around.uri || $id.includes("#/")) return undefined;
     return this.#newResource(schema, uri, around.dialect);
   }
 

@@ -96,6 +96,11 @@ interface Place {
   readonly depthInValue: number;
 }
 
+/** The place of the schemas for the members or items of a value. */
+function insideOf({ scope, depth }: Place): Place {
+  return { scope, depth, depthInValue: 0 };
+}
+
 /** Judges values that do not change while it lives, since it remembers its outcomes. */
 export class Evaluation {
   readonly #documents: SchemaDocuments;
@@ -221,7 +226,7 @@ export class Evaluation {
   }
 
   #applyToItems(keywords: Keywords, items: unknown[], place: Place, outcome: Outcome): void {
-    const inside = { ...place, depthInValue: 0 };
+    const inside = insideOf(place);
     const prefix = (keywords.prefixItems ?? []) as Schema[];
     for (let index = 0; index < items.length; index++) {
       const inner = prefix[index] ?? keywords.items as Schema | undefined;
@@ -262,7 +267,7 @@ export class Evaluation {
   }
 
   #applyToMembers(keywords: Keywords, members: Keywords, place: Place, outcome: Outcome): void {
-    const inside = { ...place, depthInValue: 0 };
+    const inside = insideOf(place);
     const names = namesOf(members);
     const nameSchema = this.#exact ? undefined : keywords.propertyNames as Schema | undefined;
     for (const name of names) {

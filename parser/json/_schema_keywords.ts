@@ -78,6 +78,11 @@ export function isSchema(value: unknown): value is Schema {
   return typeof value === "boolean" || isRecord(value);
 }
 
+/** Tells whether a JSON Pointer into a schema leads to a keyword that checks nothing. */
+export function leadsToInert(tokens: readonly string[]): boolean {
+  return INERT.includes(tokens.at(-1)!) && !HOLD_NAMED.includes(tokens.at(-2)!);
+}
+
 function holdsSeveral(keyword: string, value: unknown): value is Keywords {
   return Array.isArray(value)
     ? HOLD_LIST.includes(keyword)

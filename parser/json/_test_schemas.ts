@@ -228,7 +228,8 @@ export const AJV_OPTIONS = {
   strict: false,
   meta: false,
   validateSchema: false,
-  allErrors: true,
+  inlineRefs: false,
+  messages: false,
   code: { optimize: false },
   formats: { date: /^\d{4}-\d\d-\d\d$/ },
 };

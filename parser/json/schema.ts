@@ -13,7 +13,13 @@ import {
 } from "./_schema_audit.ts";
 import { JsonSchemaError, SchemaDocuments } from "./_schema_documents.ts";
 import { DeepValueError, Evaluation, type EvaluationOptions } from "./_schema_evaluation.ts";
-import { isSchema, mapSubschemas, type Schema, upgradeSchema } from "./_schema_keywords.ts";
+import {
+  isSchema,
+  leadsToInert,
+  mapSubschemas,
+  type Schema,
+  upgradeSchema,
+} from "./_schema_keywords.ts";
 import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import { type SchemaOutput, strictOutput, typedOutput } from "./_schema_output.ts";
 import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
@@ -349,10 +355,12 @@ function checkAgainstMetaschemas(documents: SchemaDocuments): void {
   // An instance that stands for a subschema is left to the audit, which has better advice.
   const options = { checksFormats: false, isStrict: false, admitsOpaque: true };
   const evaluation = new Evaluation(metaschemas, options);
-  const check = (schema: Schema, name: string) => {
+  const issuesIn = (schema: Schema) => {
     const isDraft07 = documents.resourceOf(schema).dialect.draft === "07";
     const rules = METASCHEMAS[isDraft07 ? SCHEMA_07 : SCHEMA_2020_12] as Schema;
-    const [issue] = issuesOf(evaluation.problemsOf(rules, schema));
+    return issuesOf(evaluation.problemsOf(rules, schema));
+  };
+  const report = (name: string, issue: SchemaIssue | undefined) => {
     if (issue === undefined) return;
     throw new JsonSchemaError(
       "invalid",
@@ -360,9 +368,11 @@ function checkAgainstMetaschemas(documents: SchemaDocuments): void {
     );
   };
 
-  check(documents.root, "The schema");
+  report("The schema", issuesIn(documents.root)[0]);
+  // Published definitions have slips such as `"description": null`, which change no verdict.
+  const matters = ({ path }: SchemaIssue) => !leadsToInert(new JsonPointer(path).tokens);
   for (const [reference, target] of documents.references()) {
-    check(target, `The schema "${reference}"`);
+    report(`The schema "${reference}"`, issuesIn(target).find(matters));
   }
 }
 

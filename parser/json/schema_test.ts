@@ -86,6 +86,10 @@ Deno.test("`JsonSchema()` checks each schema that a reference leads to", () => {
   ];
   for (const make of makers) assertThrows(make, JsonSchemaError, 'is wrong at "/items"');
 
+  const p = { $id: "#/definitions/p", description: null, items: { $ref: "#/definitions/q" } };
+  const untidy = new JsonSchema({ $ref: "#/definitions/p", definitions: { p, q: { const: 1 } } });
+  assertEquals([untidy.isValid([1]), untidy.isValid([2])], [true, false]);
+
   const unused = new JsonSchema({ definitions: { p: wrong } }, { documents: { [uri]: wrong } });
   assertEquals(unused.isValid([1]), true);
 });
@@ -150,8 +154,8 @@ Deno.test("`JsonSchema` reads draft-07 by `$schema` or by the option `draft`", (
 });
 
 Deno.test("`JsonSchema` checks the formats that it knows under `checkFormats`", () => {
-  const isValid = (format: string, checkFormats?: boolean) =>
-    new JsonSchema({ format }, { checkFormats }).isValid("no");
+  const isValid = (format: string, checkFormats = false) =>
+    new JsonSchema({ format }, checkFormats ? { checkFormats } : {}).isValid("no");
   assertEquals([isValid("email"), isValid("email", true), isValid("color", true)], [
     true,
     false,
