@@ -86,6 +86,11 @@ export function unionsOf(keywords: Keywords): Subschema[][] {
   return [keywords.anyOf, keywords.oneOf].filter(Array.isArray);
 }
 
+/** Whether a schema says which properties an object has, so that the others are undeclared. */
+export function describesProperties(keywords: Keywords): boolean {
+  return uses([keywords], OBJECT_KEYWORDS);
+}
+
 /** Whether an object has a member. As in `JSON.stringify()`, one that is `undefined` is absent. */
 export function hasMember(object: Keywords, name: string): boolean {
   return Object.hasOwn(object, name) && object[name] !== undefined;

@@ -5,12 +5,22 @@
  * once. Only references let many ways lead to the same schema and part, so their outcomes are kept.
  * The work is then at most the size of the schema times the size of the value.
  */
-import { hasMember, type Keywords } from "../../_internal/declared_properties.ts";
+import {
+  describesProperties,
+  hasMember,
+  type Keywords,
+} from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { Assertions, type Strictness } from "./_schema_assertions.ts";
 import { JsonSchemaError, type Resource, type SchemaDocuments } from "./_schema_documents.ts";
 import type { Schema } from "./_schema_keywords.ts";
-import { inPart, MAX_ISSUES, type Problem, problemsOfUnion } from "./_schema_problems.ts";
+import {
+  type Finding,
+  inPart,
+  MAX_ISSUES,
+  type Problem,
+  problemsOfUnion,
+} from "./_schema_problems.ts";
 import { isObject, namesOf, show } from "./_schema_values.ts";
 
 /** Options of an {@linkcode Evaluation}. */
@@ -176,10 +186,13 @@ export class Evaluation {
 
   #assert(keywords: Keywords, value: unknown, outcome: Outcome): void {
     const findings = this.#assertions.check(keywords, value);
-    const isLenient = this.#exact !== undefined;
-    outcome.add(
-      isLenient ? findings.filter(({ keyword }) => keyword !== "maxProperties") : findings,
-    );
+    const counts = ({ keyword }: Finding) => keyword !== "maxProperties";
+    outcome.add(this.#ignoresUndeclared(keywords) ? findings.filter(counts) : findings);
+  }
+
+  /** An object that its schema leaves open has no undeclared properties to be lenient with. */
+  #ignoresUndeclared(keywords: Keywords): boolean {
+    return this.#exact !== undefined && describesProperties(keywords);
   }
 
   #applyCombined(keywords: Keywords, value: unknown, place: Place, outcome: Outcome): void {
@@ -269,7 +282,9 @@ export class Evaluation {
   #applyToMembers(keywords: Keywords, members: Keywords, place: Place, outcome: Outcome): void {
     const inside = insideOf(place);
     const names = namesOf(members);
-    const nameSchema = this.#exact ? undefined : keywords.propertyNames as Schema | undefined;
+    const nameSchema = this.#ignoresUndeclared(keywords)
+      ? undefined
+      : keywords.propertyNames as Schema | undefined;
     for (const name of names) {
       for (const inner of this.#schemasOfMember(keywords, name)) {
         outcome.includePart(name, this.#apply(inner, members[name], inside));

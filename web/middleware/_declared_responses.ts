@@ -153,7 +153,9 @@ class Branches implements Chooser {
   branchesOf(keywords: Keywords, value: unknown): Subschema[][] {
     if (isContainer(value)) this.#assertReducible(keywords, value);
 
-    const groups = unionsOf(keywords).map((union) => this.#alternativesOf(union, value));
+    const unions = unionsOf(keywords).map((union) => this.#alternativesOf(union, value));
+    // Without a judge, an alternative that seems open may be one that its library cannot describe.
+    const groups = this.#judge.admits ? unions : unions.flat().map((branch) => [branch]);
     if ("$dynamicRef" in keywords) groups.push([{ $ref: keywords.$dynamicRef }]);
     return "if" in keywords ? [...groups, ...this.#conditionalsOf(keywords, value)] : groups;
   }

@@ -46,6 +46,21 @@ const CHECKS = "x-checks";
 /** Where a library does not know a shape, an object could carry anything. */
 const SCALAR = { type: ["string", "number", "boolean", "null"] };
 
+/**
+ * The types for which zod writes a schema that admits everything. In a union, that would leave the
+ * objects of the other alternatives open. A `Map` and a `Set` are sent as `{}`.
+ */
+const ZOD_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
+  function: SCALAR,
+  literal: SCALAR,
+  map: { type: "object", properties: {} },
+  nan: SCALAR,
+  set: { type: "object", properties: {} },
+  symbol: SCALAR,
+  undefined: SCALAR,
+  void: SCALAR,
+};
+
 const ZOD_SCALARS = ["string", "number", "bigint", "date"];
 
 /** Converts a schema, or returns `undefined` if its library cannot. */
@@ -83,6 +98,9 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
     libraryOptions.override = (node: { zodSchema: ZodNode; jsonSchema: Keywords }) => {
       describe(node);
       const { zodSchema, jsonSchema } = node;
+      if (!("type" in jsonSchema)) {
+        Object.assign(jsonSchema, ZOD_UNDESCRIBED[zodSchema._zod.def.type]);
+      }
       if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
       // The output of a transform does not have the annotations of its input.
       const input = zodSchema._zod.def.in;

@@ -48,6 +48,8 @@ export class Shapes {
 
     const keywords = this.#reader.keywordsOf(schema);
     if (!hasType(keywords, value) || !this.#hasLiteral(keywords, value)) return false;
+    // Libraries write their type `never` as `{ not: {} }`.
+    if (isSame({}, keywords.not)) return false;
     if (typeof keywords.$ref === "string" && !this.#fitsTarget(keywords, value)) return false;
 
     const fits = (inner: Subschema) => this.fits(inner, value);

@@ -80,7 +80,9 @@ function relaxed(schema) {
   }
   if ("oneOf" in copy) copy.allOf = [...copy.allOf ?? [], { anyOf: copy.oneOf }];
   delete copy.oneOf;
-  delete copy.maxProperties;
+  const describes = (keyword) =>
+    /^(?:p|(?:pattern|additional|unevaluated)P)roperties$/.test(keyword);
+  if (Object.keys(copy).some(describes)) delete copy.maxProperties;
   delete copy.maxContains;
   return copy;
 }

@@ -146,3 +146,33 @@ Deno.test("A body that is too deep for a library's recursion gets a 400", async 
   const body = "[".repeat(50_000) + "]".repeat(50_000);
   assertEquals((await app.request("/", { method: "POST", body })).status, 400);
 });
+
+Deno.test("An alternative that JSON Schema cannot describe does not leave an object open", async () => {
+  const Public = z.object({ id: z.number() });
+  const others = [
+    ...[
+      z.undefined(),
+      z.void(),
+      z.never(),
+      z.nan(),
+      z.symbol(),
+      z.function(),
+      z.literal(undefined),
+    ],
+    ...[
+      z.map(z.string(), z.string()),
+      z.set(z.string()),
+      z.instanceof(URL),
+      z.undefined().optional(),
+    ],
+  ];
+  const schemas = [
+    ...others.map((other) => z.union([Public, other])),
+    ...["undefined", "Map"].map((other) => type({ id: "number" }).or(other)),
+    toStandardJsonSchema(v.union([v.object({ id: v.number() }), v.never()])),
+  ];
+  for (const [index, schema] of schemas.entries()) {
+    assertEquals(await send(schema, { id: 1, ...HASH }), { id: 1 }, `case ${index}`);
+  }
+  assertEquals(await send(z.union([Public, z.unknown()]), { id: 1, more: 2 }), { id: 1, more: 2 });
+});
