@@ -1,6 +1,6 @@
 import { unicodeWidth } from "@std/cli/unicode-width";
 import { checkOptions, numeric, truthy } from "../_internal/options.ts";
-import type { SourceText, Span } from "./span.ts";
+import { SourceText, type Span } from "./span.ts";
 
 /** The severity of a {@linkcode Diagnostic}. */
 export type Severity = "error" | "warning" | "note";
@@ -76,9 +76,10 @@ const CODES: Record<Severity, string> = { error: "31", warning: "33", note: "36"
  */
 export function renderDiagnostic(
   diagnostic: Diagnostic,
-  source: SourceText,
+  text: SourceText | string,
   options: RenderDiagnosticOptions = {},
 ): string {
+  const source = typeof text === "string" ? new SourceText(text) : text;
   const { color = false, tabWidth = 4, maxLineWidth = 160 } = checkOptions(
     "renderDiagnostic()",
     options,

@@ -65,3 +65,12 @@ Deno.test("SourceText.position() counts code points and every kind of line break
   assertEquals(source.lineText(2), "b");
   assertEquals(source.lineText(9), "");
 });
+
+Deno.test("`renderDiagnostic()` takes the source as a string too", () => {
+  const span = { start: 2, end: 3 };
+  const diagnostic = { severity: "error", code: "a", message: "wrong", span } as const;
+  assertEquals(
+    renderDiagnostic(diagnostic, "a b"),
+    renderDiagnostic(diagnostic, new SourceText("a b")),
+  );
+});

@@ -157,7 +157,19 @@ export class Lexer<K extends string = string> {
     throw new TypeError(`There is no token kind '${name}'`);
   }
 
-  /** Name of a kind. */
+  /**
+   * Name of a kind.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42");
+   * assertEquals(lexer.nameOf(stream.kind), "number");
+   * ```
+   */
   nameOf(kind: number): string {
     return this.names[kind] ?? "error";
   }

@@ -189,6 +189,19 @@ export class PrattParser<K extends string, N> {
   /**
    * Parses the rest of the text as one expression. Returns undefined if a token is left over or the text has any other error;
    * `stream.diagnostics` then has the reasons. O(tokens).
+   *
+   * @example
+   * ```ts
+   * import { Lexer, PrattParser, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: "+", literal: "+" }]);
+   * const sum = new PrattParser<"number" | "+", number>(lexer, {
+   *   atoms: { number: (stream) => Number(stream.text(stream.advance())) },
+   *   infix: { "+": { power: 1, build: (a, _, b) => a + b } },
+   * });
+   * assertEquals(sum.parseAll(new TokenStream(lexer, "1+2")), 3);
+   * ```
    */
   parseAll(stream: TokenStream<K>): N | undefined {
     const value = this.parse(stream);

@@ -155,7 +155,19 @@ export class TokenStream<K extends string = string> {
     return this.kind === this.lexer.kind(name);
   }
 
-  /** The characters of a token. Default: the current one. */
+  /**
+   * The characters of a token. Default: the current one.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42;");
+   * assertEquals(stream.text(), "42");
+   * ```
+   */
   text(index: number = this.index): string {
     return this.source.text.slice(this.#starts[index]!, this.#ends[index]!);
   }
@@ -175,25 +187,82 @@ export class TokenStream<K extends string = string> {
     return this.#ends[index]!;
   }
 
-  /** Consumes the current token and returns its index; the end token is never passed. */
+  /**
+   * Consumes the current token and returns its index; the end token is never passed.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42;");
+   * assertEquals(stream.text(stream.advance()), "42");
+   * assertEquals(stream.text(), ";");
+   * ```
+   */
   advance(): number {
     const index = this.index;
     if (index < this.#length - 1) this.kind = this.#kinds[++this.index]!;
     return index;
   }
 
-  /** Consumes the current token if it is of this kind. */
+  /**
+   * Consumes the current token if it is of this kind.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42");
+   * assertEquals([stream.accept(";"), stream.accept("number")], [false, true]);
+   * ```
+   */
   accept(name: K): boolean {
     if (!this.at(name)) return false;
     this.advance();
     return true;
   }
 
-  /** Consumes a token of this kind, or reports the token that is there instead and returns false. */
+  /**
+   * Consumes a token of this kind, or reports the token that is there instead and returns false.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42");
+   * assertEquals(stream.expect(";"), false);
+   * assertEquals(stream.diagnostics[0]?.message, "expected ';', found '42'");
+   * ```
+   */
   expect(name: K, details: ErrorDetails = {}): boolean {
     if (this.accept(name)) return true;
     this.unexpected(this.#describe(name, ""), details);
     return false;
+  }
+
+  /**
+   * Like {@linkcode TokenStream.expect}, but returns the token's text, or `undefined` after an
+   * error.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42");
+   * assertEquals([stream.expectText("number"), stream.expectText(";")], ["42", undefined]);
+   * ```
+   */
+  expectText(name: K, details: ErrorDetails = {}): string | undefined {
+    const { index } = this;
+    return this.expect(name, details) ? this.text(index) : undefined;
   }
 
   /** Reports a token that is left over. Returns whether the whole text was read without an error. */
@@ -230,6 +299,17 @@ export class TokenStream<K extends string = string> {
    * before a closing bracket that was opened outside. Brackets opened on the way are skipped as a whole, and with `from`,
    * the index of the token at which the construct began that failed, those that were opened since then. Consumes at least
    * one token if it is called twice in the same place, unless the text is at its end.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "1;2");
+   * if (!stream.expect(";")) stream.synchronize([], [";"]);
+   * assertEquals(stream.text(), "2");
+   * ```
    */
   synchronize(before: readonly K[], after: readonly K[] = [], from: number = this.index): void {
     this.panicking = false;

@@ -79,6 +79,14 @@ export class JsonDocument {
    * @throws {JsonSyntaxError} If the value, or the path to it, is not JSON; the offset is in
    * bytes of the document.
    * @throws {JsonPointerError} If the pointer is malformed.
+   *
+   * @example
+   * ```ts
+   * import { JsonDocument } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new JsonDocument('{ "tags": ["a", "b"] }').get("/tags/1"), "b");
+   * ```
    */
   get(pointer: string | JsonPointer): unknown {
     const start = this.#find(pointer);

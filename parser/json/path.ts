@@ -61,6 +61,14 @@ export class JsonPath {
    * The selected values, in the standard's order.
    *
    * @throws {JsonPathError} With code `too-large`, beyond `maxNodes`.
+   *
+   * @example
+   * ```ts
+   * import { JsonPath } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new JsonPath("$[*].id").values([{ id: 1 }, { id: 2 }]), [1, 2]);
+   * ```
    */
   values(value: unknown): unknown[] {
     return this.#evaluator.select(0, value, null).values;

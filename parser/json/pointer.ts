@@ -88,7 +88,17 @@ export class JsonPointer {
       .join("");
   }
 
-  /** The value it leads to, or undefined where it leads nowhere. */
+  /**
+   * The value it leads to, or undefined where it leads nowhere.
+   *
+   * @example
+   * ```ts
+   * import { JsonPointer } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new JsonPointer("/tags/1").get({ tags: ["a", "b"] }), "b");
+   * ```
+   */
   get(value: unknown): unknown {
     let current = value;
     for (const token of this.tokens) {

@@ -294,12 +294,32 @@ export class JsonSchema<Value = unknown, Output = Value> {
    *
    * @throws {JsonSchemaError} For a reference that cannot be resolved or is circular, and for a value so deep that more than
    * 1,000 schemas apply inside one another.
+   *
+   * @example
+   * ```ts
+   * import { JsonSchema } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new JsonSchema({ type: "integer", minimum: 1 }).isValid(0), false);
+   * ```
    */
   isValid(value: unknown): boolean {
     return this.#newEvaluation().satisfies(this.#documents.root, value);
   }
 
-  /** Lists the problems of a value in order, at most 100; none if it is valid. @throws {JsonSchemaError} As `isValid()`. */
+  /**
+   * Lists the problems of a value in order, at most 100; none if it is valid. @throws
+   * {JsonSchemaError} As `isValid()`.
+   *
+   * @example
+   * ```ts
+   * import { JsonSchema } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const issues = new JsonSchema({ required: ["port"] }).validate({});
+   * assertEquals(issues.map(({ keyword }) => keyword), ["required"]);
+   * ```
+   */
   validate(value: unknown): SchemaIssue[] {
     return issuesOf(this.#newEvaluation().problemsOf(this.#documents.root, value));
   }

@@ -185,6 +185,14 @@ export class Monkey {
    *
    * @throws {MonkeySyntaxError} If it cannot be parsed.
    * @throws {MonkeyError} If it fails or goes beyond a limit.
+   *
+   * @example
+   * ```ts
+   * import { inspect, Monkey } from "@groundwork/std/parser/monkey";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(inspect(new Monkey({ maxSteps: 1_000 }).run("6 * 7")), "42");
+   * ```
    */
   run(source: string | SourceText, options: MonkeyRunOptions = {}): Value {
     const main = new MonkeyFunction(this.compile(source), []);
@@ -233,7 +241,20 @@ export class Monkey {
     return this.#alone(() => this.#runtime.call(callee, args));
   }
 
-  /** Sets a top-level name to a value from the host, for the runs that follow. @throws {MonkeyError} As {@linkcode Monkey.fromHost}. */
+  /**
+   * Sets a top-level name to a value from the host, for the runs that follow. @throws {MonkeyError}
+   * As {@linkcode Monkey.fromHost}.
+   *
+   * @example
+   * ```ts
+   * import { inspect, Monkey } from "@groundwork/std/parser/monkey";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const monkey = new Monkey();
+   * monkey.set("price", 50);
+   * assertEquals(inspect(monkey.run("price * 2")), "100");
+   * ```
+   */
   set(name: string, value: HostInput): void {
     const slot = this.#globals.slot(name);
     // What was compiled may rely on the old value.

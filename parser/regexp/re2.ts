@@ -109,7 +109,17 @@ export class Re2 {
     return this.#automaton.test(text);
   }
 
-  /** Tells whether the whole text matches, as a label matcher of Prometheus requires. */
+  /**
+   * Tells whether the whole text matches, as a label matcher of Prometheus requires.
+   *
+   * @example
+   * ```ts
+   * import { Re2 } from "@groundwork/std/parser/regexp";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(["503", "5030"].map((text) => new Re2("5..").testWhole(text)), [true, false]);
+   * ```
+   */
   testWhole(text: string): boolean {
     checkString("text", text);
     return this.#automaton.testWhole(text);
@@ -119,6 +129,14 @@ export class Re2 {
    * Finds the leftmost match that begins at `from` or later. `^` and `\b` see the text before `from`.
    *
    * @throws {TypeError} If `from` is negative or not an integer.
+   *
+   * @example
+   * ```ts
+   * import { Re2 } from "@groundwork/std/parser/regexp";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new Re2("id=(?P<id>\\d+)").exec("?id=7")?.groups.id, "7");
+   * ```
    */
   exec(text: string, from = 0): Re2Match | undefined {
     checkString("text", text);
@@ -156,6 +174,14 @@ export class Re2 {
   /**
    * Replaces every match. In a template, `$1`, `$name`, `${1}` and `${name}` stand for a group (for
    * nothing if there is none) and `$$` for a dollar sign. As in Go, `$1x` means `${1x}`.
+   *
+   * @example
+   * ```ts
+   * import { Re2 } from "@groundwork/std/parser/regexp";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new Re2("(\\d+)px").replaceAll("1px 2px", "${1}em"), "1em 2em");
+   * ```
    */
   replaceAll(text: string, replacement: string | ((match: Re2Match) => string)): string {
     if (typeof replacement !== "function") checkString("replacement", replacement);
