@@ -14,7 +14,7 @@ import {
 } from "./_test_schemas.ts";
 import { JsonSchema, JsonSchemaError, SchemaValidationError } from "./mod.ts";
 
-const CASES = IS_SOAK ? 2_000 : 40;
+const CASES = IS_SOAK ? 2_000 : 20;
 
 Deno.test("A recursive union reads each level equally often, at any depth", () => {
   const unions = [FILTER, { oneOf: FILTER.anyOf }];

@@ -8,6 +8,14 @@ import {
 } from "../../_internal/standard_schema.ts";
 import { jsonText } from "../_json_text.ts";
 
+/** An issue, with what zod adds to some. */
+interface ZodIssue extends SchemaIssue {
+  /** The properties that a strict object does not declare. */
+  readonly keys?: readonly string[];
+  /** The issues of each alternative of a union. */
+  readonly errors?: readonly (readonly ZodIssue[])[];
+}
+
 const ISO_DATE = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
 /**
@@ -41,11 +49,12 @@ function dateOrSame(value: unknown): unknown {
   return typeof value === "string" && ISO_DATE.test(value) ? new Date(value) : value;
 }
 
-/** Revives the text that an issue is about, or removes the `keys` that zod does not recognize. */
-function repair(
-  holder: Keywords,
-  { path = [], keys = [] }: SchemaIssue & { keys?: string[] },
-): void {
+function isAboutKeysOnly({ keys, errors = [] }: ZodIssue): boolean {
+  return keys !== undefined || errors.some((issues) => issues.every(isAboutKeysOnly));
+}
+
+/** Revives the text that an issue is about, or removes the properties that zod does not recognize. */
+function repair(holder: Keywords, { path = [], keys = [], errors = [] }: ZodIssue): void {
   let parent = holder;
   let key = "body";
   for (const step of path) {
@@ -56,6 +65,8 @@ function repair(
   }
 
   for (const name of keys) delete (parent[key] as Keywords)[name];
+  const alternative = errors.find((issues) => issues.every(isAboutKeysOnly));
+  for (const issue of alternative ?? []) repair({ body: parent[key] }, issue);
 
   const text = parent[key];
   if (typeof text !== "string") return;

@@ -129,7 +129,7 @@ const ZOD_COMPOSITES = [
     return z.union([base, base.extend(shape())]);
   },
   ({ object }) => z.union([object(), object(), object()]),
-  ({ object }) => z.xor([object(), object()]),
+  ({ object }) => z.xor([z.string(), z.number()].map((a) => object().extend({ a }))),
   ({ object }) =>
     z.discriminatedUnion("a", ["x", "xy"].map((tag) => object().extend({ a: z.literal(tag) }))),
   ({ object }) => object().and(object()),
