@@ -6,12 +6,14 @@ import {
   type SchemaResult,
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
+import { toBodyError } from "../_body_error.ts";
 import { responseOf } from "../_compose.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 import { responseFilter } from "./_declared_responses.ts";
+import { mayBeOptional } from "./optional_body.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
@@ -77,6 +79,11 @@ export interface RouteDescription extends RequestValidators {
   /**
    * Whether a JSON response loses the properties that its schema does not declare. A response that
    * cannot be reduced, or a successful one whose status has no schema, becomes a 500.
+   *
+   * It cannot be reduced if an object or array fits no alternative of a union, stands where the
+   * schema has another type, or is the result of a zod transform, whose shape `.pipe()` declares.
+   * Constraints such as `minLength` are checked only where they alone tell alternatives apart, and
+   * where a schema cannot be converted to JSON Schema.
    *
    * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
    */
@@ -225,6 +232,26 @@ const READERS: Readonly<Record<keyof RequestValidators, (c: Context) => unknown>
   headers: (c) => toObject(c.lazyReq.headers),
 };
 
+/** Reads a part of a request. A body that is malformed, or absent where it is needed, is an issue. */
+async function read(
+  part: keyof RequestValidators,
+  validator: Validator,
+  c: Context,
+): Promise<SchemaResult<unknown>> {
+  try {
+    return { value: await READERS[part](c) };
+  } catch (thrown) {
+    const error = toBodyError(thrown) ?? thrown;
+    if (!(error instanceof HttpError) || error.status !== 400) throw thrown;
+
+    const isAbsent = thrown instanceof SyntaxError && await c.lazyReq.text() === "";
+    if (!isAbsent) return { issues: [{ message: error.message }] };
+    return mayBeOptional(validator)
+      ? { value: undefined }
+      : { issues: [{ message: "is required" }] };
+  }
+}
+
 /** A function that takes apart what is not there fails in the engine's words, which help no client. */
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
@@ -326,6 +353,13 @@ function filterOf(
  * that is wrong goes back at once, as a {@linkcode ValidationError}. `openApi()` describes the route by
  * the same schemas.
  *
+ * Up to 100 issues are reported for each part. The client gets the message of what a validating
+ * function throws, unless that is a failure of the network, a file or a database. To hide any other
+ * error, catch it and throw `new HttpError(500)`.
+ *
+ * The schema's library decides what a handler gets: zod and Valibot remove undeclared properties,
+ * while ArkType needs `"+": "delete"`.
+ *
  * @example With a function
  * ```ts
  * import { App, validate } from "@groundwork/std/web";
@@ -414,9 +448,11 @@ export function validate(
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
-      const value = await READERS[part](c);
-      if (part === "headers") addSpellings(value as Parts, headerNames);
-      const result = await check(part, validator, value);
+      let result = await read(part, validator, c);
+      if (result.issues === undefined) {
+        if (part === "headers") addSpellings(result.value as Parts, headerNames);
+        result = await check(part, validator, result.value);
+      }
       if (result.issues === undefined) {
         valid[part] = result.value;
         continue;

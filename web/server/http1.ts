@@ -198,7 +198,7 @@ const POLICY = { guards: ["path"] };
  * import { serve } from "@groundwork/std/web";
  *
  * await using server = serve({ port: 0 }, (request) => new Response(`You asked ${request.url}`));
- * const url = `http://127.0.0.1:${server.addr.port}/hello`;
+ * const url = `${server.url}/hello`;
  * assertEquals(await (await fetch(url)).text(), `You asked ${url}`);
  * ```
  */
@@ -246,7 +246,7 @@ function serveHere(
   // Before there is a port: a signal may come at any moment.
   let server: HttpServer<Deno.Addr> | undefined;
   const signals = options.signals
-    ? onStopSignal(() => void server?.shutdown(), {
+    ? onStopSignal(() => void server?.close(), {
       reload: () => void server?.reloadCertificate(),
     })
     : undefined;
@@ -263,7 +263,7 @@ function serveHere(
     throw error;
   }
   server.finished.then(() => signals?.[Symbol.dispose]());
-  if (Deno.pid === 1 && path === undefined && hostname === undefined) {
+  if (Deno.pid === 1 && path === undefined && hostname === undefined && port !== 0) {
     // The first process is a container's: nobody else is on its side of the network.
     host.warn('nobody outside of this container reaches 127.0.0.1: set hostname to "0.0.0.0"');
   }
@@ -311,7 +311,7 @@ export async function serveConnection(
  *
  * const server: HttpServer = serve({ port: 0 }, () => new Response("hello"));
  * assertEquals(await (await fetch(server.url)).text(), "hello");
- * await server.shutdown();
+ * await server.close();
  * ```
  */
 export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncDisposable {
@@ -340,7 +340,7 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     this.finished = host.finished.then(() => listener.close()).then(linesWritten);
     const { signal } = options;
     if (signal !== undefined) {
-      const onAbort = () => void this.shutdown();
+      const onAbort = () => void this.close();
       if (signal.aborted) microtask(onAbort);
       else signal.addEventListener("abort", onAbort, { once: true });
       this.finished.then(() => signal.removeEventListener("abort", onAbort));
@@ -359,18 +359,28 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     await this.#listener.reloadCertificate();
   }
 
-  /**
-   * Stops accepting, tells handlers (`info.closing`), answers what still comes on idle connections for a
-   * tenth of a second, lets requests that run finish with `Connection: close`, and cuts off what is left
-   * when the time is over.
-   *
-   * @returns A promise that resolves with {@linkcode HttpServer.finished}.
-   */
+  /** @deprecated Use {@linkcode HttpServer.close}, which does the same. */
   async shutdown(): Promise<void> {
     await this.#shutdown(true);
   }
 
-  /** Does the same as {@linkcode HttpServer.shutdown}, under the name that all servers have. */
+  /**
+   * Shuts down gracefully. It closes the port and tells the handlers (`info.closing`), answers what
+   * still comes on idle connections for a tenth of a second, and lets running requests finish with
+   * `Connection: close`. After `shutdownTimeoutMs` it cuts off the rest.
+   *
+   * @returns A promise that resolves with {@linkcode HttpServer.finished}.
+   *
+   * @example
+   * ```ts
+   * import { serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const server = serve({ port: 0 }, () => new Response("Hello"));
+   * assertEquals(await (await fetch(server.url)).text(), "Hello");
+   * await server.close();
+   * ```
+   */
   async close(): Promise<void> {
     await this.#shutdown(true);
   }
