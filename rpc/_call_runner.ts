@@ -7,6 +7,7 @@ import { inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import type { Deadline, DeadlineKeeper } from "./_deadlines.ts";
 import { describeError, type ErrorData, fieldsOf } from "./_errors.ts";
+import { issuesOf } from "./_issues.ts";
 import type { Latencies } from "./_latencies.ts";
 import type { ArgumentsSchema, Method } from "./_methods.ts";
 import type { StreamEnd, StreamReceiver, StreamSender } from "./_streams.ts";
@@ -319,8 +320,13 @@ export abstract class CallRunner {
     this.sendFailure(call, this.describeFailure(call, error));
   }
 
-  /** Describes what a call threw as its client may see it; never throws. */
+  /** Logs what a method threw, and describes what a call threw as its client may see it; never throws. */
   describeFailure(call: ServerCall, thrown: unknown): ErrorData {
+    if (call.started && thrown !== call.hiddenError) {
+      const { service, method, remoteAddr } = call;
+      this.host.logError(`${service}.${method} failed`, { remoteAddr, error: thrown });
+    }
+
     const { mapError, errorFields } = this.host;
     try {
       const error = startedError(call, mapError === undefined ? thrown : mapError(thrown, call));
@@ -417,7 +423,7 @@ function schemaError({ service, method }: ServerCall, cause: unknown): Error {
   return new RpcError(
     "invalid_argument",
     `${service}.${method} refuses its arguments: ${(cause as Error | undefined)?.message}`,
-    { cause, notStarted: true },
+    { cause, notStarted: true, issues: issuesOf(cause) },
   );
 }
 

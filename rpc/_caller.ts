@@ -1,10 +1,11 @@
 /** What every client does before a call is sent: stubs, default options and interceptors. */
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions } from "../_internal/options.ts";
+import { copyArguments, withInstances } from "./_copy_arguments.ts";
 import { CALL_RULES } from "./_options.ts";
 import { outerCall } from "./_outer_call.ts";
 import { createStub } from "./_stub.ts";
-import type { CodecMessage } from "./codec.ts";
+import type { CodecMessage, RpcCodec } from "./codec.ts";
 import type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";
@@ -42,6 +43,7 @@ export function methodName(service: string, method: string): MethodName {
 /** The options of a client that apply to each of its calls. */
 interface CallerOptions extends Omit<CallOptions, "signal"> {
   interceptors?: readonly RpcClientInterceptor[];
+  codecs?: readonly RpcCodec[];
 }
 
 /** Sends a call that has passed the interceptors. */
@@ -93,22 +95,31 @@ export class Caller {
     if (interceptors === undefined || interceptors.length === 0) {
       return this.#send(name, args, options);
     }
+
+    // An interceptor may wait before it calls `next()`, or call it again.
+    const copied = copyArguments(args, this.#options.codecs);
+    let seen: unknown[] | undefined;
     const request: RpcClientRequest = {
       service: name.service,
       method: name.method,
-      args,
+      get args() {
+        return seen ??= withInstances(copied);
+      },
+      set args(replaced) {
+        seen = replaced;
+      },
       metadata: { ...options.metadata },
       timeoutMs: options.timeoutMs,
     };
     return outerCall(options.signal, (signal) => {
       const last = (): Promise<unknown> => {
-        const { args, metadata, timeoutMs = Infinity } = request;
-        return this.#send(name, args, { signal, metadata, timeoutMs });
+        const { metadata, timeoutMs = Infinity } = request;
+        return this.#send(name, seen ?? copied, { signal, metadata, timeoutMs });
       };
       return interceptors.reduceRight<() => Promise<unknown>>(
         (next, interceptor) => async () => await interceptor(request, next),
         last,
       )();
-    });
+    }, this.#options.codecs);
   }
 }

@@ -16,6 +16,7 @@ import {
 } from "./_call_frame.ts";
 import { type CallOptions, type MethodName, methodName } from "./_caller.ts";
 import { Frame, FrameChannel, type FrameHandler, type RpcStream } from "./_channel.ts";
+import { copyArguments } from "./_copy_arguments.ts";
 import type { Deadline, Deadlines } from "./_deadlines.ts";
 import { callOnResult } from "./_outer_call.ts";
 import { readError, type StreamHost, StreamReceiver, StreamSender } from "./_streams.ts";
@@ -259,7 +260,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       );
     } else {
       this.#unsent.set(pending.call.id, pending);
-      this.#queue.pushBack({ pending, args, target });
+      this.#queue.pushBack({ pending, args: copyArguments(args, [this.codec]), target });
     }
   }
 
@@ -286,7 +287,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   async #callLater(pending: Pending, args: unknown[], target: Target | undefined): Promise<void> {
     this.#unsent.set(pending.call.id, pending);
     try {
-      const values = await Promise.all(args);
+      const values = await Promise.all(copyArguments(args, [this.codec]));
       if (this.#unsent.delete(pending.call.id)) this.#enqueue(pending, values, target);
     } catch (error) {
       this.#settle(pending, error);
@@ -575,7 +576,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
           return this.call(name, args, options, { flag: CallFlag.RESULT, number: call.id });
         }
         // Too late for the server to keep the result: it comes here first.
-        return callOnResult(call, method, args);
+        return callOnResult(call, method, args, [this.codec]);
       };
     });
   }

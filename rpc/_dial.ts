@@ -4,6 +4,7 @@ import { PEM_TEXTS } from "../_internal/net/server_tls.ts";
 import { either } from "../_internal/options.ts";
 import { connectWebSocket } from "../web/websocket/mod.ts";
 import type { RpcStream } from "./_channel.ts";
+import { withoutSecrets } from "./_credentials.ts";
 import { leaveHttp } from "./_http_stream.ts";
 import { BASE_CLIENT_RULES } from "./_options.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -33,12 +34,13 @@ export const CLIENT_RULES = {
  * @throws {TypeError} If there is one, or a header is not valid.
  */
 export function checkDialOptions(address: string, { headers, serverName }: DialOptions): void {
+  const place = withoutSecrets(address);
   if (serverName !== undefined && !/^(tls|https):/i.test(address)) {
-    throw new TypeError(`Cannot use "serverName" with ${address}: it needs tls:// or https://`);
+    throw new TypeError(`Cannot use "serverName" with ${place}: it needs tls:// or https://`);
   }
   if (headers === undefined) return;
   if (!/^(http|ws)s?:/i.test(address)) {
-    throw new TypeError(`Cannot use "headers" with ${address}: use "metadata" without HTTP`);
+    throw new TypeError(`Cannot use "headers" with ${place}: use "metadata" without HTTP`);
   }
   new Headers(headers);
 }
@@ -65,11 +67,12 @@ export async function openStream(
     fromWebSocket(await connectWebSocket(target, { tls, headers, compression: false }));
   if (url?.protocol === "ws:" || url?.protocol === "wss:") return await openWebSocket(url);
 
+  const shown = withoutSecrets(address);
   const port = Number(url?.port || DEFAULT_PORTS[url?.protocol ?? ""]);
   if (url === null || !(port > 0) || url.hostname === "") {
     throw new RpcError(
       "invalid_argument",
-      `Cannot connect to '${address}': it is not like tcp://host:port, tls://host:port or unix:/path`,
+      `Cannot connect to '${shown}': it is not like tcp://host:port, tls://host:port or unix:/path`,
     );
   }
   const place = { hostname: hostnameOf(url), port };
@@ -93,7 +96,7 @@ export async function openStream(
     default:
       throw new RpcError(
         "invalid_argument",
-        `Cannot connect to '${address}': ${url.protocol} is unknown`,
+        `Cannot connect to '${shown}': ${url.protocol} is unknown`,
       );
   }
 }

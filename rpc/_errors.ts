@@ -1,7 +1,7 @@
 import { inspect } from "../_internal/inspect.ts";
 import { defineMember } from "../_internal/records.ts";
 import { encodeMessagePack } from "./message_pack.ts";
-import { RemoteError, RpcError, type RpcErrorCode } from "./rpc_error.ts";
+import { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "./rpc_error.ts";
 
 /** An error on its way: class name, message, code and causes. */
 export interface ErrorData {
@@ -13,6 +13,8 @@ export interface ErrorData {
   notStarted?: boolean;
   /** Set for an {@linkcode RpcError} that the method threw. */
   fromMethod?: boolean;
+  /** Set for an {@linkcode RpcError} of a schema. */
+  issues?: readonly RpcIssue[];
   /** The properties that the server's `errorFields` name. */
   fields?: Record<string, unknown>;
 }
@@ -43,6 +45,7 @@ export function describeError(error: unknown, causes = MAX_CAUSES): ErrorData {
   const { code } = error as { code?: unknown };
   if (typeof code === "string" || typeof code === "number") data.code = code;
   if (error instanceof RpcError) data.notStarted = error.notStarted;
+  if (error instanceof RpcError && error.issues) data.issues = error.issues;
   if (error.cause !== undefined && causes > 0) data.cause = describeError(error.cause, causes - 1);
   return data;
 }
@@ -83,11 +86,12 @@ export function restoreError(data: unknown, depth = MAX_CAUSES): Error {
 }
 
 function createError(data: Partial<ErrorData>, depth: number): Error {
-  const { name, message, code, cause, notStarted } = data;
+  const { name, message, code, cause, notStarted, issues } = data;
   const inner = cause === undefined || depth <= 0 ? undefined : restoreError(cause, depth - 1);
   if (typeof notStarted === "boolean") {
     return new RpcError(code as RpcErrorCode, String(message), {
       notStarted,
+      ...Array.isArray(issues) && { issues },
       ...inner === undefined ? {} : { cause: inner },
     });
   }

@@ -37,7 +37,7 @@ export async function leaveHttp(
   );
   if (typeof upgraded !== "string") return upgraded;
 
-  const refusal = `${url.href} responds with ${upgraded}`;
+  const refusal = `${url.origin}${url.pathname} responds with ${upgraded}`;
   if (openWebSocket === undefined || !NO_TUNNEL.test(upgraded)) {
     throw new RpcError("unavailable", refusal);
   }

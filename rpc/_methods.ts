@@ -1,5 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
-import { checkSchema, describePath, type StandardSchema } from "../_internal/standard_schema.ts";
+import { checkSchema, type StandardSchema } from "../_internal/standard_schema.ts";
+import { refusalOf } from "./_issues.ts";
 import { RpcError } from "./rpc_error.ts";
 
 /** A function of a service. */
@@ -26,8 +27,6 @@ export interface Offer {
   readonly schemas: NonNullable<RegisterOptions["schemas"]>;
 }
 
-/** The most issues that a refusal names. */
-const MAX_ISSUES = 10;
 const RULES = { methods: "strings", schemas: "object" } as const;
 
 /** The options that were given to the constructors of `RpcTarget`s. */
@@ -64,22 +63,20 @@ export function schemaOf({ schemas }: Offer, method: string): ArgumentsSchema | 
   if (typeof schema === "object") return (args) => parseEach([schema].flat(), args);
   if (schema === undefined || !("~standard" in schema)) return schema;
   // ArkType's schemas are functions, which return their issues as an array.
-  return async (args) => await parse(schema as StandardSchema, args, "arguments") as unknown[];
+  return async (args) => await parse(schema as StandardSchema, args) as unknown[];
 }
 
-async function parse(schema: StandardSchema, value: unknown, name: string): Promise<unknown> {
+async function parse(schema: StandardSchema, value: unknown, argument?: number): Promise<unknown> {
   const result = await checkSchema(schema, value);
   if (result.issues === undefined) return result.value;
-  const texts = [...result.issues].slice(0, MAX_ISSUES)
-    .map(({ path, message }) => `${describePath(path) || name}: ${message}`);
-  throw new Error(texts.join("; "));
+  throw refusalOf(result.issues, argument);
 }
 
 async function parseEach(schemas: readonly StandardSchema[], args: unknown[]): Promise<unknown[]> {
   if (args.length > schemas.length) throw new Error(`it takes at most ${schemas.length}`);
   const parsed: unknown[] = [];
   for (const [at, schema] of schemas.entries()) {
-    parsed.push(await parse(schema, args[at], `argument ${at + 1}`));
+    parsed.push(await parse(schema, args[at], at));
   }
   return parsed;
 }

@@ -1,21 +1,27 @@
+import { copyArguments } from "./_copy_arguments.ts";
 import { createStub } from "./_stub.ts";
 import { eitherSignal } from "./_wait.ts";
+import type { RpcCodec } from "./codec.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
 
 type Methods = Record<string, (...args: unknown[]) => RpcCall<unknown>>;
 
-/** A call that takes several steps. `run` gets a signal that aborts with `cancel()` or the caller's own signal. */
+/**
+ * A call that takes several steps. `run` gets a signal that aborts with `cancel()` or the caller's own signal. `codecs` are those of
+ * the client, for calls on the result.
+ */
 export function outerCall(
   signal: AbortSignal | undefined,
   run: (signal: AbortSignal) => Promise<unknown>,
+  codecs?: readonly RpcCodec[],
 ): RpcCall<unknown> {
   const controller = new AbortController();
   const call = new RpcCall<unknown>((resolve) => resolve(run(eitherSignal(controller, signal))));
   call.owner = {
     cancel: (_call, reason) =>
       controller.abort(reason ?? new RpcError("canceled", "The call was given up")),
-    pipeline: (own) => createStub((method) => (...args) => callOnResult(own, method, args)),
+    pipeline: (own) => createStub((method) => (...args) => callOnResult(own, method, args, codecs)),
   } satisfies CallOwner;
   return call;
 }
@@ -25,12 +31,14 @@ export function callOnResult(
   source: RpcCall<unknown>,
   method: string,
   args: unknown[],
+  codecs: readonly RpcCodec[] | undefined,
 ): RpcCall<unknown> {
+  const copied = copyArguments(args, codecs);
   return outerCall(undefined, async (signal) => {
     const object = await source as Methods;
     signal.throwIfAborted();
-    const call = object[method]!(...args);
+    const call = object[method]!(...copied);
     signal.addEventListener("abort", () => call.cancel(signal.reason));
     return await call;
-  });
+  }, codecs);
 }

@@ -10,6 +10,8 @@ export class ValueWriter extends ByteWriter {
   collections = false;
   /** Whether MessagePack marks `undefined`, which otherwise is nil. */
   marksUndefined = false;
+  /** Whether every `bigint`, and a string with a lone surrogate, gets a form that is read back unchanged. */
+  exactScalars = false;
   /** Whether MessagePack's 64-bit integer forms stand for `bigint` alone, so that a large `number` must be a float. */
   bigints = true;
 
@@ -61,16 +63,24 @@ export class ValueWriter extends ByteWriter {
 /** Appends a value to a writer. */
 export type Write = (writer: ValueWriter, value: unknown) => void;
 
-/** Makes a format mark each `Map` and `Set`, and by default `undefined`. */
-export function withMarks(write: Write, marksUndefined = true): Write {
+/** The marks that only later versions of a format have. */
+export type Marks = Pick<ValueWriter, "marksUndefined" | "exactScalars">;
+
+/** Makes a format mark each `Map` and `Set`, and by default all else that it would change. */
+export function withMarks(
+  write: Write,
+  { marksUndefined, exactScalars }: Marks = { marksUndefined: true, exactScalars: true },
+): Write {
   return (writer, value) => {
     writer.collections = true;
     writer.marksUndefined = marksUndefined;
+    writer.exactScalars = exactScalars;
     try {
       write(writer, value);
     } finally {
       writer.collections = false;
       writer.marksUndefined = false;
+      writer.exactScalars = false;
     }
   };
 }

@@ -9,6 +9,7 @@ import {
   partOptions,
 } from "./_balance_options.ts";
 import { isStream } from "./_call_frame.ts";
+import { copyArguments } from "./_copy_arguments.ts";
 import { methodErrors } from "./_errors.ts";
 import { Latencies } from "./_latencies.ts";
 import { outerCall } from "./_outer_call.ts";
@@ -318,6 +319,7 @@ export class BalancedClient implements AsyncDisposable {
     return outerCall(
       options.signal,
       (signal) => this.#run(this.#attempt(name, args, { ...options, signal })),
+      this.#options.codecs,
     );
   }
 
@@ -326,7 +328,7 @@ export class BalancedClient implements AsyncDisposable {
     const timeoutMs = options.timeoutMs ?? this.#options.timeoutMs ?? Infinity;
     return {
       name,
-      args,
+      args: copyArguments(args, this.#options.codecs),
       options,
       tried: new Set(),
       deadlineMs: systemClock.monotonic() + timeoutMs,

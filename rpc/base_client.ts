@@ -3,6 +3,8 @@ import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { Caller, type CallOptions, type MethodName } from "./_caller.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { ClientConnection } from "./_client_connection.ts";
+import { copyArguments } from "./_copy_arguments.ts";
+import { withoutSecrets } from "./_credentials.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { KeepAlive } from "./_keep_alive.ts";
 import { outerCall } from "./_outer_call.ts";
@@ -67,7 +69,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     open: (signal: AbortSignal) => Promise<RpcStream>,
     options: BaseRpcClientOptions,
   ) {
-    this.#address = address;
+    this.#address = withoutSecrets(address);
     this.#open = open;
     this.#options = options;
     this.#caller = new Caller(options, (name, args, given) => this.#send(name, args, given));
@@ -187,16 +189,18 @@ export abstract class BaseRpcClient implements AsyncDisposable {
       this.#leaving.add(connection);
       void connection.finished.then(() => this.#leaving.delete(connection));
     }
+
+    const copied = copyArguments(args, this.#options.codecs);
     return outerCall(options.signal, async (signal) => {
       const { timeoutMs = Infinity } = options;
       const deadlineMs = systemClock.monotonic() + timeoutMs;
       const fresh = await connectedWithin(this.#connect(), timeoutMs, signal);
-      return await fresh.call(name, args, {
+      return await fresh.call(name, copied, {
         ...options,
         signal,
         timeoutMs: deadlineMs - systemClock.monotonic(),
       });
-    });
+    }, this.#options.codecs);
   }
 
   /** Figures of this moment. */

@@ -36,5 +36,5 @@ export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
 export type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
 export type { Remote, RemoteArgument, RemoteObject, RemoteResult } from "./remote.ts";
 export type { CallOwner, RpcCall } from "./rpc_call.ts";
-export { RemoteError, RpcError, type RpcErrorCode } from "./rpc_error.ts";
+export { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "./rpc_error.ts";
 export type { RpcTarget } from "./rpc_target.ts";

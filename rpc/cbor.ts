@@ -1,7 +1,9 @@
 import { fromHalf } from "../_internal/bytes/half_float.ts";
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
+import { decodeUtf8 } from "../_internal/bytes/utf8.ts";
 import { defineMember } from "../_internal/records.ts";
 import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
+import { illFormedString, magnitudeBytes, magnitudeOf } from "./_exact_values.ts";
 import { checkInstance } from "./_instances.ts";
 import { encodeValue, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
@@ -11,6 +13,8 @@ const BREAK = Symbol("break");
 /** The tags that mark an array as a `Set` and a map as a `Map` in `cbor/2`. */
 const SET_TAG = 258;
 const MAP_TAG = 259;
+/** The tag of bytes that hold JSON, in which `cbor/3` writes a string with a lone surrogate. */
+const JSON_TAG = 262;
 
 /**
  * A value with a tag that has no meaning here.
@@ -58,7 +62,8 @@ export class CborSimple {
  * `Uint8Array` is a byte string, `Date` a time in seconds (tag 1), `Map` a map with keys of any type, `bigint` an integer of any size;
  * members that are `undefined` are left out. Other objects give their own enumerable members, or what their `toJSON()` returns.
  *
- * A `Set` is read back as an array, and a `Map` with string keys as an object, unless you set `preserveTypes`.
+ * A `Set` is read back as an array, and a `Map` with string keys as an object, unless you set `preserveTypes`. That option
+ * also keeps a small `bigint` apart from a `number`, and keeps a string with a lone surrogate.
  *
  * @throws {CodecError} With the code `unsupported` for functions, symbols and objects such as a `Promise` or `Blob`, `too_deep` for what nests deeper than 512 levels or
  * contains itself.
@@ -103,7 +108,8 @@ function write(w: ValueWriter, value: unknown, depth: number): void {
       w.bytes[w.length++] = 0xf7;
       return;
     case "bigint":
-      writeBigInt(w, value);
+      if (w.exactScalars) writeBignum(w, value);
+      else writeBigInt(w, value);
       return;
     case "object":
       if (value === null) w.bytes[w.length++] = 0xf6;
@@ -196,13 +202,18 @@ function writeBigInt(w: ValueWriter, value: bigint): void {
     w.bytes[w.length] = negative ? 0x3b : 0x1b;
     w.dataView.setBigUint64(w.length + 1, argument);
     w.length += 9;
-  } else {
-    w.bytes[w.length++] = negative ? 0xc3 : 0xc2;
-    const hex = argument.toString(16);
-    const even = hex.length % 2 === 0 ? hex : `0${hex}`;
-    writeHead(w, 0x40, even.length / 2);
-    w.append(Uint8Array.from(even.match(/../g)!, (pair) => parseInt(pair, 16)));
-  }
+  } else writeBignum(w, value);
+}
+
+function writeBignum(w: ValueWriter, value: bigint): void {
+  if (value < 0n) writeTaggedBytes(w, 3, magnitudeBytes(-1n - value));
+  else writeTaggedBytes(w, 2, magnitudeBytes(value));
+}
+
+function writeTaggedBytes(w: ValueWriter, tag: number, bytes: Uint8Array): void {
+  writeHead(w, 0xc0, tag);
+  writeHead(w, 0x40, bytes.length);
+  w.append(bytes);
 }
 
 function headSize(argument: number): number {
@@ -211,6 +222,10 @@ function headSize(argument: number): number {
 
 function writeText(w: ValueWriter, text: string): void {
   if (text.length < 24 && w.ascii(text, 0x60 | text.length)) return;
+  if (w.exactScalars && !text.isWellFormed()) {
+    return writeTaggedBytes(w, JSON_TAG, new TextEncoder().encode(JSON.stringify(text)));
+  }
+
   w.reserve(text.length * 3 + 5);
   const start = w.length;
   const guess = headSize(text.length);
@@ -502,9 +517,13 @@ function readTagged(r: ByteReader, tag: number | bigint, start: number): unknown
     return date;
   }
   if ((tag === 2 || tag === 3) && value instanceof Uint8Array) {
-    const hex = Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("");
-    const size = BigInt(`0x${hex || "0"}`);
+    const size = magnitudeOf(value);
+    if (size === undefined) throw invalid(start, "an integer is too large");
     return tag === 2 ? size : -1n - size;
+  }
+  if (tag === JSON_TAG && r.collections && value instanceof Uint8Array) {
+    const text = illFormedString(decodeUtf8(value, 0, value.length) ?? "");
+    if (text !== undefined) return text;
   }
   return new CborTag(tag, value);
 }

@@ -1,6 +1,12 @@
 import type { ByteReader } from "./_byte_reader.ts";
 import { checkExact, checkJsonInstances, checkJsonNumber } from "./_instances.ts";
-import { encodeWith, type ValueWriter, withMarks, type Write } from "./_value_writer.ts";
+import {
+  encodeWith,
+  type Marks,
+  type ValueWriter,
+  withMarks,
+  type Write,
+} from "./_value_writer.ts";
 import { decodeWholeCbor, readCbor, writeCbor } from "./cbor.ts";
 import { CodecError } from "./codec_error.ts";
 import { decodeMessagePack, readMessagePack, writeMessagePack } from "./message_pack.ts";
@@ -114,19 +120,19 @@ const directCbor: DirectCodec = {
   read: readCbor,
 };
 
-/** CBOR: as MessagePack, but a `bigint` that fits a `number` arrives as one. */
+/** CBOR, which preserves the same types as MessagePack. */
 export const cborCodec: StandaloneCodec = directCbor;
 
 /** The codecs that both ends have unless told otherwise, in the order of preference. */
 export const DEFAULT_CODECS: readonly RpcCodec[] = [messagePackCodec, jsonCodec, cborCodec];
 
-/** A later version of a binary codec: the second marks each `Map` and `Set`, and the third also `undefined`. */
-function versionOf(codec: DirectCodec, version: 2 | 3): DirectCodec {
+/** A later version of a binary codec, which marks each `Map` and `Set`. */
+function versionOf(codec: DirectCodec, version: number, marks: Marks): DirectCodec {
   const { write, read } = codec;
   return {
     ...codec,
     name: `${codec.name}/${version}`,
-    write: withMarks(write, version >= 3),
+    write: withMarks(write, marks),
     read(reader) {
       reader.collections = true;
       return read(reader);
@@ -136,8 +142,15 @@ function versionOf(codec: DirectCodec, version: 2 | 3): DirectCodec {
 
 /** The newest comes first. CBOR has an `undefined` of its own. */
 const LATER_VERSIONS = new WeakMap<RpcCodec, DirectCodec[]>([
-  [directMessagePack, [versionOf(directMessagePack, 3), versionOf(directMessagePack, 2)]],
-  [directCbor, [versionOf(directCbor, 2)]],
+  [directMessagePack, [
+    versionOf(directMessagePack, 4, { marksUndefined: true, exactScalars: true }),
+    versionOf(directMessagePack, 3, { marksUndefined: true, exactScalars: false }),
+    versionOf(directMessagePack, 2, { marksUndefined: false, exactScalars: false }),
+  ]],
+  [directCbor, [
+    versionOf(directCbor, 3, { marksUndefined: false, exactScalars: true }),
+    versionOf(directCbor, 2, { marksUndefined: false, exactScalars: false }),
+  ]],
 ]);
 
 /**

@@ -1,5 +1,6 @@
 import { defineMember } from "../_internal/records.ts";
 import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
+import { illFormedString, magnitudeBytes, magnitudeOf } from "./_exact_values.ts";
 import { checkInstance } from "./_instances.ts";
 import { encodeValue, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
@@ -8,7 +9,8 @@ import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./s
 const TIMESTAMP = -1;
 /**
  * The byte that the format leaves unused. Since `msgpack/2` it marks the map or array after it as a `Map` or `Set`, and since
- * `msgpack/3` a nil as `undefined`.
+ * `msgpack/3` a nil as `undefined`. Since `msgpack/4` it marks binary data as a `bigint` (a byte that is 1 if it is negative, then
+ * its magnitude), and a string as the JSON of a string with a lone surrogate.
  */
 const MARK = 0xc1;
 const INT64_MIN = -(2n ** 63n);
@@ -65,7 +67,8 @@ const DECODE_RULES = {
  * binary, `Date` a timestamp, `Map` a map with keys of any type, `undefined` nil; members that are `undefined` are left out. Other
  * objects give their own enumerable members, or what their `toJSON()` returns.
  *
- * A `Set` is read back as an array, and a `Map` with string keys as an object, unless you set `preserveTypes`.
+ * A `Set` is read back as an array, and a `Map` with string keys as an object, unless you set `preserveTypes`. That option
+ * also keeps a larger `bigint`, and a string with a lone surrogate.
  *
  * @throws {CodecError} With the code `unsupported` for functions, symbols and objects such as a `Promise` or `Blob`, `too_deep` for what nests deeper than 512 levels or
  * contains itself.
@@ -178,19 +181,35 @@ function writeNumber(w: ValueWriter, value: number): void {
 }
 
 function writeBigInt(w: ValueWriter, value: bigint): void {
-  if (value < INT64_MIN || value > UINT64_MAX) {
-    throw new CodecError(
-      "unsupported",
-      "Cannot write a bigint of more than 64 bits in MessagePack",
-    );
-  }
+  if (value < INT64_MIN || value > UINT64_MAX) return writeLargeBigInt(w, value);
   w.bytes[w.length] = value < 0n ? 0xd3 : 0xcf;
   w.dataView.setBigUint64(w.length + 1, BigInt.asUintN(64, value));
   w.length += 9;
 }
 
+function writeLargeBigInt(w: ValueWriter, value: bigint): void {
+  if (!w.exactScalars) {
+    throw new CodecError(
+      "unsupported",
+      "Cannot write a bigint of more than 64 bits in MessagePack without preserveTypes, or to a peer of an earlier release",
+    );
+  }
+
+  const magnitude = magnitudeBytes(value < 0n ? -value : value);
+  w.bytes[w.length++] = MARK;
+  writeLength(w, 1 + magnitude.length, 0xc4);
+  w.bytes[w.length++] = value < 0n ? 1 : 0;
+  w.append(magnitude);
+}
+
 function writeString(w: ValueWriter, text: string): void {
   if (text.length < 32 && w.ascii(text, 0xa0 | text.length)) return;
+  if (w.exactScalars && !text.isWellFormed()) {
+    w.reserve(1);
+    w.bytes[w.length++] = MARK;
+    text = JSON.stringify(text);
+  }
+
   // Room for the longest form: three bytes a unit.
   w.reserve(text.length * 3 + 5);
   const start = w.length;
@@ -457,7 +476,24 @@ function readInt64(r: ByteReader, isSigned: boolean): number | bigint {
   return isSigned ? view.getBigInt64(at) : view.getBigUint64(at);
 }
 
-/** Reads the map, array or nil after a mark. */
+/** Reads the binary data or the string after a mark. */
+function readMarkedScalar(r: ByteReader): bigint | string {
+  const offset = r.pos;
+  const head = r.buf[offset]!;
+  if (head >= 0xc4 && head <= 0xc6) {
+    const bytes = readMessagePack(r) as Uint8Array;
+    const magnitude = magnitudeOf(bytes.subarray(1));
+    if (magnitude !== undefined && bytes[0]! <= 1) return bytes[0] === 1 ? -magnitude : magnitude;
+  } else if ((head & 0xe0) === 0xa0 || (head >= 0xd9 && head <= 0xdb)) {
+    const text = illFormedString(readMessagePack(r) as string);
+    if (text !== undefined) return text;
+  }
+  throw new CodecError("invalid", "Cannot read MessagePack: this value cannot follow 0xc1", {
+    offset,
+  });
+}
+
+/** Reads the value after a mark. */
 function readMarked(
   r: ByteReader,
   extension?: (type: number, data: Uint8Array) => unknown,
@@ -468,13 +504,8 @@ function readMarked(
 
   const isShort = head >= 0x80 && head < 0xa0;
   if (!isShort && (head < 0xdc || head > 0xdf)) {
-    throw new CodecError(
-      "invalid",
-      "Cannot read MessagePack: a map, array or nil must follow 0xc1",
-      {
-        offset: start,
-      },
-    );
+    r.pos = start;
+    return readMarkedScalar(r);
   }
   const size = isShort
     ? head & 15

@@ -21,6 +21,16 @@ export type RpcErrorCode =
   /** The codec or version is not supported, or the call needs a connection. */
   | "unsupported";
 
+/** One thing that a schema found wrong with the arguments of a call. */
+export interface RpcIssue {
+  /** The index of the argument, from 0. It is absent if one function checks all arguments. */
+  readonly argument?: number;
+  /** The place in the checked value, such as `items.0.price`; empty for the value itself. */
+  readonly path: string;
+  /** The schema's message. */
+  readonly message: string;
+}
+
 /**
  * A call that failed for a reason other than its method, which throws a {@linkcode RemoteError}.
  *
@@ -50,17 +60,24 @@ export class RpcError extends CodedError {
   readonly notStarted: boolean;
   /** The status of the response, if a proxy or middleware answered an `HttpRpcClient` in the server's place. */
   declare readonly status?: number;
+  /** The issues, up to 100, if a schema has refused the arguments. The code is then `invalid_argument`. */
+  declare readonly issues?: readonly RpcIssue[];
 
   /** Makes an error. */
   constructor(
     code: RpcErrorCode,
     message: string,
-    options: ErrorOptions & { notStarted?: boolean; status?: number } = {},
+    options: ErrorOptions & {
+      notStarted?: boolean;
+      status?: number;
+      issues?: readonly RpcIssue[];
+    } = {},
   ) {
     super(message, options);
     this.code = code;
     this.notStarted = options.notStarted ?? false;
     if (options.status !== undefined) this.status = options.status;
+    if (options.issues !== undefined) this.issues = options.issues;
   }
 }
 

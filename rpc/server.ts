@@ -14,6 +14,7 @@ import { FetchStreams } from "./_fetch_stream.ts";
 import { UPGRADE_NAME } from "./_http_stream.ts";
 import type { MethodStats } from "./_latencies.ts";
 import type { ArgumentsSchema, RegisterOptions } from "./_methods.ts";
+import type { Fitting, MethodSchemas } from "./_schema_types.ts";
 import { ServerConnection } from "./_server_connection.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { KeepAlive } from "./_keep_alive.ts";
@@ -137,10 +138,15 @@ export class RpcServer implements AsyncDisposable {
   /**
    * Offers the methods of an object. Those of its own class can be called, of a plain object its functions; inherited methods and
    * function fields only if `methods` lists them. Note that `private` in TypeScript hides nothing at run time: `#name` does, or a list of `methods`.
+   * A schema whose output does not fit its method's parameters is a type error.
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name one that is not there, or there is none at all.
    */
-  register(name: string, service: object, options: RegisterOptions = {}): this {
+  register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
+    name: string,
+    service: Service & NoInfer<Fitting<Service, Schemas>>,
+    options: Omit<RegisterOptions, "schemas"> & { schemas?: Schemas } = {},
+  ): this {
     this.#host.register(name, service, options);
     for (const connection of this.#connections) connection.rebind();
     return this;

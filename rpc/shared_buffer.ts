@@ -21,8 +21,8 @@ export interface EncodeOptions {
 /** An option of the encoders and decoders of MessagePack and CBOR. */
 export interface PreserveOptions {
   /**
-   * Whether each `Map`, `Set` and `undefined` item keeps its type. Set it for both encoding and decoding. CBOR uses the tags 258
-   * and 259. MessagePack uses the reserved byte 0xc1, which other programs cannot read.
+   * Whether each `Map`, `Set`, `bigint`, `undefined` item and lone surrogate is kept. Set it for both encoding and decoding. CBOR
+   * uses the tags 2, 3, 258, 259 and 262. MessagePack uses the reserved byte 0xc1, which other programs cannot read.
    *
    * @default {false}
    */

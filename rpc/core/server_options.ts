@@ -43,7 +43,7 @@ export interface RpcServerOptions {
   errorFields?: readonly string[] | true;
   /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}. */
   limits?: Partial<RpcServerLimits>;
-  /** Takes what happens to connections. @default {nothing is logged} */
+  /** Takes what happens to connections, and each error that a method throws. @default {nothing is logged} */
   log?: (entry: RpcLogEntry) => void;
   /** The time for deadlines, timeouts, latencies and the log. @default {the system's clock} */
   clock?: Clock;

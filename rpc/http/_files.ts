@@ -57,6 +57,15 @@ export function takeFiles(args: unknown[]): Separated {
   return { args: without(args) as unknown[], entries, blobs };
 }
 
+/** Appends files to the start of a body. They are not read if `fetch` can stream them. */
+export async function joinFiles(start: Uint8Array<ArrayBuffer>, files: Blob[]): Promise<Blob> {
+  const body = new Blob([start, ...files]);
+  if (body.size === files.reduce((sum, { size }) => sum + size, start.length)) return body;
+
+  // Bun's `Blob` leaves out a part that is still on the disk.
+  return new Blob([start, ...await Promise.all(files.map((file) => file.arrayBuffer()))]);
+}
+
 /** Puts files into the arguments. `bytes` has their contents, one after another. */
 export function putFiles(
   args: unknown[],

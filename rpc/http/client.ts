@@ -5,6 +5,8 @@ import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { FIELD, isStream } from "../_call_frame.ts";
 import { Caller, type CallOptions, type MethodName } from "../_caller.ts";
+import { copyArguments } from "../_copy_arguments.ts";
+import { takeCredentials } from "../_credentials.ts";
 import { restoreError } from "../_errors.ts";
 import { CODECS, FUNCTIONS, POSITIVE } from "../_options.ts";
 import { outerCall } from "../_outer_call.ts";
@@ -16,7 +18,7 @@ import { encodeMessagePack } from "../message_pack.ts";
 import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
 import { RpcError, type RpcErrorCode } from "../rpc_error.ts";
-import { takeFiles } from "./_files.ts";
+import { joinFiles, takeFiles } from "./_files.ts";
 import {
   CALL,
   type CallHead,
@@ -80,6 +82,8 @@ interface Outgoing {
   readonly name: MethodName;
   readonly args: unknown[];
   readonly metadata: CallHead["metadata"];
+  /** The headers that make the request a part of the call's trace. */
+  readonly trace: Readonly<Record<string, string>>;
   /** When the time is over, by the monotonic clock. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
@@ -114,6 +118,8 @@ interface Answer {
  */
 export class HttpRpcClient implements AsyncDisposable {
   readonly #url: URL;
+  /** The header for the user and password of the URL. */
+  readonly #authorization: string | undefined;
   readonly #options: HttpRpcClientOptions;
   readonly #caller: Caller;
   /** Aborts each call that runs. */
@@ -125,13 +131,15 @@ export class HttpRpcClient implements AsyncDisposable {
   /**
    * Makes a client, which sends nothing until its first call.
    *
-   * @param url The `http:` or `https:` URL of the route of `server.post`, which may be relative to the page.
+   * @param url The `http:` or `https:` URL of the route of `server.post`, which may be relative to the page. A user and password in
+   * it are sent as Basic authentication.
    * @throws {RpcError} With the code `invalid_argument` for another kind of URL.
    * @throws {TypeError} If an option is unknown or not valid.
    */
   constructor(url: string | URL, options: HttpRpcClientOptions = {}) {
     this.#options = checkOptions("HttpRpcClient", options, RULES);
     this.#url = httpUrlOf(url);
+    this.#authorization = takeCredentials(this.#url);
     this.#codecs = withVersions(this.#options.codecs ?? DEFAULT_CODECS);
     if (this.#codecs.length === 0) throw new TypeError("Cannot make a client without a codec");
 
@@ -191,9 +199,9 @@ export class HttpRpcClient implements AsyncDisposable {
 
     const timer = timeoutMs === Infinity ? undefined : systemClock.after(timeoutMs, expire);
     const span = startCallSpan("groundwork", `${name.service}/${name.method}`);
-    const metadata = span === undefined || options.metadata?.traceparent !== undefined
-      ? options.metadata
-      : { ...options.metadata, ...traceFields(span) };
+    const isTraced = span !== undefined && options.metadata?.traceparent === undefined;
+    const trace = isTraced ? traceFields(span) : {};
+    const metadata = isTraced || options.metadata ? { ...options.metadata, ...trace } : undefined;
     // Neither an argument's promise nor the program's own `fetch` has to heed the signal.
     const aborted = new Promise<never>((_resolve, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason));
@@ -201,8 +209,8 @@ export class HttpRpcClient implements AsyncDisposable {
 
     this.#running.add(ending);
     try {
-      const sent = Promise.all(given)
-        .then((args) => this.#send({ name, args, metadata, deadlineMs, signal }));
+      const sent = Promise.all(copyArguments(given, this.#codecs))
+        .then((args) => this.#send({ name, args, metadata, trace, deadlineMs, signal }));
       return await Promise.race([aborted, sent]);
     } catch (error) {
       span?.fail(error);
@@ -221,7 +229,7 @@ export class HttpRpcClient implements AsyncDisposable {
 
     for (let attempt = 0;;) {
       const codec = this.#codecs[0]!;
-      const { kind, status, body } = await this.#post(call, bodyOf(call, codec));
+      const { kind, status, body } = await this.#post(call, await bodyOf(call, codec));
       if (kind === Reply.VALUE) return decode(codec, body, call.name.response);
       if (kind === Reply.UNDEFINED) return undefined;
 
@@ -249,12 +257,27 @@ export class HttpRpcClient implements AsyncDisposable {
     this.#codecs = common;
   }
 
-  /** Makes one request. */
-  async #post({ name, signal }: Outgoing, body: BodyInit): Promise<Answer> {
-    const { headers: given, credentials, maxMessageBytes = 16_777_216 } = this.#options;
+  /** Returns the headers of a request. Those of the program win over the URL's and the trace's. */
+  async #headersOf({ trace }: Outgoing): Promise<Headers> {
+    const { headers: given } = this.#options;
     const headers = new Headers(typeof given === "function" ? await given() : given);
+    if (this.#authorization !== undefined && !headers.has("authorization")) {
+      headers.set("authorization", this.#authorization);
+    }
+    if (!headers.has("traceparent")) {
+      for (const [name, value] of Object.entries(trace)) headers.set(name, value);
+    }
+
     headers.set(FIELD, CALL);
     headers.set("content-type", "application/octet-stream");
+    return headers;
+  }
+
+  /** Makes one request. */
+  async #post(call: Outgoing, body: BodyInit): Promise<Answer> {
+    const { name, signal } = call;
+    const { credentials, maxMessageBytes = 16_777_216 } = this.#options;
+    const headers = await this.#headersOf(call);
     const url = new URL(this.#url);
     url.searchParams.set(METHOD_PARAMETER, `${name.service}.${name.method}`);
     signal.throwIfAborted();
@@ -300,8 +323,8 @@ function refuseConnected({ name, args }: Outgoing): void {
   }
 }
 
-/** Writes the body of a request. Files are not read here: `fetch` streams them. */
-function bodyOf(call: Outgoing, codec: RpcCodec): BodyInit {
+/** Writes the body of a request. */
+async function bodyOf(call: Outgoing, codec: RpcCodec): Promise<BodyInit> {
   const { args, entries, blobs } = takeFiles(call.args);
   const encoded = encode(codec, args.map((arg) => arg ?? null), call.name.request);
   const remainingMs = Math.max(0, Math.ceil(call.deadlineMs - systemClock.monotonic()));
@@ -320,7 +343,7 @@ function bodyOf(call: Outgoing, codec: RpcCodec): BodyInit {
   new DataView(start.buffer).setUint32(0, head.length);
   start.set(head, LENGTH_BYTES);
   start.set(encoded, LENGTH_BYTES + head.length);
-  return blobs.length === 0 ? start : new Blob([start, ...blobs]);
+  return blobs.length === 0 ? start : await joinFiles(start, blobs);
 }
 
 /** Reads a server's response, and throws for anybody else's. */

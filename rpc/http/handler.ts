@@ -1,6 +1,7 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { deadline } from "../../_internal/time.ts";
 import type { RegisterOptions } from "../_methods.ts";
+import type { Fitting, MethodSchemas } from "../_schema_types.ts";
 import { CLOSE_RULES, type RpcServerOptions, type RpcServerStats } from "../core/server_options.ts";
 import { ServiceHost } from "../core/service_host.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
@@ -48,7 +49,11 @@ export class RpcHandler implements AsyncDisposable {
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name a missing method, or the object has none.
    */
-  register(name: string, service: object, options: RegisterOptions = {}): this {
+  register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
+    name: string,
+    service: Service & NoInfer<Fitting<Service, Schemas>>,
+    options: Omit<RegisterOptions, "schemas"> & { schemas?: Schemas } = {},
+  ): this {
     this.#host.register(name, service, options);
     return this;
   }

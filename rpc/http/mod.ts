@@ -16,9 +16,9 @@ export { cborCodec, jsonCodec, messagePackCodec, strictCodec } from "../codec.ts
 export { CodecError } from "../codec_error.ts";
 export { callContext, type RpcContext } from "../context.ts";
 export type { RpcServerOptions } from "../core/server_options.ts";
-export type { RpcClientInterceptor, RpcServerInterceptor } from "../interceptors.ts";
+export { logCalls, type RpcClientInterceptor, type RpcServerInterceptor } from "../interceptors.ts";
 export type { Remote } from "../remote.ts";
-export { RemoteError, RpcError, type RpcErrorCode } from "../rpc_error.ts";
+export { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "../rpc_error.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./client.ts";
 export { RpcHandler } from "./handler.ts";
 
@@ -35,7 +35,7 @@ export type { MethodStats } from "../_latencies.ts";
 export type { ArgumentsSchema, RegisterOptions } from "../_methods.ts";
 export type { CodecMessage, RpcCodec, StandaloneCodec } from "../codec.ts";
 export type { RpcLogEntry, RpcServerStats } from "../core/server_options.ts";
-export type { RpcClientRequest } from "../interceptors.ts";
+export type { RpcCallEntry, RpcClientRequest } from "../interceptors.ts";
 export type { RpcServerLimits } from "../limits.ts";
 export type { RemoteArgument, RemoteObject, RemoteResult } from "../remote.ts";
 export type { RpcCall } from "../rpc_call.ts";
