@@ -90,6 +90,8 @@ export class Replica<Result> {
   readonly #store: LogStore;
   readonly #machine: StateMachine<Result> | DurableStateMachine<Result>;
   #stopped = false;
+  /** Why the member had to stop. */
+  #failure: unknown;
   /** The term that was told to `changed`. */
   #term = 0;
 
@@ -245,7 +247,7 @@ export class Replica<Result> {
    * the log.
    */
   propose(entry: Pick<Entry, "type" | "data">, placed: Settled<Position>): void {
-    if (this.#stopped) placed(new RaftError("closed", "The member has stopped"));
+    if (this.#stopped) placed(this.#stoppedError());
     else if (entry.type !== "EntryNormal" && this.#isBehindOnChanges) {
       placed(new RaftError("proposal_dropped", "The leader has yet to apply earlier entries"));
     } else this.#proposals.push({ entry, placed });
@@ -326,7 +328,7 @@ export class Replica<Result> {
 
   /** Calls back with the result of the entry at a position, once it is applied here. */
   await({ index, term }: Position, settled: Settled<Outcome<Result>>): void {
-    if (this.#stopped) return settled(new RaftError("closed", "The member has stopped"));
+    if (this.#stopped) return settled(this.#stoppedError());
     if (index <= this.#applied.index) {
       const recent = this.#recent.get(index);
       if (recent === undefined) {
@@ -368,7 +370,7 @@ export class Replica<Result> {
 
   /** Calls back once the state machine has all that was committed before the call. */
   read(settled: Settled<number>): void {
-    if (this.#stopped) return settled(new RaftError("closed", "The member has stopped"));
+    if (this.#stopped) return settled(this.#stoppedError());
     this.#nextReads.push(settled);
   }
 
@@ -400,7 +402,7 @@ export class Replica<Result> {
 
   #fail(thrown: unknown): void {
     if (this.#stopped) return;
-    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
     this.stop(
       new RaftError("outcome_unknown", `The member has stopped: ${error.message}`, {
         cause: error,
@@ -409,10 +411,17 @@ export class Replica<Result> {
     this.#options.failed(error);
   }
 
+  #stoppedError(): RaftError {
+    const cause = this.#failure;
+    if (!(cause instanceof Error)) return new RaftError("closed", "The member has stopped");
+    return new RaftError("closed", `The member has stopped: ${cause.message}`, { cause });
+  }
+
   /** Ends the member at once. What was acknowledged is on disk. */
   stop(reason: RaftError = new RaftError("closed", "The member was stopped")): void {
     if (this.#stopped) return;
     this.#stopped = true;
+    this.#failure = reason.cause;
     this.#store.close();
     for (const { placed } of this.#proposals) placed(reason);
     for (const waiting of this.#waiting.values()) {

@@ -5,7 +5,7 @@ import { CodedError } from "../_internal/coded_error.ts";
  * - `outcome_unknown`: it was appended, and what became of it is not known here.
  * - `no_leader`: no leader was found in time.
  * - `timeout`: the time given was not enough.
- * - `closed`: the node is closed, or was closed meanwhile.
+ * - `closed`: the node is closed, or was closed meanwhile. If it had to stop, `cause` says why.
  * - `invalid_argument`: an option or argument that can't be meant.
  * - `invalid_change`: a change of membership that the configuration does not allow.
  * - `unknown_peer`: a response from somebody who is not a member.

@@ -265,7 +265,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         receiveSnapshot: (from, frame, chunks) => this.#receiveSnapshot(from, frame, chunks),
         unreachable: (to, unsent) => this.#unreachable(to, unsent),
       });
-    } catch (error) {
+      if (this.#failure !== undefined) throw this.#failure;
+    } catch (thrown) {
+      // A member that stops meanwhile closes its transport, whose error would hide the cause.
+      const error = this.#failure ?? thrown;
       await this.#stop();
       const { dataDir } = this.#options;
       throw withAdvice(error, dataDir && absolutePath(dataDir));
@@ -722,6 +725,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   ): Promise<Outcome<Result>> {
     for (;;) {
       this.#assertMember();
+      if (this.#failure !== undefined) throw this.#closedError();
       if (leaderTerm !== undefined && (leaderTerm !== this.term || this.leader !== this.id)) {
         throw new RaftError("no_leader", `This member does not lead in term ${leaderTerm}`);
       }
@@ -791,7 +795,13 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   #assertOpen(): void {
-    if (this.#closed) throw new RaftError("closed", "The node is closed");
+    if (this.#closed) throw this.#closedError();
+  }
+
+  #closedError(): RaftError {
+    const cause = this.#failure;
+    if (cause === undefined) return new RaftError("closed", "The node is closed");
+    return new RaftError("closed", `The member has stopped: ${cause.message}`, { cause });
   }
 
   #assertMember(): void {
@@ -970,6 +980,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   async transferLeadership(to: MemberId, options: OperationOptions = {}): Promise<void> {
     checkValue("RaftNode.transferLeadership()", "to", to, MEMBER_ID, POLICY);
     options = checkOptions("RaftNode.transferLeadership()", options, OPERATION_RULES, POLICY);
+    if (this.#failure !== undefined) throw this.#closedError();
     using deadline = this.#deadline(options);
     const { core } = this.#replica;
     if (core.state !== "StateLeader") {
@@ -1033,7 +1044,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     if (this.#closed) return await this.finished.catch(() => {});
     this.#closed = true;
     this.#timer?.cancel();
-    const reason = new RaftError("closed", "The node is closed");
+    const reason = this.#closedError();
     for (const number of this.#requests.keys()) this.#settleRequest(number, reason);
     for (const wake of this.#leaderWaiters) wake();
     this.#closing.abort(reason);
