@@ -8,7 +8,7 @@ import { startWorker } from "./_flush_thread.ts";
 import { newTable, type Table } from "./_version.ts";
 import { CorruptionError } from "./errors.ts";
 
-/** The worker could not be started or died; the same work can be done in this thread. */
+/** The worker has died; the same work can be done in this thread. */
 export class WorkerUnavailable extends Error {}
 
 /** A worker that runs one compaction at a time, and keeps the process alive only meanwhile. */
@@ -19,20 +19,27 @@ export class CompactionWorker {
   #running: PromiseWithResolvers<Table[]> | undefined;
   /** Set once the worker has died. */
   #failure: WorkerUnavailable | undefined;
+  #hasStarted = false;
 
-  constructor(path: string) {
+  /** `onStart` is called once the worker takes work, which may be never. */
+  constructor(path: string, onStart: () => void) {
     this.#path = path;
     const script = new URL("./_compaction_worker.ts", import.meta.url);
-    try {
-      this.#worker = startWorker(script);
-    } catch (error) {
-      throw new WorkerUnavailable(messageOf(error), { cause: error });
-    }
+    this.#worker = startWorker(script);
 
-    this.#worker.on("message", (reply: CompactionReply) => this.#receive(reply));
+    this.#worker.on("message", (reply: CompactionReply | null) => {
+      if (reply !== null) return this.#receive(reply);
+      this.#hasStarted = true;
+      if (this.#failure === undefined) onStart();
+    });
     this.#worker.on("error", (error) => this.#fail(messageOf(error)));
     this.#worker.on("exit", () => this.#fail("the worker has ended"));
     this.#worker.unref();
+  }
+
+  /** Whether the worker has loaded its script. Until then, nobody may wait for it. */
+  get hasStarted(): boolean {
+    return this.#hasStarted;
   }
 
   /** Runs a compaction of these tables, found under these names. */

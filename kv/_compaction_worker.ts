@@ -78,3 +78,5 @@ function replyTo(request: CompactionRequest): CompactionReply {
 parentPort?.on("message", (request: Parcel<CompactionRequest>) => {
   parentPort!.postMessage(replyTo(unwrap(request)));
 });
+// The first message says that the worker has started.
+parentPort?.postMessage(null);

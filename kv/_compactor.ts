@@ -65,6 +65,10 @@ export interface CompactorHost {
   oldestTime(): number | undefined;
 }
 
+function inputBytesOf({ inputs }: Picked): number {
+  return inputs.reduce((sum, table) => sum + table.sizeBytes, 0);
+}
+
 /** Compaction of one database. */
 export class Compactor {
   readonly #host: CompactorHost;
@@ -203,16 +207,44 @@ export class Compactor {
       this.counters.moves++;
       return;
     }
-    const inputBytes = picked.inputs.reduce((sum, table) => sum + table.sizeBytes, 0);
     this.counters.jobs++;
-    this.counters.readBytes += inputBytes;
+    this.counters.readBytes += inputBytesOf(picked);
     host.guard("a compaction", () => host.files.assertPresent());
+    const worker = this.#workerFor(picked);
+    if (worker?.hasStarted) this.#remote = this.#runRemote(worker, picked);
+    else this.#startHere(picked);
+  }
+
+  /** Returns the worker if this job is worth one, and starts it if need be. */
+  #workerFor(picked: Picked): CompactionWorker | undefined {
+    const host = this.#host;
     const wantsWorker = host.options.worker || host.isUnderLoad;
-    if (wantsWorker && !this.#remoteFailed && inputBytes >= REMOTE_BYTES) {
-      this.#remote = this.#runRemote(picked, inputBytes);
-      return;
+    if (!wantsWorker || this.#remoteFailed || inputBytesOf(picked) < REMOTE_BYTES) return undefined;
+    try {
+      return this.#worker ??= new CompactionWorker(host.files.path, () => this.#handOver());
+    } catch {
+      this.#remoteFailed = true;
+      return undefined;
     }
-    this.#startHere(picked);
+  }
+
+  /** Gives a worker that has just started the job that was begun here meanwhile. */
+  #handOver(): void {
+    const picked = this.#picked;
+    const isRunning = picked !== undefined && !this.stopped && this.#host.poison === undefined;
+    const worker = isRunning ? this.#workerFor(picked) : undefined;
+    if (worker === undefined) return this.#releaseWorker();
+
+    this.#drop();
+    for (const number of this.#created.splice(0)) this.#host.removeTable(number);
+    this.#remote = this.#runRemote(worker, picked!);
+  }
+
+  /** An idle worker that nobody asked for gives its memory back. */
+  #releaseWorker(): void {
+    if (this.#host.options.worker || this.#remote !== undefined) return;
+    this.#worker?.stop();
+    this.#worker = undefined;
   }
 
   /** Starts a compaction in this thread. */
@@ -239,13 +271,12 @@ export class Compactor {
     this.#restUntil = systemClock.monotonic() + REST_MS;
   }
 
-  async #runRemote(picked: Picked, inputBytes: number): Promise<void> {
+  async #runRemote(worker: CompactionWorker, picked: Picked): Promise<void> {
     const host = this.#host;
     let numbers: number[] = [];
     try {
-      const worker = this.#worker ??= new CompactionWorker(host.files.path);
       // Each table of the result but the last of a run holds a quarter of the usual at the least.
-      const most = Math.ceil(inputBytes / 2 ** 19) + picked.inputs.length + 8;
+      const most = Math.ceil(inputBytesOf(picked) / 2 ** 19) + picked.inputs.length + 8;
       numbers = Array.from({ length: most }, () => host.files.next++);
       const inputs = picked.inputs.map(({ number }) => {
         const { name, file } = host.files.openTable(number);
@@ -268,12 +299,7 @@ export class Compactor {
       this.#remote = undefined;
     }
     this.wake();
-
-    // A worker that nobody asked for gives its memory back.
-    if (!host.options.worker && this.#remote === undefined) {
-      this.#worker?.stop();
-      this.#worker = undefined;
-    }
+    this.#releaseWorker();
   }
 
   #install(picked: Picked, added: Table[]): void {

@@ -20,7 +20,7 @@ import { Compactor } from "./_compactor.ts";
 import type { Cursor } from "./_cursor.ts";
 import { DatabaseFiles } from "./_files.ts";
 import { Flush } from "./_flush.ts";
-import { areWorkersUseful } from "./_flush_thread.ts";
+import { areWorkersUseful, FLUSH_THREAD } from "./_flush_thread.ts";
 import { LevelCursor } from "./_level_cursor.ts";
 import { GroupCommit } from "./_group_commit.ts";
 import { LookUp } from "./_look_up.ts";
@@ -540,9 +540,8 @@ export class Engine {
     if (filled > (isInWorker ? TAKE_BACK_FROM : 1) && this.memtable.count > 0) {
       if (this.options.adaptsToLoad) this.#measureLoad();
       this.guard("a flush", () => this.#rotate());
-      if (this.#frozen && (this.options.flushWorker || this.isUnderLoad)) {
-        this.#flushInWorker(this.#frozen);
-      }
+      const wantsWorker = this.options.flushWorker || this.isUnderLoad;
+      if (this.#frozen && wantsWorker && FLUSH_THREAD.isReady()) this.#flushInWorker(this.#frozen);
       return;
     }
     if (!isInWorker) this.#paceFlush(size);

@@ -2,7 +2,6 @@
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { parcel } from "../_internal/parcel.ts";
-import { threadUrl } from "../_internal/thread_url.ts";
 import type { EncodedTable, EncodeRequest } from "./_flush_worker.ts";
 
 /** Whether a worker has a core to run on, and can load its script without a prompt or an error. */
@@ -21,9 +20,17 @@ export function areWorkersUseful(): boolean {
 /**
  * Starts a thread that runs only this script. The program's flags and `NODE_OPTIONS` would load its
  * transpiler, mocks and agents again, and Deno would ask for permission to copy the environment.
+ *
+ * The script may have to be downloaded, which can take for ever. So the worker must get no work, and
+ * keep no process alive, before its first message, which says that it has started.
  */
 export function startWorker(script: URL): Worker {
-  return new Worker(threadUrl(script), { execArgv: [], env: {} });
+  // Deno prints the failure of a static import. After this one, the worker just ends.
+  const loader = `await import(${JSON.stringify(script.href)}).catch(() => {});`;
+  const isLocal = script.protocol === "file:" || script.protocol === "data:";
+  const url = isLocal ? script : new URL(`data:text/javascript,${encodeURIComponent(loader)}`);
+
+  return new Worker(url, { execArgv: [], env: {} });
 }
 
 /** A worker that starts on first use and keeps the process alive only while it has work. */
@@ -32,16 +39,28 @@ export class FlushThread {
   #worker: Worker | undefined;
   /** Replies come in the order of the requests. */
   readonly #waiting: PromiseWithResolvers<EncodedTable[]>[] = [];
+  #hasStarted = false;
   #failure: unknown;
 
   constructor(script: URL = new URL("./_flush_worker.ts", import.meta.url)) {
     this.#script = script;
   }
 
-  /** Takes the arrays of the copy. Once the worker has failed, this rejects for good. */
+  /** Starts the worker if need be, and tells whether it takes work by now. */
+  isReady(): boolean {
+    if (this.#failure !== undefined) return false;
+    try {
+      this.#worker ??= this.#start();
+    } catch (error) {
+      this.#failure = error;
+    }
+    return this.#hasStarted;
+  }
+
+  /** Takes the arrays of the copy. It rejects until the worker is ready, and for good once that has failed. */
   async encode(request: EncodeRequest): Promise<EncodedTable[]> {
-    if (this.#failure !== undefined) throw this.#failure;
-    const worker = this.#worker ??= this.#start();
+    if (!this.isReady()) throw this.#failure ?? new Error("The thread for flushes has not started");
+    const worker = this.#worker!;
     const { arena, nodes, waiting } = request.copy;
     worker.postMessage(parcel(request), [arena.buffer, nodes.buffer, waiting.buffer]);
     worker.ref();
@@ -56,12 +75,14 @@ export class FlushThread {
       this.#failure ??= error;
       for (const { reject } of this.#waiting.splice(0)) reject(error);
     };
-    worker.on("message", (tables: EncodedTable[]) => {
-      this.#waiting.shift()?.resolve(tables);
+    worker.on("message", (tables: EncodedTable[] | null) => {
+      if (tables === null) this.#hasStarted = true;
+      else this.#waiting.shift()?.resolve(tables);
       if (this.#waiting.length === 0) worker.unref();
     });
     worker.on("error", fail);
     worker.on("exit", () => fail(new Error("The thread for flushes has ended")));
+    worker.unref();
     return worker;
   }
 }

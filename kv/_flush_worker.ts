@@ -37,3 +37,5 @@ parentPort?.on("message", (request: Parcel<EncodeRequest>) => {
   const tables = encode(unwrap(request));
   parentPort!.postMessage(tables, tables.map(({ bytes }) => bytes.buffer as ArrayBuffer));
 });
+// The first message says that the worker has started.
+parentPort?.postMessage(null);

@@ -1,6 +1,7 @@
 // Slow: it opens a store again after each of many faults.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../_internal/manual_clock.ts";
+import { until } from "../_internal/testing/until.ts";
 import { areWorkersUseful, FLUSH_THREAD, FlushThread } from "./_flush_thread.ts";
 import { Memtable } from "./_memtable.ts";
 import { Database, type DatabaseOptions, MemoryFileSystem } from "./mod.ts";
@@ -8,9 +9,11 @@ import { Database, type DatabaseOptions, MemoryFileSystem } from "./mod.ts";
 const keyOf = (i: number) => new TextEncoder().encode(`${i}`.padStart(6, "0"));
 const VALUE = new Uint8Array(100).fill(7);
 const count = (db: Database) => [...db.keys()].length;
+const workerStarted = () => until(() => FLUSH_THREAD.isReady());
 
 /** A database whose last write has begun the second memtable. */
 async function justRotated(options: DatabaseOptions = { memtableBytes: 20_000 }) {
+  if (options.compaction === "worker") await workerStarted();
   const fileSystem = new MemoryFileSystem();
   const db = await Database.open("/db", { fileSystem, ...options });
   let written = 0;
@@ -95,6 +98,7 @@ Deno.test("A worker's flush gives the same tables as one in this thread", async 
 });
 
 Deno.test("A worker flushes a memtable that a reader has put in order in part", async () => {
+  await workerStarted();
   const fileSystem = new MemoryFileSystem();
   await using db = await Database.open("/db", { fileSystem, ...IN_WORKER });
   for (let i = 0; i < 1000; i++) {
@@ -138,7 +142,8 @@ Deno.test("A flush goes on in this thread when the worker fails", async () => {
     compression: "none",
     blockBytes: 1,
   } as const;
-  await assertRejects(() => broken.encode({ plan, copy: new Memtable().copy() }), Error, "broken");
+  const encode = () => broken.encode({ plan, copy: new Memtable().copy() });
+  await until(async () => (await assertRejects(encode, Error)).message.includes("broken"));
 });
 
 Deno.test("By default, the worker flushes only under load", {
@@ -146,6 +151,7 @@ Deno.test("By default, the worker flushes only under load", {
   sanitizeOps: true,
   sanitizeResources: true,
 }, async () => {
+  await workerStarted();
   let requests = 0;
   const encode = FLUSH_THREAD.encode.bind(FLUSH_THREAD);
   using _ = replaceWorker((request) => {

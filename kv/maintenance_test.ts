@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { stub } from "@std/testing/mock";
+import { until } from "../_internal/testing/until.ts";
 import { CompactionWorker } from "./_compaction_client.ts";
 import {
   ChangesGoneError,
@@ -334,10 +335,14 @@ Deno.test(
         return jobs.at(-1);
       });
       await using db = await Database.open(path, IN_WORKER);
-      for (let i = 0; i < 4000; i++) {
-        await db.put(key(i * 7919 % 2000), bytes(`${i}`.padEnd(1000, "y")));
-      }
-      await db.compactRange();
+      // This thread compacts until the worker has started.
+      await until(async () => {
+        for (let i = 0; i < 4000; i++) {
+          await db.put(key(i * 7919 % 2000), bytes(`${i}`.padEnd(1000, "y")));
+        }
+        await db.compactRange();
+        return jobs.length > 0;
+      });
       assertEquals(keysOf(db).length, 2000);
       assert((await jobs[0]).length > 0);
       assertEquals((await db.verify()).problems, []);
@@ -370,8 +375,13 @@ Deno.test(
         });
         await using db = await Database.open(path, IN_WORKER);
         failures = 0;
-        for (let i = 0; i < 3000; i++) await db.put(key(i % 1800), bytes(`${i}`.padEnd(1000, "y")));
-        await db.compactRange();
+        await until(async () => {
+          for (let i = 0; i < 3000; i++) {
+            await db.put(key(i % 1800), bytes(`${i}`.padEnd(1000, "y")));
+          }
+          await db.compactRange();
+          return failures > 0;
+        });
         assertEquals([keysOf(db).length, failures], [1800, 1]);
         assertEquals((await db.verify()).problems, []);
       }

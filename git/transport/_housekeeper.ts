@@ -9,6 +9,8 @@ import type { Repository } from "../repository.ts";
 const MAX_LOOSE_OBJECTS = 1_000;
 /** Default of `gc.autoPackLimit`. */
 const MAX_PACKS = 50;
+/** The thread's script may have to be downloaded, and all other repositories wait for this one. */
+const START_TIMEOUT_MS = 60_000;
 
 export interface HousekeeperOptions {
   /** The longest that a push can take: what an older one has received is a leftover. */
@@ -142,7 +144,10 @@ async function packInThread(
   const worker = new Worker(new URL("./_housekeeper_worker.ts", import.meta.url), {
     type: "module",
   });
-  worker.onmessage = ({ data }) => resolve(data);
+  const starting = systemClock.after(START_TIMEOUT_MS, () => {
+    reject(new Error("Cannot pack a repository: the thread for that has not started"));
+  });
+  worker.onmessage = ({ data }) => data === null ? starting.cancel() : resolve(data);
   worker.onerror = (event) => {
     event.preventDefault();
     reject(new Error(event.message));
@@ -153,6 +158,7 @@ async function packInThread(
     return await promise;
   } finally {
     signal?.removeEventListener("abort", reject);
+    starting.cancel();
     worker.terminate();
   }
 }

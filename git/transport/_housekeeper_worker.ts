@@ -7,3 +7,5 @@ const thread = self as unknown as Pick<Worker, "onmessage" | "postMessage">;
 thread.onmessage = ({ data: { gitDirectory, expiry } }: MessageEvent<PackRequest>) => {
   thread.postMessage(packRepository(gitDirectory, expiry));
 };
+// The first message says that the thread has started.
+thread.postMessage(null);
