@@ -11,7 +11,8 @@ import type {
   SetOptions,
 } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
-import { type Flight, Singleflight } from "./singleflight.ts";
+import type { Flight } from "./singleflight.ts";
+import { Flights, PATIENCE_MS } from "./_flights.ts";
 import { LruPolicy } from "./_lru_policy.ts";
 import type { SlotList } from "./_slot_list.ts";
 import { TimerWheel } from "./_timer_wheel.ts";
@@ -60,7 +61,7 @@ export class CacheEngine<K, V> {
   /** How long after its time an entry is kept for `getOrLoad()`. */
   readonly #staleMs: number;
   readonly #index = new Map<K, number>();
-  readonly #flights = new Singleflight<K, V>();
+  readonly #flights: Flights<K, V>;
   readonly #free: number[] = [];
   readonly #events: [key: K, value: V, reason: EvictionReason][] | undefined;
   #keys: (K | undefined)[] = [undefined];
@@ -76,6 +77,7 @@ export class CacheEngine<K, V> {
   #loads = 0;
   #loadErrors = 0;
   #loadTimeMs = 0;
+  #longestLoadMs = 0;
   #evictions = 0;
   #expirations = 0;
 
@@ -98,6 +100,7 @@ export class CacheEngine<K, V> {
     this.#maxEntries = maxEntries ?? MAX_ENTRIES;
     this.#maxBytes = maxBytes ?? Infinity;
     this.#now = options.now ?? (isWorkerdStarting() ? sinceFirstUse() : callerClock.monotonic);
+    this.#flights = new Flights(this.#now);
     this.#events = options.onEvict === undefined ? undefined : [];
     this.#staleMs = Math.max(options.staleWhileRevalidateMs ?? 0, options.staleIfErrorMs ?? 0);
     if (maxBytes !== undefined || options.sizeOf !== undefined) this.#sizes = new Float64Array(0);
@@ -212,7 +215,7 @@ export class CacheEngine<K, V> {
     for (let index = 0; index < slots.length; index++) {
       const key = keys[index]!;
       const slot = slots[index]!;
-      if (this.#index.get(key) !== slot || !this.#isFresh(slot)) continue;
+      if (this.#index.get(key) !== slot || !this.#isServable(slot)) continue;
       yield [key, this.#values[slot] as V];
     }
   }
@@ -241,6 +244,11 @@ export class CacheEngine<K, V> {
     if (this.#wheel === undefined) return true;
     const deadlineMs = this.#wheel.deadline(slot);
     return deadlineMs === Infinity || this.#now() < deadlineMs - this.#staleMs;
+  }
+
+  /** Whether the entry is fresh, or stale so that `getOrLoad()` may still return it. */
+  #isServable(slot: number): boolean {
+    return this.#wheel === undefined || this.#now() < this.#wheel.deadline(slot);
   }
 
   #weight(slot: number): number {
@@ -403,33 +411,41 @@ export class CacheEngine<K, V> {
   #loadMissing(key: K, loader: Loader<K, V>, options: LoadOptions): Promise<V> {
     this.#misses++;
     this.#policy.miss?.(key);
-    return this.#load(key, loader, options, options.signal);
+    return this.#flights.run(key, this.#loadOf(key, loader, options), options.signal);
   }
 
   /** Returns `current`, and loads in the background; a failure leaves the entry as it is and is counted. */
   #refresh(key: K, current: V, loader: Loader<K, V>, options: LoadOptions): V | Promise<V> {
     // On workerd, only joining a load reveals that it has ended with its request.
-    if (this.#flights.has(key) && !isWorkerd()) return current;
+    if (this.#flights.isJoinable(key) && !isWorkerd()) return current;
 
     const mustWait = isWorkerd() && options.waitUntil === undefined;
-    const signal = mustWait ? options.signal : undefined;
-    const loading = this.#load(key, loader, options, signal).catch(() => {});
+    const load = this.#loadOf(key, loader, options);
+    const started = isWorkerd()
+      ? this.#flights.run(key, load, mustWait ? options.signal : undefined)
+      : this.#flights.runInBackground(key, load, this.#reloadPatienceMs());
+    const loading = started.catch(() => {});
     options.waitUntil?.(loading);
     return mustWait ? loading.then(() => current) : current;
   }
 
-  #load(
-    key: K,
-    loader: Loader<K, V>,
-    options: LoadOptions,
-    signal: AbortSignal | undefined,
-  ): Promise<V> {
-    return this.#flights.run(key, async (flight: Flight) => {
+  /** A reload counts as stalled once it has outlasted the time for reloads, unless loads are known to be that slow. */
+  #reloadPatienceMs(): number {
+    const { refreshAheadMs = 0, staleWhileRevalidateMs = 0 } = this.#options;
+    const windowMs = Math.min(refreshAheadMs + staleWhileRevalidateMs, PATIENCE_MS);
+    return Math.max(windowMs, 2 * this.#longestLoadMs);
+  }
+
+  #loadOf(key: K, loader: Loader<K, V>, options: LoadOptions): (flight: Flight) => Promise<V> {
+    return async (flight) => {
       const startMs = this.#now();
       try {
         const slot = this.#index.get(key);
         const previous = slot === undefined ? undefined : this.#values[slot];
         const value = await loader(key, flight.signal, previous);
+        if (!flight.forgotten) {
+          this.#longestLoadMs = Math.max(this.#longestLoadMs, this.#now() - startMs);
+        }
         const isStored = !flight.forgotten && this.#store(key, value, options);
         this.#notify();
         if (!isStored) this.#giveUp(key, value, flight.forgotten ? "deleted" : "capacity");
@@ -441,7 +457,7 @@ export class CacheEngine<K, V> {
         this.#loads++;
         this.#loadTimeMs += this.#now() - startMs;
       }
-    }, signal);
+    };
   }
 }
 

@@ -97,7 +97,7 @@ export interface LoadOptions extends SetOptions {
 
 /**
  * Loads the value of a key that is not in the cache. The signal aborts when nobody waits for the
- * value any more. `previous` is the expired value, if the cache still has it, for example for a
+ * value any more, or when a background reload has stalled and another takes its place. `previous` is the expired value, if the cache still has it, for example for a
  * conditional request.
  */
 export type Loader<K, V> = (key: K, signal: AbortSignal, previous?: V) => V | Promise<V>;
@@ -132,11 +132,14 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
   getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions): Promise<V>;
   /** Drops what has expired and returns how many entries that were. Reads and writes do it too, a bit at a time. */
   sweep(): number;
-  /** The fresh keys, from the entry that the policy would keep longest to its next victim. */
+  /**
+   * The keys, from the entry that the policy would keep longest to its next victim. They include those
+   * of stale entries that `getOrLoad()` may still return, but not those of first loads in progress.
+   */
   keys(): IterableIterator<K>;
-  /** The fresh values, in the order of {@linkcode Cache.keys}. */
+  /** The values, in the order of {@linkcode Cache.keys}. */
   values(): IterableIterator<V>;
-  /** The fresh entries, in the order of {@linkcode Cache.keys}. */
+  /** The entries, in the order of {@linkcode Cache.keys}. */
   entries(): IterableIterator<[key: K, value: V]>;
   /** The counters so far, as a copy. */
   stats(): CacheStats;

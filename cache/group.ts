@@ -3,7 +3,8 @@ import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts
 import { callerClock } from "../_internal/time.ts";
 import { LruCache } from "./lru.ts";
 import { PeerError } from "./peer_error.ts";
-import { Singleflight } from "./singleflight.ts";
+import type { Flight } from "./singleflight.ts";
+import { Flights, PATIENCE_MS } from "./_flights.ts";
 import { CACHE_POLICY } from "./_options.ts";
 
 /** The most bytes a key may have as UTF-8. */
@@ -53,6 +54,14 @@ export interface GroupOptions {
    * @default {10000}
    */
   hotTtlMs?: number;
+  /**
+   * Whether a load that fails at the key's owner is repeated by the peer that asked, whose caller then
+   * gets the loader's own error. With `false` the caller gets a `PeerError` with the code `load`, and a
+   * failing origin sees one request instead of one for each peer.
+   *
+   * @default {true}
+   */
+  repeatFailedLoads?: boolean;
 }
 
 /** A value from a peer, with the metadata needed to cache it. */
@@ -69,6 +78,8 @@ export interface PeerValue {
 export interface PeerDirectory {
   /** Returns the peer that owns the key, `undefined` where it is this process or the peer is down. */
   pick(key: string): Peer | undefined;
+  /** Returns the peer that owns the key even if it is down, `undefined` where it is this process. */
+  ownerOf?(key: string): Peer | undefined;
   /** All other peers that may hold copies. */
   others(): Iterable<Peer>;
 }
@@ -120,6 +131,7 @@ const RULES: OptionRules<GroupOptions> = {
   load: "function",
   hotQps: numeric("nonNegative"),
   hotTtlMs: "nonNegative",
+  repeatFailedLoads: "boolean",
 };
 
 const encoder = new TextEncoder();
@@ -152,8 +164,8 @@ export class Group {
   readonly #main: LruCache<string, Entry>;
   readonly #hot: LruCache<string, Entry>;
   readonly #rates = new LruCache<string, Rate>({ maxEntries: RATED_KEYS });
-  readonly #flights = new Singleflight<string, Uint8Array<ArrayBuffer>>();
-  readonly #ownFlights = new Singleflight<string, Entry>();
+  readonly #flights = new Flights<string, Uint8Array<ArrayBuffer>>();
+  readonly #ownFlights = new Flights<string, Entry>();
   #peers: PeerDirectory | undefined;
   #gets = 0;
   #hits = 0;
@@ -173,7 +185,8 @@ export class Group {
     if (options.name === "") throw new RangeError("A group's name must not be empty");
     this.name = options.name;
     const { hotQps = DEFAULT_HOT_QPS, hotTtlMs = DEFAULT_HOT_TTL_MS } = options;
-    this.#options = { ...options, hotQps, hotTtlMs };
+    const { repeatFailedLoads = true } = options;
+    this.#options = { ...options, hotQps, hotTtlMs, repeatFailedLoads };
     const sizeOf = (entry: Entry, key: string) => entry.value.length + key.length;
     const hotBytes = options.maxBytes * HOT_SHARE;
     this.#main = new LruCache({ maxBytes: options.maxBytes - hotBytes, sizeOf });
@@ -191,7 +204,7 @@ export class Group {
    * @param signal Ends this caller's wait; a load goes on as long as somebody waits for it.
    * @returns The bytes. They are shared: don't change them.
    * @throws {PeerError} With code `limit` if the key is longer than {@linkcode MAX_KEY_BYTES}.
-   * Anything else is what the loader threw.
+   * With code `load`, see `repeatFailedLoads`. Anything else is what the loader threw.
    */
   async get(key: string, signal?: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
     checkKey(key);
@@ -214,6 +227,7 @@ export class Group {
           return answer.value;
         } catch (error) {
           if (flight.signal.aborted) throw error;
+          if (!this.#options.repeatFailedLoads && isFailedLoad(error)) throw error;
           this.#peerErrors++;
           const loaded = await this.#load(key, flight.signal);
           if (!flight.forgotten) this.#keepCopy(key, loaded);
@@ -246,9 +260,18 @@ export class Group {
    * @throws {AggregateError} If peers could not be told; each copy then ends with its time.
    */
   async remove(key: string): Promise<void> {
+    const directory = this.#peers;
+    const owner = directory?.ownerOf?.(key) ?? directory?.pick(key);
+    const others = [...directory?.others() ?? []].filter((peer) => peer !== owner);
+    const removeAt = (peers: Peer[]) =>
+      Promise.allSettled(peers.map((peer) => peer.remove(this.name, key)));
+
+    // The owner comes first, or a peer could copy the old value again right after dropping it.
     this.removeLocally(key);
-    const peers = [...(this.#peers?.others() ?? [])];
-    const results = await Promise.allSettled(peers.map((peer) => peer.remove(this.name, key)));
+    const results = owner === undefined ? [] : await removeAt([owner]);
+    if (owner !== undefined) this.removeLocally(key);
+    results.push(...await removeAt(others));
+
     const errors = results.flatMap((result) => result.status === "rejected" ? [result.reason] : []);
     if (errors.length > 0) {
       throw new AggregateError(errors, `Cannot remove a key at ${errors.length} of its peers`);
@@ -288,11 +311,15 @@ export class Group {
 
   /** Loads as the owner: kept in the main cache, shared by local callers and peers. */
   #loadOwned(key: string, signal: AbortSignal | undefined): Promise<Entry> {
-    return this.#ownFlights.run(key, async (flight) => {
+    const load = async (flight: Flight) => {
       const entry = await this.#load(key, flight.signal);
       if (!flight.forgotten) this.#main.set(key, entry);
       return entry;
-    }, signal);
+    };
+    // Without a signal, nothing tells whether the peer that asked is still there.
+    return signal === undefined
+      ? this.#ownFlights.runInBackground(key, load, PATIENCE_MS)
+      : this.#ownFlights.run(key, load, signal);
   }
 
   async #load(key: string, signal: AbortSignal): Promise<Entry> {
@@ -324,6 +351,11 @@ export class Group {
     rate.atMs = nowMs;
     return rate.sum / (RATE_WINDOW_MS / 1_000);
   }
+}
+
+/** Whether the owner's loader has failed. Another status is that of a proxy, or of a peer without the group. */
+function isFailedLoad(error: unknown): boolean {
+  return error instanceof PeerError && error.code === "load" && (error.status ?? 500) === 500;
 }
 
 function checkKey(key: string): void {

@@ -304,3 +304,33 @@ Deno.test("`Group.get()` refuses a loaded value that is not bytes", async () => 
     await assertRejects(() => group.get("key"), TypeError, "must return a Uint8Array");
   }
 });
+
+Deno.test("`Group.get()` asks the owner for keys that a URL's path would change", async () => {
+  const keys = ["", ".", "..", "%2e", "$.", "\ud800", "\udc00$d800/.", "\ufffd"];
+  const load: GroupLoader = (key) => Promise.resolve(encoder.encode(JSON.stringify(key)));
+  const { groups } = new Cluster(3, { load });
+  for (const key of keys) {
+    for (const group of groups) assertEquals(JSON.parse(await text(group, key)), key);
+    await groups[0]!.remove(key);
+  }
+  assertEquals(groups.reduce((sum, group) => sum + group.stats().localLoads, 0), keys.length);
+});
+
+Deno.test("`Group` repeats a load that has failed at the owner, unless it is told not to", async () => {
+  const cases = [[{}, 500, "here"], [{ repeatFailedLoads: false }, 502, "here"]] as const;
+  const groupWith = (options: object, status: number) => {
+    const load = () => Promise.resolve(encoder.encode("here"));
+    const group = new Group({ name: "g", maxBytes: 100, load, ...options });
+    const fetch = () => Promise.resolve(new Response("no such row", { status }));
+    const pool = new PeerPool({ self: "http://self.test", peers: ["http://peer.test"], fetch });
+    group.connect({ pick: () => [...pool.others()][0], others: () => [] });
+    return group;
+  };
+  for (const [options, status, expected] of cases) {
+    assertEquals(await text(groupWith(options, status), "a"), expected);
+  }
+
+  const group = groupWith({ repeatFailedLoads: false }, 500);
+  const error = await assertRejects(() => group.get("a"), PeerError, "no such row");
+  assertEquals([error.code, group.stats().localLoads], ["load", 0]);
+});

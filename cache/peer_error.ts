@@ -27,10 +27,13 @@ export class PeerError extends Error {
   override readonly name = "PeerError";
   /** The kind of failure. */
   readonly code: PeerErrorCode;
+  /** The status of the peer's response, with the code `load`. It is 500 if the loader has failed. */
+  declare readonly status?: number;
 
   /** Makes an error; `options.cause` holds what it came from, if anything. */
-  constructor(code: PeerErrorCode, message: string, options?: ErrorOptions) {
+  constructor(code: PeerErrorCode, message: string, options?: ErrorOptions & { status?: number }) {
     super(message, options);
     this.code = code;
+    if (options?.status !== undefined) this.status = options.status;
   }
 }

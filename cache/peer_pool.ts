@@ -27,6 +27,7 @@ import type { Group, Peer, PeerDirectory, PeerValue } from "./group.ts";
 import { HashRing, type HashRingOptions } from "./hash_ring.ts";
 import { PeerError } from "./peer_error.ts";
 import { decodeGetResponse, encodeGetResponse } from "./_peer_message.ts";
+import { decodePeerPath, encodePeerPath } from "./_peer_path.ts";
 import { RING_RULES } from "./_options.ts";
 
 const BASE_PATH = "/_groundwork/";
@@ -136,7 +137,7 @@ class HttpPeer implements Peer {
     return inClientSpan(`cache ${method} ${group}`, attributes, async (span) => {
       using timeout = timeoutSignal(this.#options.timeoutMs);
       const request = new Request(
-        `${this.url}${BASE_PATH}${encodeURIComponent(group)}/${encodeURIComponent(key)}`,
+        `${this.url}${BASE_PATH}${encodePeerPath(group, key)}`,
         {
           method,
           headers: this.#headers(span),
@@ -183,7 +184,8 @@ class HttpPeer implements Peer {
       this.#failed();
       throw new PeerError("unauthorized", `The peer ${this.url} refuses the secret`);
     }
-    throw new PeerError("load", `The peer ${this.url} cannot load a value: ${text.slice(0, 200)}`);
+    const message = `The peer ${this.url} cannot load a value: ${text.slice(0, 200)}`;
+    throw new PeerError("load", message, { status: response.status });
   }
 
   async #readBody(response: Response): Promise<Uint8Array<ArrayBuffer>> {
@@ -296,6 +298,10 @@ export class PeerPool implements PeerDirectory {
     return peer?.healthy ? peer : undefined;
   }
 
+  ownerOf(key: string): Peer | undefined {
+    return this.#peers.get(this.#ring.get(key)!);
+  }
+
   others(): Iterable<Peer> {
     return this.#peers.values();
   }
@@ -317,16 +323,9 @@ export class PeerPool implements PeerDirectory {
     if (this.#secret && !isSameSecret(authorization, `Bearer ${this.#secret}`)) {
       return new Response("Unauthorized\n", { status: 401 });
     }
-    const [groupText = "", keyText, ...rest] = pathname.slice(BASE_PATH.length).split("/");
-    let name: string;
-    let key: string;
-    try {
-      if (keyText === undefined || rest.length > 0) throw new URIError("not two segments");
-      name = decodeURIComponent(groupText);
-      key = decodeURIComponent(keyText);
-    } catch {
-      return new Response("Bad path\n", { status: 400 });
-    }
+    const asked = decodePeerPath(pathname.slice(BASE_PATH.length));
+    if (asked === undefined) return new Response("Bad path\n", { status: 400 });
+    const { name, key } = asked;
     const group = this.#groups.get(name);
     if (group === undefined) return new Response("No such group\n", { status: 404 });
     // A span that is active already is that of the application's `trace()` middleware.

@@ -1,6 +1,8 @@
 import { findJsonLoss, stringifyWhole } from "../_internal/json_loss.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
+import { sharedLeases } from "./_leases.ts";
+import { RedisLeases } from "./_redis_leases.ts";
 import type { CacheStore } from "./tiered_cache.ts";
 
 /** The part of a `RedisClient` or a `RedisCluster` that {@linkcode redisStore} uses. */
@@ -26,7 +28,8 @@ export interface RedisStoreOptions {
 const NO_EXPIRY = -1;
 
 /**
- * Makes the second tier of a `TieredCache` that keeps its values in Redis, as JSON.
+ * Makes the second tier of a `TieredCache` that keeps its values in Redis, as JSON. While a value is being
+ * loaded, a key that starts with `groundwork-lease:` holds a lease, which any write or removal revokes.
  *
  * @example
  * ```ts
@@ -70,7 +73,15 @@ export function redisStore<K extends string | number, V>(
     if (typeof key === "string" || typeof key === "number") return prefix + key;
     throw new TypeError(`Cannot use redisStore(): a key must be a string or a number`);
   };
-  return {
+  /** The arguments of `SET` after the key; none for a value that is not kept. */
+  const contentOf = (value: V, ttlMs = Infinity): (string | number)[] => {
+    const text = textOf(value);
+    if (text === undefined || ttlMs === 0) return [];
+    return ttlMs === Infinity ? [text] : [text, "PX", Math.ceil(ttlMs)];
+  };
+  const leases = new RedisLeases(client);
+
+  const store: CacheStore<K, V> = {
     async get(key) {
       const text = await client.command("GET", nameOf(key));
       return text === null ? undefined : JSON.parse(String(text), reviver);
@@ -80,12 +91,27 @@ export function redisStore<K extends string | number, V>(
       return reply === NO_EXPIRY ? Infinity : Math.max(0, reply);
     },
     has: async (key) => await client.command("EXISTS", nameOf(key)) === 1,
-    set(key, value, ttlMs = Infinity) {
-      const text = textOf(value);
-      if (text === undefined || ttlMs === 0) return client.command("DEL", nameOf(key));
-      const expiry = ttlMs === Infinity ? [] : ["PX", Math.ceil(ttlMs)];
-      return client.command("SET", nameOf(key), text, ...expiry);
+    set(key, value, ttlMs) {
+      const name = nameOf(key);
+      const content = contentOf(value, ttlMs);
+      if (content.length === 0) return leases.revoke(name, name);
+
+      // The value stops a load too, but it may expire before that load ends.
+      const sent = [client.command("SET", name, ...content), leases.revoke(name)];
+      // Neither command may still be on its way when the caller hears of a failure.
+      return Promise.allSettled(sent).then(() => Promise.all(sent)).then(([reply]) => reply);
     },
-    delete: (key) => client.command("DEL", nameOf(key)),
+    delete: (key) => leases.revoke(nameOf(key), nameOf(key)),
   };
+
+  sharedLeases.set(store, async (key: K) => {
+    const name = nameOf(key);
+    const token = await leases.take(name);
+    if (token === undefined) return undefined;
+    return {
+      fill: (value, ttlMs) => leases.fill(name, token, contentOf(value as V, ttlMs)),
+      release: () => leases.fill(name, token, []).then(() => {}, () => {}),
+    };
+  });
+  return store;
 }

@@ -1,4 +1,4 @@
-import { type RequestWork, watchRequestWork } from "../_internal/sync/request_work.ts";
+import { Flights } from "./_flights.ts";
 
 /** The state of a load in progress. */
 export interface Flight {
@@ -8,27 +8,14 @@ export interface Flight {
   readonly forgotten: boolean;
 }
 
-class PendingFlight<V> implements Flight {
-  readonly #controller = new AbortController();
-  forgotten = false;
-  waiters = 0;
-  result!: Promise<V>;
-  work: RequestWork | undefined;
-
-  get signal(): AbortSignal {
-    return this.#controller.signal;
-  }
-
-  abandon(reason: unknown): void {
-    this.#controller.abort(reason);
-  }
-}
-
 /**
  * Makes callers that ask for the same key at the same time share one call.
  *
  * A caller that aborts stops waiting, and the call goes on for the others; when the last one has
  * given up, the call's own signal aborts. Nothing is kept once a call has ended.
+ *
+ * A call that still runs a minute after a caller gave up on it may have stalled. It is forgotten, and
+ * the next caller starts another, which gets twice the time.
  *
  * After Go's `golang.org/x/sync/singleflight`.
  *
@@ -44,7 +31,7 @@ class PendingFlight<V> implements Flight {
  * ```
  */
 export class Singleflight<K, V> {
-  #flights = new Map<K, PendingFlight<V>>();
+  readonly #flights = new Flights<K, V>();
 
   /** The number of keys that are being loaded. */
   get size(): number {
@@ -65,14 +52,7 @@ export class Singleflight<K, V> {
    * @returns The call's result; rejects with its error.
    */
   run(key: K, load: (flight: Flight) => V | Promise<V>, signal?: AbortSignal): Promise<V> {
-    if (signal?.aborted) return Promise.reject(signal.reason);
-    const running = this.#flights.get(key);
-    if (running?.work !== undefined) return this.#joinRequest(key, running, load, signal);
-
-    const flight = running ?? this.#start(key, load);
-    flight.waiters++;
-    if (signal === undefined) return flight.result;
-    return this.#wait(key, flight, signal);
+    return this.#flights.run(key, load, signal);
   }
 
   /**
@@ -81,62 +61,11 @@ export class Singleflight<K, V> {
    * @returns Whether one was under way.
    */
   forget(key: K): boolean {
-    const flight = this.#flights.get(key);
-    if (flight === undefined) return false;
-    flight.forgotten = true;
-    return this.#flights.delete(key);
+    return this.#flights.forget(key);
   }
 
   /** Does for every key what {@linkcode Singleflight.forget} does for one. */
   forgetAll(): void {
-    for (const flight of this.#flights.values()) flight.forgotten = true;
-    this.#flights.clear();
-  }
-
-  #start(key: K, load: (flight: Flight) => V | Promise<V>): PendingFlight<V> {
-    const flight = new PendingFlight<V>();
-    this.#flights.set(key, flight);
-    flight.result = (async () => {
-      try {
-        return await load(flight);
-      } finally {
-        if (this.#flights.get(key) === flight) this.#flights.delete(key);
-      }
-    })();
-    // Where all callers have aborted nobody is left to see a failure.
-    flight.result.catch(() => {});
-    flight.work = watchRequestWork(flight.result);
-    return flight;
-  }
-
-  /** Waits for a call that may end with another request of workerd, and repeats it if it does. */
-  async #joinRequest(
-    key: K,
-    flight: PendingFlight<V>,
-    load: (flight: Flight) => V | Promise<V>,
-    signal: AbortSignal | undefined,
-  ): Promise<V> {
-    flight.waiters++;
-    if (await flight.work!.settles(signal)) return flight.result;
-
-    // The call's signal stays as it is: it belongs to the other request.
-    flight.waiters--;
-    const isOver = flight.waiters === 0 || !signal?.aborted;
-    if (isOver && this.#flights.get(key) === flight) this.forget(key);
-    return this.run(key, load, signal);
-  }
-
-  #wait(key: K, flight: PendingFlight<V>, signal: AbortSignal): Promise<V> {
-    const { promise, resolve, reject } = Promise.withResolvers<V>();
-    const onAbort = () => {
-      reject(signal.reason);
-      if (--flight.waiters > 0) return;
-      if (this.#flights.get(key) === flight) this.#flights.delete(key);
-      flight.forgotten = true;
-      flight.abandon(signal.reason);
-    };
-    signal.addEventListener("abort", onAbort, { once: true });
-    flight.result.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-    return promise;
+    this.#flights.forgetAll();
   }
 }

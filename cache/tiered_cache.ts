@@ -3,12 +3,15 @@ import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import { redisStore, type RedisStoreClient } from "./redis_store.ts";
-import { type Flight, Singleflight } from "./singleflight.ts";
 import { type CacheDatabase, databaseStore } from "./_database_store.ts";
 import { Deadlines } from "./_deadlines.ts";
+import { Flights } from "./_flights.ts";
+import { type Lease, type LocalLeases, localLeasesOf, sharedLeases } from "./_leases.ts";
 import { ENTRY_RULES } from "./_options.ts";
 
 const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };
+/** How long later calls of `get()` share a read of the store, which may have stalled. */
+const READ_PATIENCE_MS = 1_000;
 
 /** The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return promises. */
 export interface CacheStore<K, V> {
@@ -66,6 +69,9 @@ function storeOf<K, V>(
  * A cache in the process in front of a slower store that processes share. Errors of the store reach the caller.
  * Another process's write is seen once the local copy expires, so give the local cache a `ttlMs`.
  *
+ * A load never undoes a later `set()` or `delete()` of a cache on the same Redis or `kv` database. With any
+ * other store, it can still undo another process's `delete()`, or a write just as the load ends.
+ *
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
@@ -82,9 +88,9 @@ export class TieredCache<K, V> {
   readonly #store: CacheStore<K, V>;
   readonly #deadlines: Deadlines<K>;
   /** Tells a load that its key was written meanwhile. */
-  readonly #flights = new Singleflight<K, V>();
-  /** The same for the reads of `get()`, which must not stand in for a load. */
-  readonly #reads = new Singleflight<K, V | undefined>();
+  readonly #leases: LocalLeases;
+  /** The reads of `get()`, which must not stand in for a load. */
+  readonly #reads = new Flights<K, V | undefined>();
 
   /**
    * Puts a cache in front of a store. A Redis client stands for its `redisStore()`. A `kv` database
@@ -105,6 +111,7 @@ export class TieredCache<K, V> {
     this.#local = local;
     this.#deadlines = new Deadlines(local);
     this.#store = storeOf(store, local, prefix);
+    this.#leases = localLeasesOf(store, prefix ?? "");
   }
 
   /** The name by which `session()` of `web` knows to refuse it. */
@@ -118,11 +125,12 @@ export class TieredCache<K, V> {
     const copy = this.#local.get(key);
     if (copy !== undefined) return copy;
 
-    return await this.#reads.run(key, async (flight) => {
-      const stored = await this.#read(key, flight);
-      if (stored !== undefined && !flight.forgotten) this.#local.set(key, stored);
+    return await this.#reads.runInBackground(key, async (flight) => {
+      using lease = this.#leases.take(key);
+      const stored = await this.#read(key, lease);
+      if (stored !== undefined && lease.isHeld && !flight.forgotten) this.#local.set(key, stored);
       return stored;
-    });
+    }, READ_PATIENCE_MS);
   }
 
   /**
@@ -131,15 +139,18 @@ export class TieredCache<K, V> {
    */
   getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = {}): Promise<V> {
     const { ttlMs, ...local } = checkOptions("getOrLoad()", options, RULES);
-    const load: Loader<K, V> = (_, signal, previous) =>
-      this.#flights.run(key, async (flight) => {
-        const stored = await this.#read(key, flight, ttlMs);
-        if (stored !== undefined) return stored;
+    const load: Loader<K, V> = async (_, signal, previous) => {
+      using lease = this.#leases.take(key);
+      signal.addEventListener("abort", () => lease[Symbol.dispose]());
 
-        const value = await loader(key, signal, previous);
-        if (!flight.forgotten) await this.#put(key, value, ttlMs);
-        return value;
-      }, signal);
+      const stored = await this.#read(key, lease, ttlMs);
+      const value = stored !== undefined
+        ? stored
+        : await this.#load(key, () => loader(key, signal, previous), lease, ttlMs);
+      // This makes the local cache keep nothing of a load that was overtaken.
+      if (!lease.isHeld && !signal.aborted) this.#local.delete(key);
+      return value;
+    };
 
     this.#deadlines.enforce(key);
     return this.#local.getOrLoad(key, load, local);
@@ -156,17 +167,45 @@ export class TieredCache<K, V> {
     return this.#write(key, () => this.#store.delete(key));
   }
 
+  /** Loads a value, and stores it unless the key was written meanwhile: then the lease is lost. */
+  async #load(key: K, load: () => V | Promise<V>, lease: Lease, ttlMs?: number): Promise<V> {
+    const shared = await sharedLeases.get(this.#store)?.(key as never);
+    try {
+      const value = await load();
+      if (!lease.isHeld) {
+        void shared?.release();
+        return value;
+      }
+
+      const sinceMs = callerClock.now();
+      const isStored = await (shared?.fill(value, ttlMs) ?? this.#fill(key, value, lease, ttlMs));
+      if (!isStored) lease[Symbol.dispose]();
+      else if (lease.isHeld) this.#deadlines.set(key, sinceMs, ttlMs);
+      return value;
+    } catch (error) {
+      void shared?.release();
+      throw error;
+    }
+  }
+
+  /** Stores a loaded value in a store without leases of its own, and tells whether it did. */
+  async #fill(key: K, value: V, lease: Lease, ttlMs: number | undefined): Promise<boolean> {
+    if (await this.#isValue(key, await this.#store.get(key)) || !lease.isHeld) return false;
+    await this.#store.set(key, value, ttlMs);
+    return true;
+  }
+
   /** Reads a value from the store, and notes when a local copy of it must end. */
-  async #read(key: K, flight: Flight, ttlMs?: number): Promise<V | undefined> {
+  async #read(key: K, lease: Lease, ttlMs?: number): Promise<V | undefined> {
     const askedMs = callerClock.now();
     const [stored, remainingMs] = await Promise.all([
       this.#store.get(key),
       this.#store.remainingMs?.(key),
     ]);
-    if (stored === null ? !await this.#holdsNull(key) : stored === undefined) return undefined;
+    if (!await this.#isValue(key, stored)) return undefined;
 
     const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
-    if (isNews && !flight.forgotten) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
+    if (isNews && lease.isHeld) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
     return stored;
   }
 
@@ -176,17 +215,17 @@ export class TieredCache<K, V> {
   }
 
   /** Most clients return `null` for a missing key, so it is a value only where the store says so. */
-  async #holdsNull(key: K): Promise<boolean> {
-    return await this.#store.has?.(key) === true;
+  async #isValue(key: K, stored: V | undefined): Promise<boolean> {
+    return stored === null ? await this.#store.has?.(key) === true : stored !== undefined;
   }
 
   /** Loads that began before the write ended store nothing afterwards. */
   async #write(key: K, write: () => unknown): Promise<void> {
-    this.#flights.forget(key);
+    this.#leases.revoke(key);
     try {
       await write();
     } finally {
-      this.#flights.forget(key);
+      this.#leases.revoke(key);
       this.#reads.forget(key);
       this.#local.delete(key);
     }
