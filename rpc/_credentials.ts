@@ -3,7 +3,11 @@
 /** Returns an address for messages: without a user, a password or a query, which may hold a token. */
 export function withoutSecrets(address: string): string {
   if (address.startsWith("unix:")) return address;
-  return address.replace(/[?#][^@]*$/, "").replace(/^([a-z]+:\/\/)?.*@/is, "$1");
+
+  // An address may fail to parse just because its password has a `/`.
+  const isUrl = address.includes("://") && URL.canParse(address);
+  const user = isUrl ? /^([a-z]+:\/\/)[^/?#]*@/i : /^([a-z]+:\/\/)?.*@/is;
+  return address.replace(user, "$1").replace(/[?#].*/s, "");
 }
 
 /**

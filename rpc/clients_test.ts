@@ -160,6 +160,8 @@ Deno.test("No client has the password of its URL in an error", async () => {
       RpcClient.connect(`${scheme}://${place}`)
     ),
     () => RpcClient.connect(`tcp://${place}`, { headers: {} }),
+    () => RpcClient.connect(`http://${place}/?user=a@b&token=secret`),
+    () => RpcClient.connect(`tcp://${place.replace("@", "/more@")}`),
     async () => {
       await using client = await rpc.BalancedClient.connect([`http://${place}/`], { retries: 0 });
       await client.call("Values.echo");
