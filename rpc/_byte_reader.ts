@@ -123,3 +123,24 @@ export class ByteReader {
     return this.buf.slice(start, this.pos) as Uint8Array<ArrayBuffer>;
   }
 }
+
+/** Reads bytes as a `bigint`, the highest first; `undefined` if the runtime has no `bigint` of that size. */
+export function magnitudeOf(bytes: Uint8Array): bigint | undefined {
+  const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  try {
+    return BigInt(`0x${hex || "0"}`);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Reads the JSON of a string with a lone surrogate; `undefined` for any other text. */
+export function illFormedString(json: string): string | undefined {
+  if (!json.startsWith('"')) return undefined;
+  try {
+    const text: string = JSON.parse(json);
+    return text.isWellFormed() ? undefined : text;
+  } catch {
+    return undefined;
+  }
+}

@@ -4,9 +4,9 @@ import { PEM_TEXTS } from "../_internal/net/server_tls.ts";
 import { either } from "../_internal/options.ts";
 import { connectWebSocket } from "../web/websocket/mod.ts";
 import type { RpcStream } from "./_channel.ts";
-import { withoutSecrets } from "./_credentials.ts";
 import { leaveHttp } from "./_http_stream.ts";
 import { BASE_CLIENT_RULES } from "./_options.ts";
+import { withoutSecrets } from "./http/credentials.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";
 

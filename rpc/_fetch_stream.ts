@@ -7,7 +7,7 @@
  */
 import { FIELD } from "./_call_frame.ts";
 import type { RpcStream } from "./_channel.ts";
-import { takeCredentials } from "./_credentials.ts";
+import { takeCredentials } from "./http/credentials.ts";
 
 const OPEN = "open";
 const ID_BYTES = 36;

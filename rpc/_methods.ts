@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import { checkSchema, type StandardSchema } from "../_internal/standard_schema.ts";
-import { refusalOf } from "./_issues.ts";
+import { refusalOf } from "./core/issues.ts";
 import { RpcError } from "./rpc_error.ts";
 
 /** A function of a service. */

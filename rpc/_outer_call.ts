@@ -1,7 +1,7 @@
-import { copyArguments } from "./_copy_arguments.ts";
 import { createStub } from "./_stub.ts";
 import { eitherSignal } from "./_wait.ts";
 import type { RpcCodec } from "./codec.ts";
+import { copyArguments } from "./core/copy_arguments.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
 

@@ -117,3 +117,10 @@ export function encodeWith<T>(
   if (writer.bytes.length <= 1_048_576) spare = writer;
   return bytes;
 }
+
+/** Returns the bytes of a `bigint` that is not negative, the highest first. */
+export function magnitudeBytes(value: bigint): Uint8Array {
+  const hex = value.toString(16);
+  const even = hex.length % 2 === 0 ? hex : `0${hex}`;
+  return Uint8Array.from(even.match(/../g)!, (pair) => parseInt(pair, 16));
+}

@@ -9,7 +9,6 @@ import {
   partOptions,
 } from "./_balance_options.ts";
 import { isStream } from "./_call_frame.ts";
-import { copyArguments } from "./_copy_arguments.ts";
 import { methodErrors } from "./_errors.ts";
 import { Latencies } from "./_latencies.ts";
 import { outerCall } from "./_outer_call.ts";
@@ -22,6 +21,7 @@ import { connectedWithin, eitherSignal } from "./_wait.ts";
 import { type BalancePolicy, type Candidate, powerOfTwo } from "./balance.ts";
 import { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 import { type CallOptions, RpcClient, type RpcClientOptions } from "./client.ts";
+import { copyArguments } from "./core/copy_arguments.ts";
 import type { Endpoint, Resolver } from "./endpoint.ts";
 import { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";
 import type { Remote } from "./remote.ts";

@@ -2,10 +2,9 @@ import { fromHalf } from "../_internal/bytes/half_float.ts";
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
 import { decodeUtf8 } from "../_internal/bytes/utf8.ts";
 import { defineMember } from "../_internal/records.ts";
-import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
-import { illFormedString, magnitudeBytes, magnitudeOf } from "./_exact_values.ts";
+import { ByteReader, illFormedString, magnitudeOf, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
-import { encodeValue, type ValueWriter } from "./_value_writer.ts";
+import { encodeValue, magnitudeBytes, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
 

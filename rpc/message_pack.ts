@@ -1,8 +1,7 @@
 import { defineMember } from "../_internal/records.ts";
-import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
-import { illFormedString, magnitudeBytes, magnitudeOf } from "./_exact_values.ts";
+import { ByteReader, illFormedString, magnitudeOf, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
-import { encodeValue, type ValueWriter } from "./_value_writer.ts";
+import { encodeValue, magnitudeBytes, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
 

@@ -14,11 +14,11 @@ import { FetchStreams } from "./_fetch_stream.ts";
 import { UPGRADE_NAME } from "./_http_stream.ts";
 import type { MethodStats } from "./_latencies.ts";
 import type { ArgumentsSchema, RegisterOptions } from "./_methods.ts";
-import type { Fitting, MethodSchemas } from "./_schema_types.ts";
 import { ServerConnection } from "./_server_connection.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { KeepAlive } from "./_keep_alive.ts";
 import { Refusal } from "./_call_frame.ts";
+import type { Fitting, MethodSchemas } from "./core/schema_types.ts";
 import {
   CLOSE_RULES,
   POLICY,

@@ -5,8 +5,7 @@ import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { FIELD, isStream } from "../_call_frame.ts";
 import { Caller, type CallOptions, type MethodName } from "../_caller.ts";
-import { copyArguments } from "../_copy_arguments.ts";
-import { takeCredentials } from "../_credentials.ts";
+import { copyArguments } from "../core/copy_arguments.ts";
 import { restoreError } from "../_errors.ts";
 import { CODECS, FUNCTIONS, POSITIVE } from "../_options.ts";
 import { outerCall } from "../_outer_call.ts";
@@ -19,6 +18,7 @@ import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
 import { RpcError, type RpcErrorCode } from "../rpc_error.ts";
 import { joinFiles, takeFiles } from "./_files.ts";
+import { takeCredentials } from "./credentials.ts";
 import {
   CALL,
   type CallHead,

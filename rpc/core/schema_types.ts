@@ -1,5 +1,5 @@
 /** The types by which `register()` compares schemas with a service. */
-import type { StandardSchema } from "../_internal/standard_schema.ts";
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
 
 /**
  * The schemas of a service. The empty tuples make the compiler infer lists as tuples.

@@ -1,6 +1,6 @@
 /** The list of issues of a call whose arguments a schema has refused. */
-import { describePath, type SchemaIssue } from "../_internal/standard_schema.ts";
-import type { RpcIssue } from "./rpc_error.ts";
+import { describePath, type SchemaIssue } from "../../_internal/standard_schema.ts";
+import type { RpcIssue } from "../rpc_error.ts";
 
 /** The most issues that a refusal lists: a long array can have one for each item. */
 const MAX_ISSUES = 100;
