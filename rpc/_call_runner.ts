@@ -13,6 +13,7 @@ import type { StreamEnd, StreamReceiver, StreamSender } from "./_streams.ts";
 import { callAttributes } from "./_trace.ts";
 import type { CodecMessage, RpcCodec } from "./codec.ts";
 import { inCall, type RpcContext } from "./context.ts";
+import { issuesOf } from "./core/issues.ts";
 import type { RpcServerLimits } from "./limits.ts";
 import { RpcError } from "./rpc_error.ts";
 import { RpcTarget } from "./rpc_target.ts";
@@ -319,8 +320,13 @@ export abstract class CallRunner {
     this.sendFailure(call, this.describeFailure(call, error));
   }
 
-  /** Describes what a call threw as its client may see it; never throws. */
+  /** Logs what a method threw, and describes what a call threw as its client may see it; never throws. */
   describeFailure(call: ServerCall, thrown: unknown): ErrorData {
+    if (call.started && thrown !== call.hiddenError) {
+      const { service, method, remoteAddr } = call;
+      this.host.logError(`${service}.${method} failed`, { remoteAddr, error: thrown });
+    }
+
     const { mapError, errorFields } = this.host;
     try {
       const error = startedError(call, mapError === undefined ? thrown : mapError(thrown, call));
@@ -417,7 +423,7 @@ function schemaError({ service, method }: ServerCall, cause: unknown): Error {
   return new RpcError(
     "invalid_argument",
     `${service}.${method} refuses its arguments: ${(cause as Error | undefined)?.message}`,
-    { cause, notStarted: true },
+    { cause, notStarted: true, issues: issuesOf(cause) },
   );
 }
 

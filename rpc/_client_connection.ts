@@ -22,6 +22,7 @@ import { readError, type StreamHost, StreamReceiver, StreamSender } from "./_str
 import { createStub, HANDLE } from "./_stub.ts";
 import { startCallSpan, traceFields } from "./_trace.ts";
 import { readValue, type RpcCodec, writeValue } from "./codec.ts";
+import { copyArguments } from "./core/copy_arguments.ts";
 import { writeMessagePack } from "./message_pack.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -259,7 +260,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       );
     } else {
       this.#unsent.set(pending.call.id, pending);
-      this.#queue.pushBack({ pending, args, target });
+      this.#queue.pushBack({ pending, args: copyArguments(args, [this.codec]), target });
     }
   }
 
@@ -286,7 +287,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   async #callLater(pending: Pending, args: unknown[], target: Target | undefined): Promise<void> {
     this.#unsent.set(pending.call.id, pending);
     try {
-      const values = await Promise.all(args);
+      const values = await Promise.all(copyArguments(args, [this.codec]));
       if (this.#unsent.delete(pending.call.id)) this.#enqueue(pending, values, target);
     } catch (error) {
       this.#settle(pending, error);
@@ -575,7 +576,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
           return this.call(name, args, options, { flag: CallFlag.RESULT, number: call.id });
         }
         // Too late for the server to keep the result: it comes here first.
-        return callOnResult(call, method, args);
+        return callOnResult(call, method, args, [this.codec]);
       };
     });
   }

@@ -21,6 +21,7 @@ import { connectedWithin, eitherSignal } from "./_wait.ts";
 import { type BalancePolicy, type Candidate, powerOfTwo } from "./balance.ts";
 import { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 import { type CallOptions, RpcClient, type RpcClientOptions } from "./client.ts";
+import { copyArguments } from "./core/copy_arguments.ts";
 import type { Endpoint, Resolver } from "./endpoint.ts";
 import { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";
 import type { Remote } from "./remote.ts";
@@ -318,6 +319,7 @@ export class BalancedClient implements AsyncDisposable {
     return outerCall(
       options.signal,
       (signal) => this.#run(this.#attempt(name, args, { ...options, signal })),
+      this.#options.codecs,
     );
   }
 
@@ -326,7 +328,7 @@ export class BalancedClient implements AsyncDisposable {
     const timeoutMs = options.timeoutMs ?? this.#options.timeoutMs ?? Infinity;
     return {
       name,
-      args,
+      args: copyArguments(args, this.#options.codecs),
       options,
       tried: new Set(),
       deadlineMs: systemClock.monotonic() + timeoutMs,
