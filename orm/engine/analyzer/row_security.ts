@@ -77,9 +77,11 @@ export class RowSecurity {
 
   /** The rows of a scan that all of the commands may see. */
   restrict(scan: Plan, commands: PolicyCommand[]): Plan {
-    const demands = distinct(commands.flatMap((command) => this.#demands(command, "using")));
-    const restrictiveFirst = demands.toSorted((a, b) => Number(!a.name) - Number(!b.name));
-    const conditions = restrictiveFirst.flatMap((demand) => conjuncts(this.#condition(demand)));
+    const restrictiveFirst = (command: PolicyCommand) =>
+      this.#demands(command, "using").sort((a, b) => Number(!a.name) - Number(!b.name));
+    const conditions = distinct(commands.flatMap(restrictiveFirst)).flatMap((demand, policyLevel) =>
+      conjuncts({ ...this.#condition(demand), policyLevel })
+    );
     return securityBarrier(filter(scan, conditions));
   }
 

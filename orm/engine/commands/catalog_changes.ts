@@ -359,8 +359,8 @@ export function refuseWhileRead(
   oid: number,
   command: string,
 ): void {
-  for (const { locks } of transaction.readers) {
-    const [table] = locks.find(([used]) => used.oid === oid) ?? [];
+  for (const { query } of transaction.readers) {
+    const table = query?.openTables.find((used) => used.oid === oid);
     if (table?.kind !== "table" || table.partitionKey) continue;
     throw new SqlError("55006", `cannot ${command} "${table.name}" because it ${IN_USE}`);
   }

@@ -25,7 +25,6 @@ export class OpenCursor implements OpenReader {
   readonly createdMicros: number;
   /** Whether a loop reads it, which nothing in its body can close. */
   isPinned = false;
-  readonly locks: OpenReader["locks"];
   readonly #isLazyInLoop: boolean;
   readonly #readers: Set<OpenReader> | undefined;
   #store: RowStore;
@@ -39,9 +38,8 @@ export class OpenCursor implements OpenReader {
     readonly tables: number[],
     readonly run: Pick<QueryRun, "isDone" | "fetch" | "close">,
     readonly traits: CursorTraits,
-    query?: CompiledQuery,
+    readonly query: CompiledQuery | undefined = undefined,
   ) {
-    this.locks = query?.analysis.locks ?? [];
     this.#isLazyInLoop = query?.isLazyInLoop ?? false;
     this.#readers = query && backend.transaction.readers.add(this);
     this.createdMicros = backend.statementMicros;

@@ -231,7 +231,7 @@ export class Prepared {
           fields,
           rows,
           more: run.isDone ? undefined : run,
-          locks: compiled.analysis.locks,
+          query: compiled,
         };
       } catch (error) {
         yield* backend.restart(point, error);

@@ -2,9 +2,9 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Analysis, Scope } from "../analyzer/scope.ts";
 import { contains, type Expr } from "../plan/expr.ts";
-import { expressionsOf, type Plan } from "../plan/plan.ts";
+import type { Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
-import { evaluate, listNodesOf, unfoldedParts } from "../planner/folding.ts";
+import { evaluate, listNodesOf, plannedExprs, unfoldedParts } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -13,7 +13,8 @@ import type { Execution } from "./execution.ts";
 import { QueryRun } from "./query_run.ts";
 import type { ResultField } from "./result.ts";
 import { mapExpressions } from "../plan/map_expressions.ts";
-import { FIRST_USER_OID } from "../catalog/objects.ts";
+import { tablesSurelyRead } from "../planner/removable.ts";
+import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
 
 const SINGLE_ROW_KINDS = new Set(["project", "filter", "values", "modify", "lock", "limit"]);
 
@@ -80,10 +81,12 @@ export class CompiledQuery {
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
     c.optimizer.isKept = !scope.analysis.isExplained;
+    c.optimizer.hasClientParameters = !scope.analysis.lifted;
     this.plan = c.optimizer.optimize(plan);
-    for (const node of listNodesOf(this.plan)) {
+    const listNodes = listNodesOf(this.plan);
+    for (const node of listNodes) {
       Object.assign(node, mapExpressions(node, (expr) => c.optimizer.fold(expr)));
-      c.optimizer.unfolded.push(...unfoldedParts(expressionsOf(node), node.inputs[0]));
+      c.optimizer.unfolded.push(...unfoldedParts(plannedExprs(node, listNodes[0]!), node.inputs[0]));
     }
 
     const parts = counted ? undefined : formulaOf(this.plan, exprs);
@@ -113,6 +116,13 @@ export class CompiledQuery {
   get isLazyInLoop(): boolean {
     const { hasVolatileCall, locks } = this.analysis;
     return hasVolatileCall && locks.every(([{ oid }]) => oid >= FIRST_USER_OID);
+  }
+
+  /** The tables that PostgreSQL is sure to keep open between the fetches of a cursor or a loop. */
+  get openTables(): Table[] {
+    // A query that changes rows has run to its end before the first row is returned.
+    if (this.changesRows) return [];
+    return tablesSurelyRead(this.plan, this.outputs, !this.analysis.lifted);
   }
 
   /** Whether the tables, as a session sees them, are still of the sizes that it was planned for. */

@@ -17,8 +17,8 @@ export interface Result {
   rows: readonly Row[];
   /** The source of the rows after `rows`, which `count` does not include. */
   more?: QueryRun | undefined;
-  /** The relations that a query has used. */
-  locks?: OpenReader["locks"];
+  /** The query that has made the rows. */
+  query?: OpenReader["query"];
   /** For CALL, the argument that was written for each field. */
   outputs?: (Expression | undefined)[];
   /** For COPY TO, how its rows are written. */

@@ -21,6 +21,8 @@ export type Operation =
       volatility: "stable" | "volatile";
       operator: string;
       cast: "implicit" | "explicit";
+      /** Whether a cast writes its argument as text, and reads that. */
+      isThroughText: true;
       /** The OID of a user-defined function. */
       routine: number;
     }
@@ -34,6 +36,8 @@ export type Expr =
       pos: number;
       /** The node that it was written as, where it is analyzed to be printed. */
       syntax: Expression;
+      /** For a condition of a policy, the number of policies that a row must have passed before. */
+      policyLevel: number;
     }
   >
   & (
@@ -90,7 +94,15 @@ export function junction(kind: "and" | "or", args: readonly Expr[]): Expr {
 }
 
 export function conjuncts(expr: Expr | undefined): Expr[] {
-  return !expr ? [] : expr.kind === "and" ? expr.args.flatMap(conjuncts) : [expr];
+  if (!expr) return [];
+  return expr.kind === "and" ? expr.args.flatMap((arg) => conjuncts(partOf(expr, arg))) : [expr];
+}
+
+/** Gives a condition that comes from another the place of that one among policies. */
+export function partOf({ policyLevel }: Expr, part: Expr): Expr {
+  return policyLevel === undefined || part.policyLevel === policyLevel
+    ? part
+    : { ...part, policyLevel };
 }
 
 /** Replaces the outermost subexpressions for which `replace` returns one. */

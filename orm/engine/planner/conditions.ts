@@ -2,6 +2,7 @@
 import {
   comparisons,
   conjuncts,
+  contains,
   type Expr,
   junction,
   sameExpr,
@@ -22,6 +23,16 @@ export function readsAny(expr: Expr, slots: readonly number[]): boolean {
 
 export function readsOnly(expr: Expr, slots: readonly number[]): boolean {
   return outerSlots(expr).every((slot) => slots.includes(slot));
+}
+
+/** Whether it has a subquery other than one whose single value is the same for all rows. */
+export function runsSubquery(expr: Expr): boolean {
+  return contains(
+    expr,
+    (part) =>
+      part.kind === "subquery" &&
+      (part.mode === "any" || part.mode === "all" || freeSlots(part.plan).length > 0),
+  );
 }
 
 /** `(a AND b) OR (a AND c)` becomes `a` and `b OR c`. */

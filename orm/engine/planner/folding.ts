@@ -1,5 +1,5 @@
 // The rule that computes constant expressions while planning.
-import { isPartitionScan, isVolatile, type Plan } from "../plan/plan.ts";
+import { expressionsOf, isPartitionScan, isVolatile, type Plan } from "../plan/plan.ts";
 import { taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -14,6 +14,15 @@ export function isComputable(expr: Expr, leaf: "const" | "param" | "slot"): bool
   if (expr.kind !== "call") return expr.kind === "const" || expr.kind === leaf;
   return !expr.volatility && !expr.type.base && !taskOf(expr.run) &&
     expr.args.every((arg) => isComputable(arg, leaf));
+}
+
+/** Whether it consists of immutable calls, a user's too, of constants and of leaves of one more kind. */
+export function isFoldable(expr: Expr, leaf: "const" | "param"): boolean {
+  if (expr.kind === "const" || expr.kind === leaf) return true;
+  if (expr.kind === "slot") return expr.boundTo !== undefined && isFoldable(expr.boundTo, leaf);
+  if (expr.kind === "param" || expr.kind === "subquery") return false;
+  return !(expr.kind === "call" && expr.volatility) &&
+    expr.args.every((arg) => isFoldable(arg, leaf));
 }
 
 export function isConstant(expr: Expr): boolean {
@@ -177,6 +186,21 @@ export function listNodesOf(plan: Plan): Plan[] {
   return source.kind === "aggregate" ? [list, source] : [list];
 }
 
+/** Whether an expression computes a slot's value whatever its constants and parameters are. */
+function alwaysReads(expr: Expr, slot: number): boolean {
+  if (expr.kind === "slot") return expr.slot === slot;
+  return expr.kind === "call" && expr.args.some((arg) => alwaysReads(arg, slot));
+}
+
+/** The expressions of one of the `listNodesOf()` that remain in PostgreSQL's plan for `list`. */
+export function plannedExprs(node: Plan, list: Plan): Expr[] {
+  if (node.kind !== "aggregate") return expressionsOf(node);
+
+  const outputs = expressionsOf(list);
+  const calls = node.calls.filter(({ slot }) => outputs.some((expr) => alwaysReads(expr, slot.slot)));
+  return expressionsOf({ ...node, calls });
+}
+
 /**
  * The constant calls within folded expressions. PostgreSQL computes them while it plans, so they fail even
  * if no row is read. Those that a parameter or another constant may guard are left to the execution.
@@ -185,7 +209,7 @@ export function unfoldedParts(exprs: readonly Expr[], input?: Plan): Expr[] {
   const parts = [];
   for (const expr of exprs) {
     if (isConstantCall(expr)) parts.push(expr);
-    else if (expr.type === t.bool && isComputable(expr, "param")) break;
+    else if (expr.type === t.bool && isFoldable(expr, "param")) break;
     else if (expr.kind === "call" || expr.kind === "and" || expr.kind === "or") {
       parts.push(...unfoldedParts(expr.args, input));
     } else if (input && expr.kind !== "subquery" && contains(expr, isConstantCall)) {
@@ -198,6 +222,7 @@ export function unfoldedParts(exprs: readonly Expr[], input?: Plan): Expr[] {
 /** Whether PostgreSQL merges a query with this FROM clause into the query around it. */
 function isMergeable(input: Plan): boolean {
   if (input.kind === "filter") return isMergeable(input.inputs[0]!);
+  if (input.kind === "functions") return !input.inSelectList;
   return input.kind !== "aggregate" && input.kind !== "window" && input.kind !== "sort" &&
     input.kind !== "limit";
 }

@@ -1,9 +1,10 @@
 // PostgreSQL has no plan for a full join without an equality between its sides, unless a condition
 // above makes it a one-sided join. Where that cannot be ruled out, the join is allowed.
 import { contains, type Expr } from "../plan/expr.ts";
-import { outputsOf, type Plan, SlotUsage } from "../plan/plan.ts";
+import { outputsOf, type Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import { readsAny } from "./conditions.ts";
+import { readsCommonTable } from "./removable.ts";
 
 type Slots = readonly number[];
 
@@ -46,10 +47,8 @@ function mayRejectNulls(test: Expr, slots: Slots): boolean {
 }
 
 /** The inputs of a node, without a common table that nothing reads. */
-function plannedInputs({ kind, inputs, slots }: Plan): Plan[] {
-  const isUnused = kind === "with" &&
-    !new SlotUsage().add(inputs[0]!).commonTables.includes(slots[0]!);
-  return isUnused ? inputs.slice(0, 1) : inputs;
+function plannedInputs(plan: Plan): Plan[] {
+  return plan.kind === "with" && !readsCommonTable(plan) ? plan.inputs.slice(0, 1) : plan.inputs;
 }
 
 /** Throws if PostgreSQL could not plan a full join. `above` has the conditions on the plan's rows. */

@@ -54,7 +54,7 @@ function indexesOf(planner: Planner, { table, slots }: Scan) {
   ));
   return indexes.map((index) => {
     const { keys, where } = indexExprs(rootScope(backend), index, table, columns);
-    const bare = keys.map((key) => withoutRelabeling(planner.fold(key)));
+    const bare = keys.map((key) => withoutRelabeling(planner.foldStored(key)));
     // A partial index applies only to conditions with the same constants.
     if (where) planner.needsValues = true;
     const hasTerms = termsOf(index, keys) !== undefined;
@@ -65,7 +65,7 @@ function indexesOf(planner: Planner, { table, slots }: Scan) {
       index,
       keys: bare,
       hasTerms,
-      where: conjuncts(where && planner.fold(where)),
+      where: conjuncts(where && planner.foldStored(where)),
     };
   });
 }

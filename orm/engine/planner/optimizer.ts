@@ -1,7 +1,7 @@
 // Turns the analyzer's naive plan into one to execute: first the rules that rewrite it, then the
 // choices by cost. A hash join is a nested loop whose inner side is a lookup in a hash table, so a
 // correlated subquery can use one too.
-import { conjuncts, constant, contains, type Expr, hasSubquery } from "../plan/expr.ts";
+import { conjuncts, constant, contains, type Expr, hasSubquery, partOf } from "../plan/expr.ts";
 import {
   filter,
   freeSlots,
@@ -32,10 +32,10 @@ import { ascending, deduplicated, grouped, limited, ordered } from "./ordering.t
 import { neededOfInput, withPartitions, withSelection } from "./pruning.ts";
 import type { Planner } from "./planner.ts";
 import { pushThrough } from "./pushdown.ts";
+import { mayBeConstant, mayLoseNodes, readsCommonTable } from "./removable.ts";
 import { recheckOf } from "./recheck.ts";
 import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/mod.ts";
-import { isObservable } from "../plan/observable.ts";
-import { CallRewriter, inTestOrder } from "./calls/mod.ts";
+import { CallRewriter, FunctionInliner, inTestOrder, needsGuard } from "./calls/mod.ts";
 import { withLateColumns } from "./late_columns.ts";
 import { checkFullJoins, isKeylessFullJoin } from "./full_joins.ts";
 
@@ -62,6 +62,13 @@ function flatten(plan: Plan, conditions: Expr[]): Plan[] {
 /** Whether a condition runs a subquery for each row. */
 function isCostly(condition: Expr): boolean {
   return contains(condition, (part) => part.kind === "subquery" && isCorrelated(part.plan));
+}
+
+/** The fastest order of conditions that can neither fail nor have effects. */
+function subqueriesLast(conditions: Expr[]): Expr[] {
+  const [costly, cheap] = partition(conditions, isCostly);
+  const [withSubquery, plain] = partition(cheap, hasSubquery);
+  return [...plain, ...withSubquery, ...costly];
 }
 
 /** Whether a condition is an operand's only link to the others, as in `a.id = (SELECT … b.x)`. */
@@ -133,9 +140,14 @@ export class Optimizer implements Planner {
   readonly unfolded: Expr[] = [];
   needsValues = false;
   isKept = true;
+  /** Whether the parameters are a client's or a routine's, and not literals of the statement. */
+  hasClientParameters = true;
   readonly #calls = new CallRewriter(this);
+  readonly #inliner = new FunctionInliner(this);
   #switches: Map<PlannerSwitch, boolean> | undefined;
   #hasKeylessFullJoin = false;
+  /** The first plan. Those that follow are its subqueries. */
+  #statement: Plan | undefined;
   #followsPostgres: boolean | undefined;
 
   constructor(readonly backend: PlannerContext, readonly newSlot: Planner["newSlot"]) {
@@ -164,13 +176,30 @@ export class Optimizer implements Planner {
   fold(expr: Expr): Expr {
     const folded = fold(expr, this.backend);
     this.needsValues ||= contains(folded, mayNarrow);
-    return folded === expr || this.enabled("constant_folding") ? folded : expr;
+    return folded === expr || this.enabled("constant_folding") ? partOf(expr, folded) : expr;
   }
 
-  optimize(plan: Plan): Plan {
-    this.#noteFailingOutputs(plan);
+  foldStored(expr: Expr): Expr {
+    return this.fold(this.#inliner.expr(expr));
+  }
+
+  optimize(naive: Plan): Plan {
+    const plan = this.#inliner.plan(naive);
+    const statement = this.#statement;
+    if (!statement) this.#noteFailingOutputs(plan);
+
+    const failuresBefore = this.unfolded.length;
     const rewritten = this.#rewrite(this.#calls.rewrite(withLateColumns(plan)));
-    if (this.#hasKeylessFullJoin) checkFullJoins(rewritten);
+    this.#statement ??= rewritten;
+
+    // PostgreSQL reports nothing for a subquery that it has left out.
+    const mayLose = (part: Plan) => mayLoseNodes(part, this.hasClientParameters);
+    if (statement && this.unfolded.length > failuresBefore && mayLose(statement)) {
+      this.unfolded.length = failuresBefore;
+    }
+    if (this.#hasKeylessFullJoin && ![this.#statement, rewritten].some(mayLose)) {
+      checkFullJoins(rewritten);
+    }
     return planCatalogsAsPostgres(this, rewritten) ?? this.#plan(rewritten, []);
   }
 
@@ -191,9 +220,14 @@ export class Optimizer implements Planner {
     const inlined = inlineCommonTables(given);
     const naive = isPartitionScan(inlined) ? withPartitions(this, inlined, needed()) : inlined;
 
-    const inputs = naive.inputs.map((input, i) =>
-      this.#rewrite(input, () => neededOfInput(naive, i, needed()))
-    );
+    const inputs = naive.inputs.map((input, i) => {
+      const failuresBefore = this.unfolded.length;
+      const rewritten = this.#rewrite(input, () => neededOfInput(naive, i, needed()));
+      if (this.unfolded.length > failuresBefore && this.#mayLoseInput(naive, i)) {
+        this.unfolded.length = failuresBefore;
+      }
+      return rewritten;
+    });
     const plan = { ...naive, inputs };
     this.estimates.register(plan);
 
@@ -210,11 +244,18 @@ export class Optimizer implements Planner {
     });
   }
 
+  /** Whether PostgreSQL may never plan an input, and so never computes its constants. */
+  #mayLoseInput(plan: Plan, index: number): boolean {
+    if (plan.kind === "with") return index === 1 && !plan.writes && !readsCommonTable(plan);
+    return "conditions" in plan &&
+      plan.conditions.some((test) => mayBeConstant(this.fold(test), this.hasClientParameters));
+  }
+
   /** Folds conditions, splits them at AND, and leaves out those that always hold. */
   #simplify(conditions: Expr[], plan: Plan): Expr[] {
     const simplified = conditions
       .flatMap((condition) => conjuncts(this.fold(condition)))
-      .flatMap(factor)
+      .flatMap((condition) => factor(condition).map((part) => partOf(condition, part)))
       .filter((condition) => !isAlwaysTrue(condition));
 
     if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified, plan));
@@ -282,13 +323,14 @@ export class Optimizer implements Planner {
     if (conditions.length === 0) return input;
     if (conditions.some(isNeverTrue)) return withoutRows(input);
 
-    // The cheapest conditions are tested first.
-    const [costly, cheap] = partition(conditions, isCostly);
-    const [withSubquery, plain] = partition(cheap, hasSubquery);
-    const tests = [...plain, ...withSubquery];
-    let plan = filter(input, tests.some(isObservable) ? inTestOrder(this, tests) : tests);
+    const tests = conditions.length > 1 && conditions.some(needsGuard)
+      ? inTestOrder(this, conditions, input)
+      : subqueriesLast(conditions);
+    const firstCostly = tests.findIndex(isCostly);
+    if (firstCostly < 0) return filter(input, tests);
 
-    for (const condition of costly) {
+    let plan = filter(input, tests.slice(0, firstCostly));
+    for (const condition of tests.slice(firstCostly)) {
       const semiJoin = asSemiJoin(condition);
       plan = semiJoin && this.enabled("decorrelation")
         ? join(semiJoin.type, plan, this.optimize(semiJoin.inner))
@@ -323,13 +365,21 @@ export class Optimizer implements Planner {
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
   #restrict(plan: Plan, conditions: Expr[]): Plan {
     const stable = conditions.filter((condition) => !isVolatile(condition));
-    if (!this.#mayHash(plan, stable)) {
+    if (!this.#mayHash(plan, stable) || this.#callsBeforeLookup(plan, conditions)) {
       return this.withVolatile(this.#plan(plan, stable), conditions);
     }
 
     const access = Access.of(this, plan, stable);
     const { method } = access.choose(CORRELATED_RUNS, ["hash"]);
-    return this.withVolatile(this.#inner(access, method), conditions);
+
+    // A hash table tests its own conditions on all rows, also those that no run asks for.
+    const guarded = method === "hash" && !access.conditions.some(needsGuard)
+      ? stable.filter(needsGuard)
+      : [];
+    if (guarded.length === 0) return this.withVolatile(this.#inner(access, method), conditions);
+
+    const harmless = Access.of(this, plan, stable.filter((test) => !guarded.includes(test)));
+    return this.withVolatile(this.filter(this.#inner(harmless, method), guarded), conditions);
   }
 
   /** Whether the runs of a correlated subquery may share a hash table of the rows of `plan`. */
@@ -341,6 +391,16 @@ export class Optimizer implements Planner {
     if (correlated.length === 0 || this.#isSmallLookup(plan, correlated)) return false;
 
     return this.enabled("decorrelation") && this.enabled("hashjoin") && !isVolatile(plan);
+  }
+
+  /** Whether a volatile condition is tested before those that a hash table would answer. */
+  #callsBeforeLookup(plan: Plan, conditions: Expr[]): boolean {
+    if (!conditions.some(isVolatile)) return false;
+
+    const outputs = outputsOf(plan);
+    const first = inTestOrder(this, conditions, plan)
+      .find((test) => isVolatile(test) || !readsOnly(test, outputs));
+    return isVolatile(first!);
   }
 
   /** Whether an index of a small table finds the rows, whose order is then PostgreSQL's. */

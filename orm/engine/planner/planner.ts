@@ -25,6 +25,8 @@ export interface Planner {
   newSlot(type: Type): Slot;
   /** Computes the constant parts of an expression. */
   fold(expr: Expr): Expr;
+  /** Simplifies an expression of an index or a partition key, so that it equals that of a query. */
+  foldStored(expr: Expr): Expr;
   /**
    * The rows of a table that meet the conditions, found in the cheapest way, and in `order` if one
    * is given.

@@ -221,7 +221,7 @@ function levelOf(planner: Planner, { partitions, slots }: PartitionScan, table: 
   };
   return {
     bounds,
-    keys: keys.map((key) => withoutRelabeling(planner.fold(rewrite(key, inUnion)))),
+    keys: keys.map((key) => withoutRelabeling(planner.foldStored(rewrite(key, inUnion)))),
   };
 }
 

@@ -1,6 +1,6 @@
 // The rule that moves conditions towards the scans.
 import { taskOf } from "../state/wait.ts";
-import { partition, readsAny } from "./conditions.ts";
+import { partition, readsAny, runsSubquery } from "./conditions.ts";
 import {
   comparisons,
   type Expr,
@@ -24,9 +24,13 @@ function substituting({ slots }: Plan, exprs: Expr[][], conditions: Expr[]): Spl
   const opaque = slots.filter((_, i) =>
     exprs.some((list) => !list[i] || hasSubquery(list[i]) || isVolatile(list[i]))
   );
-  const [kept, moved] = partition(conditions, (one) => hasSubquery(one) || readsAny(one, opaque));
+  const [kept, moved] = partition(conditions, (one) => runsSubquery(one) || readsAny(one, opaque));
+  // All inputs share a subquery, which then runs once.
   const inline = (condition: Expr, list: Expr[]) =>
-    rewrite(condition, (part) => part.kind === "slot" ? list[slots.indexOf(part.slot)] : undefined);
+    rewrite(condition, (part) => {
+      if (part.kind === "subquery") return part;
+      return part.kind === "slot" ? list[slots.indexOf(part.slot)] : undefined;
+    });
   return { kept, pushed: exprs.map((list) => moved.map((one) => inline(one, list))) };
 }
 

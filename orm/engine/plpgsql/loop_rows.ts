@@ -10,15 +10,15 @@ const LATER_BATCH_ROWS = 50;
 
 /** The rows of a FOR loop over a query. Those that the result lacks are computed in batches. */
 export class LoopRows implements OpenReader, Disposable {
-  readonly locks: OpenReader["locks"];
+  readonly query: OpenReader["query"];
   readonly #readers: Set<OpenReader>;
   readonly #more: Result["more"];
   readonly #readsAhead: boolean;
   #pending: Row[];
   #batchRows = FIRST_BATCH_ROWS;
 
-  constructor(backend: PlpgsqlContext, { command, rows, more, locks = [] }: Result) {
-    this.locks = command === "SELECT" ? locks : [];
+  constructor(backend: PlpgsqlContext, { rows, more, query }: Result) {
+    this.query = query;
     this.#pending = [...rows];
     this.#more = more;
     this.#readsAhead = !backend.mayEndTransaction();

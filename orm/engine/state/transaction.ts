@@ -72,8 +72,8 @@ function concurrentUpdate(): SqlError {
 
 /** A cursor, or a routine's loop over a query. */
 export interface OpenReader {
-  /** The relations that its query uses. */
-  readonly locks: readonly [Table, unknown][];
+  /** Its query, which keeps some tables from being changed. */
+  readonly query: { readonly openTables: readonly Table[] } | undefined;
   /** Computes the rows that it needs after a routine has ended the transaction. */
   readRest(): Task;
 }

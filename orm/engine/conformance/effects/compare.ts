@@ -1,8 +1,8 @@
 /** Compares what a statement does on two servers. */
 import type { Client } from "../../_test_client.ts";
-import { SCHEMA, TARGETS } from "./schema.ts";
+import { REFILL_MIXED, SCHEMA, TARGETS } from "./schema.ts";
 
-/** How often each notice, notification, returned row and stored row occurs. */
+/** How often each notice, notification, error, lock, returned row and stored row occurs. */
 type Effects = Map<string, number>;
 
 const JOIN_METHODS_OFF = [
@@ -29,13 +29,18 @@ const PLANNER_SETTINGS = [
 ];
 
 const ROW = /^\w+\|\w+$/;
-const RESET = "CLOSE ALL; DEALLOCATE ALL; DELETE FROM log; SELECT setval('counter', 1)";
+const LASTING = /^(?:write|nextval|lock|NOTIFY|ERROR)/;
+const RESET = "CLOSE ALL; DEALLOCATE ALL; DELETE FROM log; " +
+  "SELECT setval('counter', 1), pg_advisory_unlock_all()";
 const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
-  "SELECT 'nextval' FROM counter, generate_series(2, last_value)";
+  "SELECT 'nextval' FROM counter, generate_series(2, last_value); " +
+  "SELECT 'lock', classid, objid FROM pg_locks WHERE locktype = 'advisory' " +
+  "AND pid = pg_backend_pid()";
 
 /**
  * - `same`: the effects of PostgreSQL's default plan.
- * - `in range`: each count is between those that its planner settings give.
+ * - `in range`: each count is between those that its planner settings give, and there is no
+ *   write, lock or error beyond those of the default plan.
  * - `fewer stable calls`: in range, but for the calls of a stable function, which may be optimized
  *   away ("Function Volatility Categories" in the manual).
  * - `other first row`: in range, but a cursor without ORDER BY starts with another row ("Sorting Rows").
@@ -55,7 +60,7 @@ function refill(table: string): string {
 
 /** Creates the objects in an empty database. */
 export async function prepare(client: Client): Promise<void> {
-  await run(client, SCHEMA + Object.values(TARGETS).map(refill).join("") + RESET);
+  await run(client, SCHEMA + REFILL_MIXED + Object.values(TARGETS).map(refill).join("") + RESET);
 }
 
 async function observe(client: Client, sql: string, settings: string[] = []): Promise<Effects> {
@@ -65,6 +70,7 @@ async function observe(client: Client, sql: string, settings: string[] = []): Pr
   const table = TARGETS[/(\w+) (?:AS )?t /.exec(sql)?.[1] ?? ""];
   if (table) stored.push(...await run(client, `SELECT 'stored', a, b FROM ${table}`));
   await run(client, (table ? refill(table) : "") + RESET);
+  if (/^(?:UPDATE|DELETE FROM) mixed/.test(sql)) await run(client, REFILL_MIXED);
 
   const effects: Effects = new Map();
   for (const line of [...lines, ...stored.filter((line) => /^[a-z]/.test(line))]) {
@@ -93,6 +99,13 @@ function outOfRange(ours: Effects, plans: Effects[]) {
   }).filter(({ count, min, max }) => count < min || count > max);
 }
 
+/** Like `outOfRange()`, but no other plan excuses more writes, locks or errors than the first has. */
+function unexplained(ours: Effects, plans: Effects[]) {
+  const excess = outOfRange(ours, plans.slice(0, 1))
+    .filter(({ name, count, max }) => LASTING.test(name) && count > max);
+  return excess.length > 0 ? excess : outOfRange(ours, plans);
+}
+
 /** Runs a statement on both servers. PostgreSQL tries other plans only if its default differs. */
 export async function compareEffects(
   engine: Client,
@@ -104,10 +117,10 @@ export async function compareEffects(
 
   for (const settings of PLANNER_SETTINGS) {
     plans.push(await observe(postgres, sql, settings));
-    if (outOfRange(ours, plans).length === 0) return { verdict: "in range" };
+    if (unexplained(ours, plans).length === 0) return { verdict: "in range" };
   }
 
-  const rest = outOfRange(ours, plans).filter(({ name, count, min }) =>
+  const rest = unexplained(ours, plans).filter(({ name, count, min }) =>
     !(name.startsWith("stable") && count < min)
   );
   if (rest.length === 0) return { verdict: "fewer stable calls" };

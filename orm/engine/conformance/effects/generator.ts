@@ -28,6 +28,7 @@ class Generator {
   /** A part with up to `size` nested forms, which may read the columns of `visible`. */
   part(kind: string, visible: string[], size: number): string {
     if (kind === "site") return String(++this.#sites);
+    if (kind === "row") return visible.at(-1)!;
     if (kind === "column") return `${visible.at(-1)}.a`;
     if (kind === "value") return this.#value(visible);
 

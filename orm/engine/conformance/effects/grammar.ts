@@ -52,6 +52,71 @@ const CONDITIONS = [
   "({int}, {int}) IN ({query})",
 ];
 
+/** Tests of one row, with each form of expression that has a cost of its own in PostgreSQL. */
+const GUARDS = [
+  "{row}.b = {constant}",
+  "{row}.b {comparison} {constant}",
+  "{row}.b + {constant} = 3",
+  "{row}.b::bigint = {constant}",
+  "{row}.b::text = '2'",
+  "{row}.b::numeric > 1.5",
+  "{row}.b IN (2, 3)",
+  "{row}.b IN (2, 3, 4, 5, 6, 7, 8, 9, 10, 11)",
+  "{row}.b BETWEEN 2 AND {constant}",
+  "coalesce({row}.b, 0) > 1",
+  "CASE {row}.b WHEN 2 THEN true ELSE false END",
+  "{row}.tag = 'number'",
+  "{row}.tag LIKE 'n%'",
+  "upper({row}.tag) = 'NUMBER'",
+  "{row}.flag",
+  "{row}.flag = true",
+  "{row}.flag IS NOT FALSE",
+  "NOT ({row}.flag <> true)",
+  "({row}.flag OR {row}.b = 3)",
+  "{helper}({row}.word)",
+  "owns({row}.b)",
+  "owns_strictly({row}.b)",
+];
+
+/** Tests that lock, write or fail for the rows that they see. */
+const GUARDED = [
+  "pg_try_advisory_lock({row}.a)",
+  "pg_try_advisory_lock({row}.big)",
+  "pg_try_advisory_lock({site}, {row}.a)",
+  "locks({row}.a)",
+  "sends({site}, {row}.a)",
+  "sends_cheaply({site}, {row}.a)",
+  "{function}({site}, {row}.a) > 0",
+  "{row}.word::int > 0",
+  "{row}.word::int = {constant}",
+  "as_number({row}.word) > 0",
+  "6 / ({row}.b - 1) > 0",
+];
+
+/** Statements whose conditions guard each other. */
+const FILTERS = [
+  "SELECT @x.a FROM {mixed} @x WHERE {tests x}",
+  "SELECT @x.a FROM {mixed} @x WHERE {tests x} LIMIT 1",
+  "SELECT @x.a FROM mixed @x WHERE {tests x} LIMIT 1 FOR UPDATE SKIP LOCKED",
+  "SELECT count(*) FROM (SELECT * FROM mixed @y WHERE {guard y}) @x WHERE {tests x}",
+  "WITH @w AS (SELECT * FROM mixed @y WHERE {guard y}) SELECT @x.a FROM @w @x WHERE {tests x}",
+  "SELECT @x.a FROM mixed @x LEFT JOIN keyed @y ON @y.a = @x.b WHERE {tests x} AND @y.b IS NULL",
+  "DELETE FROM {mixed} @x WHERE {tests x}",
+  "UPDATE {mixed} @x SET big = 0 WHERE {tests x}",
+  "SELECT (SELECT count(*) FROM mixed @x WHERE @x.a = @y.a AND {tests x}) FROM keyed @y",
+];
+
+/** PostgreSQL plans these full joins only because it knows that `$1` is 1. */
+const FULL_JOINS = [
+  "ON $1 IS NULL OR @x.a = @y.a",
+  "ON $1 = 1 OR @x.a < @y.a",
+  "ON CASE WHEN $1 > 0 THEN @x.a = @y.a ELSE @x.a < @y.a END",
+  "ON @x.a < @y.a + nullif($1, 1)",
+  "ON @x.a < @y.a WHERE $1 = 0",
+  "ON @x.a < @y.a WHERE $1 = 0 OR @x.b > 0",
+  "ON @x.a < @y.a WHERE 1 = 0",
+];
+
 const FUNCTION_ITEMS = [
   "{set}({site}, {int}) WITH ORDINALITY",
   "{function}({site}, {int}) WITH ORDINALITY",
@@ -132,6 +197,8 @@ const MERGE_SOURCE = "(SELECT a, max(b) b FROM {from} @y GROUP BY a) @x";
 
 const STATEMENTS = [
   ...Array.from({ length: 11 }, () => "{query}"),
+  ...Array.from({ length: 8 }, () => "{filter}"),
+  "{fullJoin}",
   "{numbered}",
   "{change}",
   "{change}",
@@ -147,9 +214,30 @@ const STATEMENTS = [
   "EXECUTE p (2)",
 ];
 
-/** The generator itself supplies the kinds `site`, `value` and `column`. */
+/** The generator itself supplies the kinds `site`, `value`, `column` and `row`. */
 export const GRAMMAR: Record<string, Forms> = {
   statement: { simple: [], nested: STATEMENTS },
+  filter: { simple: FILTERS },
+  tests: {
+    simple: [
+      "{guard} AND {guarded}",
+      "{guard} AND {guarded}",
+      "{guarded} AND {guard}",
+      "{guarded} AND {guarded}",
+      "{guard} AND {guard} AND {guarded}",
+      "{guard} AND {guarded} AND {guarded}",
+    ],
+  },
+  guard: { simple: GUARDS },
+  guarded: { simple: GUARDED },
+  constant: { simple: ["2", "uid()", "uid_undeclared()", "uid_fixed()", "(SELECT uid())"] },
+  helper: { simple: ["is_number", "is_number_undeclared", "is_number_plpgsql"] },
+  mixed: { simple: ["mixed", "mixed", "mixed", "mixed_owned", "mixed_secured"] },
+  fullJoin: {
+    simple: FULL_JOINS.map((clauses) =>
+      `PREPARE p (int) AS SELECT {list x y} FROM plain @x FULL JOIN keyed @y ${clauses}; EXECUTE p (1)`
+    ),
+  },
   numbered: { simple: NUMBERED },
   next: {
     simple: [

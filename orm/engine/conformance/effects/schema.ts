@@ -68,11 +68,44 @@ CREATE TRIGGER after_row AFTER INSERT OR UPDATE ON watched
 CREATE TRIGGER before_all BEFORE INSERT OR UPDATE OR DELETE ON watched EXECUTE FUNCTION report();
 CREATE TRIGGER after_all AFTER INSERT OR UPDATE OR DELETE ON watched EXECUTE FUNCTION report();
 
+CREATE FUNCTION uid() RETURNS int STABLE LANGUAGE sql AS 'SELECT 2';
+CREATE FUNCTION uid_undeclared() RETURNS int LANGUAGE sql AS 'SELECT 2';
+CREATE FUNCTION uid_fixed() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2; END';
+CREATE FUNCTION owns(n int) RETURNS bool STABLE RETURN n = uid();
+CREATE FUNCTION owns_strictly(n int) RETURNS bool STABLE STRICT RETURN n = uid() OR n = 3;
+CREATE FUNCTION is_number(s text) RETURNS bool STABLE LANGUAGE sql AS $$ SELECT s ~ '^[0-9]+$' $$;
+CREATE FUNCTION is_number_undeclared(s text) RETURNS bool LANGUAGE sql AS 'SELECT is_number(s)';
+CREATE FUNCTION is_number_plpgsql(s text) RETURNS bool STABLE LANGUAGE plpgsql
+  AS 'BEGIN RETURN is_number(s); END';
+CREATE FUNCTION as_number(s text) RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN s::int; END';
+CREATE FUNCTION locks(n int) RETURNS bool LANGUAGE sql AS 'SELECT pg_try_advisory_lock(n)';
+CREATE FUNCTION sends(site int, n int) RETURNS bool LANGUAGE plpgsql
+  AS 'BEGIN RETURN writes(site, n) > 0; END';
+CREATE FUNCTION sends_cheaply(site int, n int) RETURNS bool COST 1 LANGUAGE plpgsql
+  AS 'BEGIN RETURN sends(site, n); END';
+
+-- Each guard excludes the first row, for which the casts and the division fail.
+CREATE TABLE mixed (a int, b int, big bigint, tag text, word text, flag bool);
+CREATE TABLE mixed_secured (LIKE mixed);
+CREATE VIEW mixed_owned AS SELECT * FROM mixed WHERE b = uid();
+ALTER TABLE mixed_secured ENABLE ROW LEVEL SECURITY;
+CREATE POLICY owned ON mixed_secured AS RESTRICTIVE USING (b = uid_fixed() AND as_number(word) > 0);
+CREATE POLICY positive ON mixed_secured USING (word::int > 0);
+
 DO $$ BEGIN CREATE ROLE effects_user; EXCEPTION WHEN duplicate_object THEN END $$;
 GRANT ALL ON ALL TABLES IN SCHEMA public TO effects_user;
 GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO effects_user;
 SET ROLE effects_user;
 LISTEN calls;
+`;
+
+export const REFILL_MIXED = `
+TRUNCATE mixed, mixed_secured;
+RESET ROLE;
+INSERT INTO mixed VALUES
+  (1, 1, 1, 'text', 'x', false), (2, 2, 2, 'number', '2', true), (3, 2, 3, 'number', '3', true);
+INSERT INTO mixed_secured TABLE mixed;
+SET ROLE effects_user;
 `;
 
 /** The relations that statements change, each with the table that holds its rows. */

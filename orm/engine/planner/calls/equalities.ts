@@ -1,12 +1,20 @@
 // From `a = b` and `a = 1` follows `b = 1`, which spares the other table's rows their calls.
-import { comparisons, type Expr, sameExpr, withoutRelabeling } from "../../plan/expr.ts";
+import { baseType, comparisons, type Expr, familyOf, sameExpr, withoutRelabeling } from "../../plan/expr.ts";
+import { int8 } from "../../types/mod.ts";
 import { hasOwnOrder } from "../../types/collation.ts";
 import { isVolatile, type Plan, slotsWithin } from "../../plan/plan.ts";
 import { callsVolatile } from "../../plan/observable.ts";
 import { readsAny } from "../conditions.ts";
 import { inlined } from "./merging.ts";
 
+function isWidened(expr: Expr): boolean {
+  return expr.kind === "call" && expr.cast !== undefined && expr.args[0]!.kind === "slot" &&
+    familyOf(expr.type) === int8 && expr.type !== baseType(expr.args[0]!.type);
+}
+
 function equalSides(condition: Expr): { left: Expr; right: Expr }[] {
+  // To PostgreSQL, an integer that is cast to a wider type is not the column itself.
+  if (condition.args.some(isWidened)) return [];
   return comparisons(condition).filter(({ left, operator }) =>
     operator === "=" && left.kind === "slot" && !hasOwnOrder(left)
   );

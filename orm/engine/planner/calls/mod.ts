@@ -1,2 +1,4 @@
+export { costRangeOf } from "./call_costs.ts";
 export { CallRewriter } from "./call_rewriter.ts";
-export { costOf, inTestOrder } from "./test_order.ts";
+export { FunctionInliner } from "./function_inliner.ts";
+export { inTestOrder, needsGuard } from "./test_order.ts";

@@ -1,56 +1,48 @@
-// The order of a filter's conditions, which decides how many rows each one sees.
-import type { Routine } from "../../catalog/objects.ts";
-import { comparisons, type Expr } from "../../plan/expr.ts";
-import { callsVolatile } from "../../plan/observable.ts";
-import {
-  expressionsOf,
-  isCorrelated,
-  isSecurityBarrier,
-  outputsOf,
-  type Plan,
-} from "../../plan/plan.ts";
+// The order of a filter's conditions, which decides how many rows each one sees. PostgreSQL tests the
+// cheapest first. Where its costs are not known here, the written order stands.
+import { comparisons, contains, type Expr, unchanged } from "../../plan/expr.ts";
+import { callsVolatile, isObservable } from "../../plan/observable.ts";
+import { isSecurityBarrier, outerSlots, outputsOf, type Plan } from "../../plan/plan.ts";
+import { taskOf } from "../../state/wait.ts";
+import { bool } from "../../types/mod.ts";
 import { readsOnly } from "../conditions.ts";
+import { asSemiJoin } from "../decorrelation.ts";
+import { isFoldable } from "../folding.ts";
 import type { Planner } from "../planner.ts";
-import { operatorCount } from "../small/guesses.ts";
+import { isLeakproof } from "../pushdown.ts";
+import { type CostRange, costRangeOf } from "./call_costs.ts";
 
-// Costs are in operators, as the COST of CREATE FUNCTION is.
-const ROUTINE_COST = 100;
-const ROW_COST = 4;
-const TABLE_COST = 10_000;
+/** The stages of a filter. Between the first and the last, each policy has one, and then the query. */
+const BEFORE_ROWS = -1;
+const AFTER_POLICIES = Number.MAX_SAFE_INTEGER;
+const AS_JOIN = Infinity;
 
-function planCost(planner: Planner, plan: Plan): number {
-  if (plan.kind === "scan") return TABLE_COST;
-  if (plan.inputs.length === 0) return ROW_COST;
+const HARMLESS_OPERATIONS =
+  /^(?:(?:[<>]=?|=|<>|!?~~\*?)(?: ANY| ALL)?$|IS |not$|array$|row$|function (?:lower|upper)$)/;
 
-  const costs = expressionsOf(plan).map((expr) => costOf(planner, expr));
-  costs.push(...plan.inputs.map((input) => planCost(planner, input)));
-  return costs.reduce((sum, cost) => sum + cost);
+interface RankedCondition {
+  condition: Expr;
+  stage: number;
+  cost: CostRange;
+  /** Whether it follows the other conditions of its cost, as an equality does. */
+  isLate: boolean;
 }
 
-/** What routines and subqueries cost beyond an operator. */
-function surcharge(planner: Planner, expr: Expr): number {
-  const ofArgs = expr.args.reduce((sum, arg) => sum + surcharge(planner, arg), 0);
-  if (expr.kind === "subquery" && (expr.mode === "all" || isCorrelated(expr.plan))) {
-    return ofArgs + planCost(planner, expr.plan);
-  }
-  if (expr.kind === "call" && expr.id === "IS DISTINCT") return ofArgs + 1;
-  if (expr.kind === "call" && / A(?:NY|LL)$/.test(expr.id)) {
-    return ofArgs + operatorCount(expr.args);
-  }
-  if (expr.kind !== "call" || expr.routine === undefined) return ofArgs;
-  return ofArgs + (planner.backend.catalog.get<Routine>(expr.routine).cost ?? ROUTINE_COST) - 1;
+/** Whether it matters which rows a condition sees, since it may write, lock or fail for some. */
+export function needsGuard(condition: Expr): boolean {
+  const mayFail = (part: Expr) =>
+    part.kind === "call" && part.run !== unchanged &&
+    (!HARMLESS_OPERATIONS.test(part.id) || taskOf(part.run) !== undefined) &&
+    contains(part, ({ kind }) => kind === "slot");
+  return contains(condition, mayFail) || isObservable(condition);
 }
 
-/** The cost of one evaluation, in operators. */
-export function costOf(planner: Planner, expr: Expr): number {
-  return operatorCount([expr]) + surcharge(planner, expr);
-}
-
-/** Whether PostgreSQL's EXPLAIN shows an IN as a join, which follows all filters. */
-function isJoinedList(condition: Expr): boolean {
+/** Whether PostgreSQL's EXPLAIN shows an IN or EXISTS as a join, which follows all filters. */
+function isJoined(condition: Expr): boolean {
   const test = condition.kind === "let" ? condition.args[1]! : condition;
-  return test.kind === "subquery" && test.mode === "any" && !callsVolatile(condition) &&
+  const isList = test.kind === "subquery" && test.mode === "any" && !callsVolatile(condition) &&
     !readsOnly(test.args[0]!, outputsOf(test.plan));
+  return isList || asSemiJoin(condition) !== undefined;
 }
 
 function hasPolicies(rows: Plan): boolean {
@@ -58,19 +50,45 @@ function hasPolicies(rows: Plan): boolean {
   return (rows.kind === "filter" || isSecurityBarrier(rows)) && hasPolicies(rows.inputs[0]!);
 }
 
-/**
- * Sorts conditions by cost. Among equals, equalities without a volatile call come last, unless the
- * `rows` are under policies.
- */
+function stageOf(condition: Expr, isUnderPolicies: boolean): number {
+  if (!callsVolatile(condition) && outerSlots(condition).length === 0) return BEFORE_ROWS;
+  if (isUnderPolicies && isLeakproof(condition)) return 0;
+  return condition.policyLevel ?? (isJoined(condition) ? AS_JOIN : AFTER_POLICIES);
+}
+
+function isEquality(condition: Expr): boolean {
+  const [found] = comparisons(condition);
+  if (found?.operator !== "=" || callsVolatile(condition)) return false;
+  return found.left.type !== bool || !condition.args.some((arg) => isFoldable(arg, "param"));
+}
+
+/** Whether PostgreSQL is sure to test `a` before `b`, wherever they are written. */
+function precedes(a: RankedCondition, b: RankedCondition): boolean {
+  if (a.stage !== b.stage) return a.stage < b.stage;
+  if (a.stage === AS_JOIN || a.stage === BEFORE_ROWS) return false;
+  return a.cost.max < b.cost.min || (a.cost.max === b.cost.min && b.isLate && !a.isLate);
+}
+
+/** Moves a condition ahead of another only where PostgreSQL does. `rows` are those that it tests. */
 export function inTestOrder(planner: Planner, conditions: Expr[], rows?: Plan): Expr[] {
   if (conditions.length < 2) return conditions;
 
-  const ranked = conditions.map((condition) => ({
+  const isUnderPolicies = conditions.some(({ policyLevel }) => policyLevel !== undefined);
+  const followsPolicies = !isUnderPolicies && rows !== undefined && hasPolicies(rows);
+  const waiting = new Set(conditions.map((condition): RankedCondition => ({
     condition,
-    cost: isJoinedList(condition) ? Number.MAX_VALUE : costOf(planner, condition),
-    isLate: comparisons(condition)[0]?.operator === "=" && !callsVolatile(condition) &&
-      !(rows && hasPolicies(rows)),
-  }));
-  ranked.sort((a, b) => a.cost - b.cost || Number(a.isLate) - Number(b.isLate));
-  return ranked.map(({ condition }) => condition);
+    stage: stageOf(condition, isUnderPolicies),
+    cost: costRangeOf(planner.backend, condition),
+    isLate: isEquality(condition) && !followsPolicies &&
+      (!condition.policyLevel || isLeakproof(condition)),
+  })));
+
+  const ordered: Expr[] = [];
+  const place = (next: RankedCondition): void => {
+    waiting.delete(next);
+    for (const other of waiting) if (precedes(other, next)) place(other);
+    ordered.push(next.condition);
+  };
+  for (const next of waiting) place(next);
+  return ordered;
 }

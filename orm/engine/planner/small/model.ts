@@ -16,7 +16,7 @@ import {
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
-import { isPinned, partition } from "../conditions.ts";
+import { isPinned, partition, runsSubquery } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
 import type { Planner } from "../planner.ts";
@@ -39,7 +39,7 @@ import { type JoinContext, JoinSearch } from "./joins.ts";
 import { SmallTable } from "./scans.ts";
 import { combined, isSetOperation } from "./set_operations.ts";
 import { isObservable } from "../../plan/observable.ts";
-import { costOf } from "../calls/mod.ts";
+import { costRangeOf, needsGuard } from "../calls/mod.ts";
 
 /** The guess for a LIMIT that is a parameter. */
 const USUAL_LIMIT = 10;
@@ -160,11 +160,15 @@ export class Model implements JoinContext {
     // A condition with a subquery is tested last, which keeps the order of the other tables.
     if (plan.kind === "filter") {
       const all = [...plan.conditions, ...conditions];
-      const [late, early] = partition(all, (one) => hasSubquery(one) || isVolatile(one));
+      const hasGuarded = all.some(needsGuard);
+      const [late, early] = partition(
+        all,
+        (one) => isVolatile(one) || (hasGuarded ? runsSubquery(one) : hasSubquery(one)),
+      );
       const stable = late.filter((condition) => !isVolatile(condition));
       const calls = late.filter(isObservable);
       const testCost = calls.reduce(
-        (sum, test) => sum + OPERATOR_COST * costOf(this.planner, test),
+        (sum, test) => sum + OPERATOR_COST * costRangeOf(this.planner.backend, test).min,
         0,
       );
       const found = this.candidatesOf(plan.inputs[0]!, early, wanted)?.map((input) => ({
