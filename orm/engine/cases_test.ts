@@ -20,6 +20,13 @@ const LATEST = "18";
 /** The files that always run in that variant too. The others do in a soak test. */
 const SENSITIVE =
   /^(?:catalog_rows|collations|event_reports|feed_pgoutput|feed_slots|listed_objects|locales|migrations|not_null|partition_pruning|queries|rare_definitions|retyping|routine_context|schema|system_columns|text_names)\b/;
+/** The files that have no answers for that variant. */
+const OF_ONE_VERSION = [
+  "effects.17",
+  "feed_decoderbufs",
+  "guarded_conditions.17",
+  "named_features.17",
+];
 /** The variant with a folder and a cache of a few pages, which has no answers of its own. */
 const PAGES = "pages";
 const PAGED =
@@ -34,7 +41,7 @@ function variantsOf(file: string): string[] {
   if (file.startsWith("additions.")) return [String(versionOf(file) - 1)];
   if (file === "changed_functions") return ["16", "17", LATEST];
 
-  const latest = file === "feed_decoderbufs" || file === "effects.17" ? [] : [LATEST];
+  const latest = OF_ONE_VERSION.includes(file) ? [] : [LATEST];
   if (setting("GROUNDWORK_RECORD")) return latest;
   if (IS_SOAK) return [...latest, PAGES];
   return [...SENSITIVE.test(file) ? latest : [], ...PAGED.test(file) ? [PAGES] : []];

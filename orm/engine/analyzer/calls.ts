@@ -306,7 +306,7 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
     node,
     null,
   );
-  return call(site.result, args, {
+  const result = call(site.result, args, {
     id: `function ${fn.routine?.oid ?? fn.name}`,
     run,
     strict: fn.strict ?? true,
@@ -316,6 +316,8 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
     routine: fn.routine?.oid,
     print,
   });
+  // The standard's forms, such as TRIM, are printed without the implicit casts of their arguments.
+  return node.standard ? { ...result, syntax: node } : result;
 }
 
 export function analyzeCall(scope: Scope, node: Call): Expr {

@@ -15,11 +15,13 @@ type Defined = Relation & { source: Slot; writes: boolean };
 
 /** The types that PostgreSQL can sort, but not hash. */
 const UNHASHABLE = new Set(["bit", "varbit", "money", "tsquery", "tsvector"]);
+const UNHASHABLE_OF_EXTENSIONS = new Set(["cube", "halfvec", "sparsevec", "vector"]);
 
 function isHashable(type: t.Type): boolean {
   const inner = type.base ?? type.element;
   if (inner) return isHashable(inner);
   if (type.fields) return type.fields.every((field) => isHashable(field.type));
+  if (type.extension) return !UNHASHABLE_OF_EXTENSIONS.has(type.name);
   return type.oid >= FIRST_USER_OID || !UNHASHABLE.has(type.name);
 }
 

@@ -73,7 +73,7 @@ function inferringBuilder(scope: Scope): ArrayBuilder {
     const common = items.length > 0 && unify(scope, items, "ARRAY");
     // Domains over arrays may have an array type in common, but add no dimension.
     if (common && (!isArrayType(common.type) || items.some(({ type }) => isArrayType(type)))) {
-      return arrayFrom(common.args, common.type);
+      return { ...arrayFrom(common.args, common.type), typmod: common.typmod };
     }
     throw common
       ? new SqlError("42704", `could not find array type for data type ${common.type.sqlName}`, {

@@ -129,7 +129,7 @@ function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
 
 function extreme(scope: Scope, kind: "greatest" | "least", given: Expr[]): Expr {
   const id = kind.toUpperCase();
-  const { type, args } = unify(scope, given, id);
+  const { type, typmod, args } = unify(scope, given, id);
   const compare = inDefaultOrder(scope, comparable(scope, { ...args[0]!, type }, "ordering")).type
     .compare!;
   const sign = kind === "greatest" ? 1 : -1;
@@ -137,24 +137,21 @@ function extreme(scope: Scope, kind: "greatest" | "least", given: Expr[]): Expr 
     values.reduce((best, value) =>
       best === null || (value !== null && sign * compare(value, best) > 0) ? value : best
     );
-  return call(type, args, {
-    id,
-    run,
-    strict: false,
-    print: (texts) => `${id}(${texts.join(", ")})`,
-  });
+  const print = (texts: string[]) => `${id}(${texts.join(", ")})`;
+  return { ...call(type, args, { id, run, strict: false, print }), typmod };
 }
 
 function nullIf(scope: Scope, given: Expr[], position: number): Expr {
   if (given.length !== 2) throw syntaxError("NULLIF takes two arguments", position);
   const { args, run } = applyOperator(scope, "=", given, position);
   // The operator takes any record, but the result keeps its composite type.
-  return call(given[0]!.type.fields ? given[0]!.type : args[0]!.type, args, {
+  const result = call(given[0]!.type.fields ? given[0]!.type : args[0]!.type, args, {
     id: "nullif",
     strict: false,
     run: (a, b) => a !== null && b !== null && run(a, b) ? null : a,
     print: ([a, b]) => `NULLIF(${a}, ${b})`,
   });
+  return { ...result, typmod: args[0]!.typmod };
 }
 
 /** A subquery in an expression; `each` gives the value for one of its rows. */

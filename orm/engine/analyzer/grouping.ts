@@ -1,3 +1,4 @@
+import { systemKeyOf } from "../catalog/system_keys.ts";
 import { call, type Expr, rewrite, sameExpr, type Slot, unchanged } from "../plan/expr.ts";
 import { freeReferences, type Plan, SINGLE_ROW } from "../plan/plan.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -135,8 +136,8 @@ export class Grouping {
         this.#outputs[i]!.relation === relation && this.#outputs[i]!.origin?.[1] === column
       );
     this.#scope.use(primary);
-    return primary !== undefined &&
-      this.#sets.every((set) => primary.columns.every((column) => has(set, column)));
+    const key = primary?.columns ?? (table && systemKeyOf(table));
+    return key !== undefined && this.#sets.every((set) => key.every((column) => has(set, column)));
   }
 
   #require(column: Slot, inSubquery: boolean): void {

@@ -35,8 +35,11 @@ export function formatText(format: JsonFormat | undefined): string {
 
 /** With `isDocument`, a string is JSON text even without a FORMAT clause. */
 export function jsonOperand(scope: Scope, node: Call, index: number, isDocument = false): Operand {
-  const expr = resolveUnknown(scope, scope.analyzeExpr(node.args[index]!));
+  const given = scope.analyzeExpr(node.args[index]!);
   const format = node.json!.formats?.[index];
+  // JSON_OBJECT takes values of any type, and so gives a parameter none.
+  const takesAny = node.name.name === "json_object" && !format;
+  const expr = takesAny && given.kind === "param" ? given : resolveUnknown(scope, given);
   const type = baseType(expr.type);
   if (format?.encoding && type.oid !== t.bytea.oid) {
     throw new SqlError("42804", "JSON ENCODING clause is only allowed for bytea input type", {

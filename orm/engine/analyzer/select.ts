@@ -101,8 +101,12 @@ function groupKey(targets: TargetList, node: Expression, hasSets: boolean): Expr
   let target = targets.find(node, "GROUP BY");
   if (!target) {
     const key = comparable(scope, scope.level.inKey(() => scope.analyzeExpr(node)), "equality");
-    if (!hasSets || key.kind !== "const") return key;
-    target = targets.items.find((item) => sameExpr(targets.constants.get(item) ?? item.expr, key));
+    if (!hasSets || (key.kind !== "const" && key.kind !== "param")) return key;
+
+    // A parameter in the select list may still lack the type that the key has given it.
+    const isKey = (expr: Expr) =>
+      sameExpr(expr.kind === "param" ? { ...expr, type: key.type } : expr, key);
+    target = targets.items.find((item) => isKey(targets.constants.get(item) ?? item.expr));
     if (!target) return key;
   }
   scope.trace?.exprs.set(node, target.expr);

@@ -114,7 +114,11 @@ function rangeBound(
   const [wide, offsetType] = rangeTypes(baseType(key.expr.type)) ?? [];
   const widen = wide && findConversion(backend, key.expr.type, wide, "explicit")?.run;
   if (!widen || !offsetType) throw new SqlError("0A000", refusal, { position: given.pos });
-  const typed = tryCoerce(scope, given, offsetType, "implicit");
+
+  // An untyped parameter takes the type of an integer key.
+  const isOpen = given.kind === "param" && given.type === t.unknown && offsetType === t.int8;
+  const written = isOpen ? tryCoerce(scope, given, baseType(key.expr.type), "implicit")! : given;
+  const typed = tryCoerce(scope, written, offsetType, "implicit");
   if (!typed) {
     throw new SqlError("0A000", `${refusal} and offset type ${given.type.sqlName}`, {
       position: given.pos,

@@ -12,6 +12,7 @@ import {
   type PublicationMember,
   type Table,
 } from "./objects.ts";
+import { keyColumn } from "./index_columns.ts";
 
 export function isPublishable(catalog: Catalog, object: CatalogObject): boolean {
   return object.kind === "table" && !object.foreign && object.oid >= FIRST_USER_OID &&
@@ -77,7 +78,7 @@ export function identityColumns(catalog: Catalog, table: Table): readonly number
     ? catalog.children(oid, "constraint").find(({ type, deferrable }) =>
       type === "primary" && !deferrable
     )?.columns
-    : catalog.get<Index>(replicaIdentity)?.keys.map(({ source }) => source as number);
+    : catalog.get<Index>(replicaIdentity)?.keys.map((key) => keyColumn(key)!);
 }
 
 /** Why the columns or the filter of a publication do not go with the replica identity, if they do not. */

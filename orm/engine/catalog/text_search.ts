@@ -6,7 +6,14 @@ import { PG_CATALOG, type SearchObject } from "./objects.ts";
 import { refuseLackingMember } from "./extensions.ts";
 
 /** The OIDs of the templates. That of `unaccent` belongs to the extension. */
-export const SEARCH_TEMPLATES = { simple: 3727, snowball: 12344, unaccent: 12345 } as const;
+export const SEARCH_TEMPLATES = {
+  simple: 3727,
+  synonym: 3730,
+  ispell: 3733,
+  thesaurus: 3742,
+  snowball: 12344,
+  unaccent: 12345,
+} as const;
 
 export const SEARCH_OBJECTS: SearchObject[] = Array.from(
   BUILTIN_SEARCH_OBJECTS,

@@ -6,7 +6,7 @@ import {
   newCollationKey,
   userCollation,
 } from "../catalog/collations.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
@@ -33,7 +33,11 @@ const PROVIDERS: { name: string; since: number; read(options: Options): Locale }
   {
     name: "icu",
     since: 15,
-    read: (options) => ({ provider: "icu", locale: localeAttribute(options, "locale") }),
+    read: (options) => ({
+      provider: "icu",
+      locale: localeAttribute(options, "locale"),
+      rules: options.rules,
+    }),
   },
   {
     name: "libc",
@@ -50,8 +54,7 @@ const PROVIDERS: { name: string; since: number; read(options: Options): Locale }
 
 function localeFrom(options: Options, version: number): Locale {
   for (const name of Object.keys(options)) {
-    if (name === "rules" && version >= 16) throw unsupported("a collation with RULES");
-    if (!ATTRIBUTES.includes(name)) {
+    if (!ATTRIBUTES.includes(name) && (name !== "rules" || version < 16)) {
       throw syntaxError(`collation attribute "${name}" not recognized`);
     }
     if (name.startsWith("lc_") && "locale" in options) {
@@ -66,6 +69,9 @@ function localeFrom(options: Options, version: number): Locale {
     name === provider.toLowerCase() && since <= version
   )?.read(options);
   if (!locale) throw new SqlError("42P17", `unrecognized collation provider: ${provider}`);
+  if (options.rules !== undefined && locale.provider !== "icu") {
+    throw new SqlError("42P17", "ICU rules cannot be specified unless locale provider is ICU");
+  }
   if (isOn(deterministic, "deterministic")) return locale;
   if (locale.provider === "icu") return { ...locale, isLenient: true };
   throw new SqlError("0A000", "nondeterministic collations not supported with this provider");
@@ -91,7 +97,7 @@ export function createCollation(
   if ("from" in source && findCollation(backend, source.from) === "default") {
     throw new SqlError("42P17", 'collation "default" cannot be copied');
   }
-  const { provider, locale, ctype, isLenient = false } = "from" in source
+  const { provider, locale, ctype, rules, isLenient = false } = "from" in source
     ? localeOf(backend, findCollation(backend, source.from))
     : localeFrom(source.options, backend.version);
   // It refuses an unknown locale.
@@ -110,6 +116,7 @@ export function createCollation(
     provider,
     locale: tag,
     ctype,
+    rules,
     isLenient,
   });
 }

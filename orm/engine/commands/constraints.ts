@@ -68,6 +68,9 @@ import {
 } from "./key_classes.ts";
 import { classOwner } from "../catalog/extension_classes.ts";
 import { classesWithin } from "../catalog/default_classes.ts";
+import type { Expr } from "../plan/expr.ts";
+import { keyColumn } from "../catalog/index_columns.ts";
+import { isLenient } from "../types/collation.ts";
 
 /** Whether an index method is built in, or belongs to an extension that is installed. */
 export function hasIndexMethod(
@@ -175,6 +178,15 @@ export function* fillIndex(backend: CommandContext, index: Index, concurrently: 
   yield* access.catchUp(heap);
 }
 
+/** Drops a COLLATE clause that names the collation which its operand has anyway. */
+function withoutNeedlessCollation(expr: Expr): Expr {
+  if (expr.kind !== "call" || !expr.id.startsWith("COLLATE ")) return expr;
+
+  const operand = expr.args[0]!;
+  const own = operand.type.collation?.name ?? "default";
+  return own === expr.type.collation?.name ? operand : expr;
+}
+
 function indexKey(
   backend: CommandContext,
   table: Table,
@@ -194,9 +206,10 @@ function indexKey(
     throw new SqlError("42P16", `column "${columnName(node) ?? "expr"}" has pseudo-type record`);
   }
 
-  const key: IndexKey = { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
+  const column = withoutNeedlessCollation(expr);
+  const key: IndexKey = { ...rest, source: column.kind === "slot" ? column.origin![1] : stored };
   const defaults = classesWithin(backend.catalog, expr.type);
-  if (expr.kind !== "slot" && defaults.length > 0) key.classType = expr.type.oid;
+  if (column.kind !== "slot" && defaults.length > 0) key.classType = expr.type.oid;
   if (!operatorClass) return key;
   const owner = resolveClass(backend, method, operatorClass, expr.type);
   if (owner === 0 && key.classOptions) {
@@ -345,8 +358,8 @@ function check(
 
 /** The columns of a unique index that a constraint can rest on; none for any other index. */
 export function uniqueColumns({ unique, where, keys }: Index): number[] {
-  const sources = keys.map(({ source }) => source);
-  return unique && !where && sources.every((source) => typeof source === "number") ? sources : [];
+  const columns = keys.map(keyColumn);
+  return unique && !where && columns.every((column) => column !== undefined) ? columns : [];
 }
 
 function* keyIndex(
@@ -368,7 +381,9 @@ function* keyIndex(
         : `index "${index.name}" contains expressions`;
       throw new SqlError("42809", problem);
     }
-    const unusual = index.keys.findIndex(({ descending, nullsFirst }) => descending || nullsFirst);
+    const unusual = index.keys.findIndex(({ source, descending, nullsFirst }) =>
+      typeof source !== "number" || descending || nullsFirst
+    );
     if (unusual >= 0) {
       throw new SqlError(
         "42809",
@@ -650,8 +665,11 @@ function indexBehind(backend: CommandContext, end: KeyEnd): Index | undefined {
   const shape = (columns: number[], hasPeriod: unknown) =>
     `${columns.toSorted()} ${end.hasPeriod && hasPeriod && columns.at(-1)}`;
   return backend.catalog.children(end.table.oid, "index").find((index) => {
-    const { constraint } = indexAccess(backend, index);
+    const { constraint, keys } = indexAccess(backend, index);
     if (index.incomplete || constraint?.deferrable) return false;
+
+    // Keys are looked up in the index, so it must have the equality of its columns.
+    if (keys.some((key) => key.kind === "call" && [key, ...key.args].some(isLenient))) return false;
     const columns = constraint?.period ? constraint.columns : uniqueColumns(index);
     return shape(columns, constraint?.period) === shape(end.columns, true);
   });

@@ -1,6 +1,6 @@
 // CREATE, ALTER and DROP DATABASE. Those that change the set of databases commit at once.
 import { enforce, type Refusal } from "../refusals.ts";
-import { type Locale, orderOfLocale } from "../types/locale.ts";
+import { type Locale, orderOfLocale, requireOrder } from "../types/locale.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { type DatabaseEntry, FIRST_USER_OID } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
@@ -62,7 +62,7 @@ function chosenLocale(provider = "libc", libc?: string, icu?: string): Locale | 
   }
   const locale = icu ?? libc;
   if (locale === undefined) return undefined;
-  orderOfLocale({ provider: kind, locale });
+  requireOrder({ provider: kind, locale });
   return { provider: kind, locale };
 }
 

@@ -46,6 +46,7 @@ import { keepNotNullNames, keepsNotNull, yieldNotNulls } from "./not_null.ts";
 import { findComposite } from "./typed_tables.ts";
 import { claimName } from "../deparser/printer.ts";
 import { parsePrinted } from "../analyzer/printed_sql.ts";
+import { isSerial } from "./serial_types.ts";
 
 export function inheritedColumn(
   backend: CommandContext,
@@ -207,7 +208,9 @@ export function mergeColumns(
     checkSameStorage(backend, old, column);
     const conflicts = column.inherited && old.default && column.default &&
       old.default.sql !== column.default.sql;
-    if (conflicts && !own.some((one) => one.name === column.name && one.default)) {
+    if (
+      conflicts && !own.some((one) => one.name === column.name && (one.default || isSerial(one)))
+    ) {
       throw new SqlError("42611", `column "${column.name}" inherits conflicting default values`, {
         hint: "Write the column's DEFAULT in this table to settle it.",
       });
@@ -215,7 +218,7 @@ export function mergeColumns(
     merged[at] = {
       ...old,
       ...column,
-      default: column.default ?? old.default,
+      default: isSerial(column) ? column.default : column.default ?? old.default,
       inherited: column.inherited,
       notNull: old.notNull || column.notNull,
     };

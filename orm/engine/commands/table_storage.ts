@@ -24,6 +24,7 @@ import type { CommandContext } from "./context.ts";
 import { admitReaders, awaitUsers, lockIndex } from "./lock_levels.ts";
 import { replaceRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { keyColumn } from "../catalog/index_columns.ts";
 
 function indexNamed({ catalog }: CatalogContext, table: Table, name: string): Index {
   const index = catalog.children(table.oid, "index").find((index) => index.name === name);
@@ -105,7 +106,9 @@ export function setLogging(
 /** Whether an index has an entry for every row, and no two of them are alike. */
 function identifiesRows({ unique, where, keys }: Index, table: Table): boolean {
   if (!unique || where) return false;
-  return keys.every(({ source }) => typeof source === "number" && table.columns[source]!.notNull);
+  return keys.map(keyColumn).every((column) =>
+    column !== undefined && table.columns[column]!.notNull
+  );
 }
 
 export function setReplicaIndex(backend: CommandContext, table: Table, name: string): void {

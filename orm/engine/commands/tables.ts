@@ -59,19 +59,9 @@ import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
 import { checkVirtualExpression, checkVirtualType } from "./generated_columns.ts";
 import { findComposite } from "./typed_tables.ts";
 import { checkCollation } from "../analyzer/collations.ts";
+import { isSerial, SERIALS } from "./serial_types.ts";
 
 const MAX_COLUMNS = 1600;
-const SERIALS = new Map(
-  Object.entries({
-    smallserial: "int2",
-    serial2: "int2",
-    serial: "int4",
-    serial4: "int4",
-    bigserial: "int8",
-    serial8: "int8",
-  }),
-);
-
 /** Replaces all rows of a table and rebuilds its indexes. No trigger fires. Other sessions run meanwhile. */
 export function* replaceRows(
   backend: CommandContext,
@@ -313,8 +303,8 @@ export function addOwnedSequence(
   }, options);
 }
 
-function hasSequence({ identity, type }: ColumnDefinition): boolean {
-  return identity !== undefined || SERIALS.has(type.name);
+function hasSequence(column: ColumnDefinition): boolean {
+  return column.identity !== undefined || isSerial(column);
 }
 
 function valueSource(
@@ -327,7 +317,7 @@ function valueSource(
   if (node.generated) return { default: storeGeneration(backend, table, index, node.generated) };
   let given = node.default;
   if (hasSequence(node)) {
-    if (given || node.identity && SERIALS.has(node.type.name)) {
+    if (given || node.identity && isSerial(node)) {
       throw new SqlError(
         "42601",
         `multiple default values specified for column "${node.name}" of table "${table.name}"`,

@@ -5,14 +5,15 @@ import { findSearchObject } from "../catalog/text_search.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { nameText, type Of } from "../syntax/ast.ts";
 import type { MappingChange, SearchCreation } from "../syntax/text_search.ts";
-import { STEMMERS } from "../text_search/stemmers.ts";
 import { TOKEN_IDS } from "../text_search/token_types.ts";
 import { invalidParameter } from "../types/errors.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { refuseLackingMember } from "../catalog/extensions.ts";
 import { CORE } from "../catalog/names.ts";
+import { SEARCH_LANGUAGES } from "../types/regconfig.ts";
 
+const ANY_VALUE = /./;
 const oneOf = (names: readonly string[]) => new RegExp(`^(?:${names.join("|")})$`);
 
 /** The values that the parameters of each template can have. Any other would name a file of PostgreSQL's. */
@@ -20,9 +21,13 @@ const PARAMETERS = {
   simple: { stopwords: oneOf(LANGUAGES), accept: /^(?:true|false|on|off|[01])$/i },
   snowball: {
     stopwords: oneOf(LANGUAGES),
-    language: new RegExp(oneOf(Object.keys(STEMMERS)), "i"),
+    language: new RegExp(oneOf(SEARCH_LANGUAGES), "i"),
   },
   unaccent: { rules: /^unaccent$/ },
+  // These read files. Their dictionaries can be defined and mapped, and fail when they get a word.
+  ispell: { dictfile: ANY_VALUE, afffile: ANY_VALUE, stopwords: ANY_VALUE },
+  synonym: { synonyms: ANY_VALUE, casesensitive: ANY_VALUE },
+  thesaurus: { dictfile: ANY_VALUE, dictionary: ANY_VALUE },
 };
 
 export function createSearchConfiguration(
@@ -43,7 +48,6 @@ export function createSearchDictionary(
 ): void {
   if (!written) throw new SqlError("42P17", "text search template is required");
   const subject = `text search template "${nameText(written)}"`;
-  if (["ispell", "synonym", "thesaurus"].includes(written.name)) throw unsupported(subject);
   refuseLackingMember(backend.names, "text search template", written);
   const template = written.name as keyof typeof PARAMETERS;
   if (

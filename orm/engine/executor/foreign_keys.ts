@@ -34,6 +34,7 @@ import { describeValues, type IndexAccess, indexAccess } from "./indexes.ts";
 import { convertRow, leafOf, refuseMovedRow } from "./partitions.ts";
 import { sortWithPauses } from "./paused_sort.ts";
 import type { TableWriter } from "./table_writer.ts";
+import { keyColumn } from "../catalog/index_columns.ts";
 
 /** A larger table in a folder is scanned for each key, as in PostgreSQL. */
 const MAX_HASHED_ROWS = 500_000;
@@ -102,8 +103,8 @@ export class ForeignKeyGuard {
         one,
       ) => indexAccess(backend, one)),
     ];
-    const columns = this.#index.index.keys.map(({ source }) =>
-      key.columns[key.targetColumns.indexOf(source as number)]!
+    const columns = this.#index.index.keys.map((indexed) =>
+      key.columns[key.targetColumns.indexOf(keyColumn(indexed)!)]!
     );
     const conversions = this.#fields(this.#child, columns).map(({ type }, i) =>
       keyConversion(backend, type, this.#index.keys[i]!.type)!
@@ -307,7 +308,7 @@ export class ForeignKeyGuard {
     if (this.#indexes.length === 1 || this.#periods) return this.#indexes;
     const { keys } = this.#index.index;
     const row = this.#parent.columns.map((_, column) =>
-      key[keys.findIndex(({ source }) => source === column)] ?? null
+      key[keys.findIndex((indexed) => keyColumn(indexed) === column)] ?? null
     );
     this.#byPartition ??= Map.groupBy(this.#indexes, ({ index }) => index.parent);
     return this.#byPartition.get(leafOf(this.backend, this.#parent, row)?.oid ?? 0) ?? [];

@@ -33,6 +33,7 @@ import { entryBytes, isMeasured, MAX_BTREE_ENTRY_BYTES, MAX_ENTRY_BYTES } from "
 import { type EntryOrder, EntrySorter } from "./entry_sorter.ts";
 import { sortWithPauses } from "./paused_sort.ts";
 import { classesOfIndex, refuseDefaultClass } from "../catalog/default_classes.ts";
+import { lacksOrder } from "../types/collation.ts";
 
 const ENTRY_BYTES = 128;
 /** The memory that sorting entries and making a tree of them take beside each entry itself. */
@@ -139,10 +140,11 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   constructor(readonly backend: ExecutorContext, readonly index: Index) {
     const scope = rootScope(backend);
     this.id = index.oid;
-    this.mayFail = classesOfIndex(backend.catalog, index).length > 0;
     this.#table = backend.catalog.get(index.parent);
     const { slots } = tableEntry(scope, this.#table);
     ({ keys: this.keys, where: this.where } = indexExprs(scope, index, this.#table, slots));
+    this.mayFail = classesOfIndex(backend.catalog, index).length > 0 ||
+      this.keys.some(({ type }) => lacksOrder(type));
     const [read, test] = [
       rowFunction(scope, slots, this.keys),
       this.where && rowFunction(scope, slots, [this.where]),

@@ -102,12 +102,13 @@ export class Prepared {
     readonly source?: PlanSource,
   ) {}
 
-  get #compiled(): CompiledQuery | undefined {
+  /** Its plan, once it has one. */
+  get compiled(): CompiledQuery | undefined {
     return this.#bound?.plan.value;
   }
 
   get #analysis(): Analysis<ExecutorContext> | undefined {
-    return (this.#analyzed ?? this.#compiled)?.analysis;
+    return (this.#analyzed ?? this.compiled)?.analysis;
   }
 
   /** The values that a new analysis must give its literals, whose plan then serves nobody else. */
@@ -117,7 +118,7 @@ export class Prepared {
 
   /** Makes the next run read the clock again for literals such as `'now'`. */
   forgetClock(): void {
-    if (this.#compiled?.analysis.hasClockLiteral) this.#bound = this.#temporaryPlans = undefined;
+    if (this.compiled?.analysis.hasClockLiteral) this.#bound = this.#temporaryPlans = undefined;
   }
 
   /** The types of the parameters, once it has been described. */
@@ -153,7 +154,7 @@ export class Prepared {
 
     const isKnown = this.#analyzed?.isCurrent(backend) ?? isValid(this.#bound, backend);
     if (!isKnown) this.#analyze(backend, statement.query);
-    return returnsRows(statement.query) ? (this.#analyzed ?? this.#compiled!).fields : undefined;
+    return returnsRows(statement.query) ? (this.#analyzed ?? this.compiled!).fields : undefined;
   }
 
   /** Like `describe()`, for a statement that is about to run, and so needs a valid plan. */
@@ -167,7 +168,7 @@ export class Prepared {
       const kept = this.#temporaryPlans?.get(backend);
       this.#adopt(kept && isValid(kept, backend) ? kept : this.#plan(backend, statement.query));
     }
-    return returnsRows(statement.query) ? this.#compiled!.fields : undefined;
+    return returnsRows(statement.query) ? this.compiled!.fields : undefined;
   }
 
   /** Takes the locks that its run will need, once it has been described. */
@@ -179,7 +180,7 @@ export class Prepared {
 
   /** Throws what PostgreSQL would when it plans the statement. It follows `plan()`. */
   checkPlan(): void {
-    this.#compiled?.checkConstants();
+    this.compiled?.checkConstants();
   }
 
   /**
@@ -216,7 +217,7 @@ export class Prepared {
           this.#checkState(backend);
           return yield* backend.runUtility(this.#scope(backend), statement, params);
         }
-        const fields = this.plan(), compiled = this.#compiled!;
+        const fields = this.plan(), compiled = this.compiled!;
         const limit = maxRows !== "loop" ? maxRows : compiled.isLazyInLoop ? 1 : Infinity;
         const values = this.#bound!.literals ?? params;
         const run = compiled.open(values);
@@ -241,9 +242,9 @@ export class Prepared {
 
   /** Its one row, if it has been planned before and needs no run; see {@linkcode CompiledQuery.compute}. */
   computeNested(params: Row): { fields: readonly ResultField[]; row: Row } | undefined {
-    if (!this.#compiled?.isFormula) return undefined;
+    if (!this.compiled?.isFormula) return undefined;
     this.plan();
-    const compiled = this.#compiled;
+    const compiled = this.compiled;
     return compiled.isFormula
       ? { fields: compiled.fields, row: compiled.compute(params) }
       : undefined;

@@ -3,6 +3,7 @@ import type { Expression } from "../syntax/ast.ts";
 import type { Field } from "../types/mod.ts";
 import type { QueryRun } from "./query_run.ts";
 import type { OpenReader } from "../state/transaction.ts";
+import type { Encoding } from "../types/encodings.ts";
 
 /** A column of a result, with the table and column index that it comes from. */
 export interface ResultField extends Field {
@@ -23,6 +24,8 @@ export interface Result {
   outputs?: (Expression | undefined)[];
   /** For COPY TO, how its rows are written. */
   copy?: {
+    /** The encoding of the lines, or nothing for UTF-8. */
+    encoding: Encoding | undefined;
     fields: readonly ResultField[];
     binary: boolean;
     header: string | undefined;

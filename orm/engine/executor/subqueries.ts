@@ -1,16 +1,16 @@
 // The subqueries that the planner has not turned into joins.
 import { accumulateArrays } from "../functions/mod.ts";
 import { readsAny, readsOnly } from "../planner/conditions.ts";
-import { comparisons, conjuncts, type Expr, familyOf, isArrayType } from "../plan/expr.ts";
+import { comparisons, conjuncts, type Expr, isArrayType } from "../plan/expr.ts";
 import { isCorrelated, isVolatile, materialize, outputsOf, type Plan } from "../plan/plan.ts";
-import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
-import { rowBytes, valueBytes } from "../storage/sizes.ts";
+import { valueBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
 import { SqlArray, type Value } from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import type { Compiler } from "./compiler.ts";
 import { findKey, KEY_BYTES, KeyTable } from "./key_table.ts";
+import { RowSet } from "./row_set.ts";
 import type { Workspace } from "./workspace.ts";
 import { isObservable } from "../plan/observable.ts";
 
@@ -24,40 +24,6 @@ export class ValueSet extends KeyTable {
   include(value: Value, workspace?: Workspace): void {
     if (value === null) this.otherwise = null;
     if (this.size === this.add([value])) workspace?.grow(KEY_BYTES + valueBytes(value));
-  }
-}
-
-/** The right side of IN, where that has several columns. */
-class RowSet {
-  readonly #rows: Row[] = [];
-  readonly #compare: ((a: Value, b: Value) => number)[];
-
-  constructor(keys: Expr[], readonly workspace: Workspace) {
-    this.#compare = keys.map(({ type }) => familyOf(type).compare!);
-  }
-
-  get isEmpty(): boolean {
-    return this.#rows.length === 0;
-  }
-
-  include(row: Row): void {
-    this.workspace.grow(rowBytes(row));
-    this.#rows.push(row);
-  }
-
-  /** NULL if only NULLs keep the row from being equal to a member. */
-  test(probe: Row): boolean | null {
-    const mayEqual = (value: Value, i: number) =>
-      value === null || probe[i] === null || this.#compare[i]!(value, probe[i]!) === 0;
-    this.workspace.backend.scheduler.fuel -= this.#rows.length;
-
-    let result: false | null = false;
-    for (const row of this.#rows) {
-      if (!row.every(mayEqual)) continue;
-      if (!row.includes(null) && !probe.includes(null)) return true;
-      result = null;
-    }
-    return result;
   }
 }
 
@@ -97,7 +63,7 @@ function hashed(c: Compiler, plan: Plan, expr: Subquery): (() => Code) | undefin
   const sides = sidesOf(expr.args[0]!, plan);
   if (!sides) return undefined;
   const { keys, probes } = sides;
-  if (keys.length > 1) return isObservable(expr) ? rowMembership(c, plan, keys, probes) : undefined;
+  if (keys.length > 1) return rowMembership(c, plan, keys, probes);
 
   const build = () =>
     c.js`const set = new ${ValueSet}(${keys}), workspace = ${c.workspace()};

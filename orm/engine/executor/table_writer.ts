@@ -20,6 +20,7 @@ import { ForeignKeyGuard } from "./foreign_keys.ts";
 import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
 import { convertRow, isWithinBounds } from "./partitions.ts";
 import { TableTriggers } from "./triggers.ts";
+import { keyColumn } from "../catalog/index_columns.ts";
 
 const MAX_DESCRIBED_LENGTH = 64;
 /** Merging the runs of an index keeps two leaves of each in memory. */
@@ -376,7 +377,7 @@ export class TableWriter {
 
   #keepsKeys(old: Tuple, values: Row): boolean {
     this.#indexedColumns ??= this.indexes.flatMap(({ index }) => [
-      ...index.keys.map(({ source }) => source).filter((source) => typeof source === "number"),
+      ...index.keys.flatMap((key) => keyColumn(key) ?? []),
       ...storedSqlOf(index).flatMap(({ uses }) => uses.flatMap(([, column]) => column ?? [])),
     ]);
     const before = cellsOf(old.values), after = cellsOf(values);

@@ -24,7 +24,7 @@ const CONTAINMENT_SELECTIVITY = 1 / 100;
 const SIMPLE_TEST = /^(?:[<>=]{1,2}(?: ANY| ALL)?|!?~~\*?|@>|<@|IS .*)$/;
 
 /** How many of the partitions that a run may skip are checked for a new size before each run. */
-const SKIPPABLE_CHECKS = 8;
+const SKIPPABLE_CHECKS = 4;
 
 /** The column of a table that a slot holds. */
 interface Origin {

@@ -140,7 +140,6 @@ export class Optimizer implements Planner {
   readonly unfolded: Expr[] = [];
   needsValues = false;
   isKept = true;
-  /** Whether the parameters are a client's or a routine's, and not literals of the statement. */
   hasClientParameters = true;
   readonly #calls = new CallRewriter(this);
   readonly #inliner = new FunctionInliner(this);
@@ -373,8 +372,9 @@ export class Optimizer implements Planner {
     const { method } = access.choose(CORRELATED_RUNS, ["hash"]);
 
     // A hash table tests its own conditions on all rows, also those that no run asks for.
+    const hasCalls = conditions.some(isVolatile);
     const guarded = method === "hash" && !access.conditions.some(needsGuard)
-      ? stable.filter(needsGuard)
+      ? access.operand.conditions.filter((test) => hasCalls || needsGuard(test))
       : [];
     if (guarded.length === 0) return this.withVolatile(this.#inner(access, method), conditions);
 

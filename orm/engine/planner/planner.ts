@@ -21,6 +21,8 @@ export interface Planner {
   needsValues: boolean;
   /** Whether the plan may run again later, when tables that are empty now have rows. */
   readonly isKept: boolean;
+  /** Whether the parameters are a client's or a routine's, and not literals of the statement. */
+  readonly hasClientParameters: boolean;
   enabled(name: PlannerSwitch): boolean;
   newSlot(type: Type): Slot;
   /** Computes the constant parts of an expression. */

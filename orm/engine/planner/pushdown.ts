@@ -11,7 +11,15 @@ import {
   sameExpr,
   TRUE,
 } from "../plan/expr.ts";
-import { isSecurityBarrier, isVolatile, keyExprs, outputsOf, type Plan } from "../plan/plan.ts";
+import { isObservable } from "../plan/observable.ts";
+import {
+  freeSlots,
+  isSecurityBarrier,
+  isVolatile,
+  keyExprs,
+  outputsOf,
+  type Plan,
+} from "../plan/plan.ts";
 
 /** The conditions that stay above a node, and those for each of its inputs. */
 export interface Split {
@@ -38,6 +46,19 @@ function isPlainValue({ kind }: Expr): boolean {
   return kind === "slot" || kind === "const" || kind === "param";
 }
 
+/** Whether an operand only picks among plain values, or is a built-in computation without columns. */
+function isSafeOperand(expr: Expr): boolean {
+  if (isPlainValue(expr)) return true;
+
+  // Nested arrays fail if their sizes differ.
+  const isFlatArray = expr.kind === "call" && expr.id === "array" && !expr.args[0]?.type.element;
+  const isElement = expr.kind === "call" && expr.id.startsWith("[") &&
+    expr.args[0]!.type.element === expr.type;
+  const isPick = isFlatArray || isElement || expr.kind === "coalesce";
+  if (isPick) return expr.args.every(isSafeOperand);
+  return !isObservable(expr) && !hasSubquery(expr) && freeSlots(expr).length === 0;
+}
+
 /** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
 export function isLeakproof(condition: Expr): boolean {
   if (condition.kind !== "call") return false;
@@ -56,7 +77,7 @@ export function isLeakproof(condition: Expr): boolean {
     condition.operator === "<>" ? { ...condition, operator: "=" } : condition,
   );
   return found !== undefined && !taskOf(condition.run) &&
-    [found.left, found.right].every(isPlainValue);
+    [found.left, found.right].every(isSafeOperand);
 }
 
 /** For a node that treats each group of equal `keys` alone: a condition on the keys removes whole groups. */

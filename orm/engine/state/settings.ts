@@ -13,7 +13,7 @@ import type { SettingClause } from "../syntax/access_ast.ts";
 import { encodingName } from "../types/encodings.ts";
 import { canonicalSetting, type Value } from "../types/mod.ts";
 import type { StateContext } from "./context.ts";
-import { listedDefault } from "./listed_settings.ts";
+import { listedDefault, listedSetting } from "./listed_settings.ts";
 import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./planner_settings.ts";
 import { type ServerSetting, serverSettings } from "./server_settings.ts";
 import { BASE_VERSION, needsVersion } from "../versions.ts";
@@ -278,6 +278,15 @@ function definitionOf(name: string, version = BASE_VERSION): [string, Normalize?
     setting.normalize(value) ??
       (setting.choices?.includes("off") ? flag(value, ...rest) : undefined);
   return [setting.initial, setting.vartype === "bool" ? flag : normalize];
+}
+
+/** A setting that the engine only lists can be set to its default, or if it is a hint to any value. */
+function listedDefinition(name: string, version: number): [string, Normalize] | undefined {
+  const listed = listedSetting(name, version);
+  if (!listed) return undefined;
+
+  const { setting, isHint } = listed;
+  return [setting.initial, isHint ? (value) => setting.normalize(value) : fixed];
 }
 
 /** The built-in value of a setting. */
@@ -638,6 +647,27 @@ export class Settings {
     return value === undefined ? others : { ...old, [name]: value };
   }
 
+  /** Whether PostgreSQL has this value of a setting, and the engine does not. */
+  lacks(name: string, value: string): boolean {
+    try {
+      this.#check(name, value);
+      return false;
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      return error.code === "0A000";
+    }
+  }
+
+  /** Like `amend()` for a routine, which fails for a value that the engine lacks only when it is called. */
+  amendForRoutine(old: Record<string, string>, clause: SettingClause): Record<string, string> {
+    const { name, value } = clause;
+    if (name === undefined || value === undefined || !this.lacks(name, value)) {
+      return this.amend(old, clause);
+    }
+    checkSessionSetting(name);
+    return { ...old, [name]: value };
+  }
+
   resetAll(): void {
     for (const name of this.state.current.keys()) {
       if (!isOfTransaction(name) && !ROLE_KEYS.includes(name)) {
@@ -719,7 +749,8 @@ export class Settings {
   }
 
   resetValue(name: string): string {
-    return this.#initial.get(name) ?? definitionOf(name, this.#version)?.[0] ?? "";
+    return this.#initial.get(name) ?? definitionOf(name, this.#version)?.[0] ??
+      listedDefault(name, this.#version) ?? "";
   }
 
   #checkRole(name: string, value: string | undefined): string {
@@ -745,7 +776,7 @@ export class Settings {
   #check(name: string, value: string | undefined): string {
     if (name === "role" || name === "session_authorization") return this.#checkRole(name, value);
     if (name.includes(".") && !DEFINITIONS.has(name)) return value ?? this.resetValue(name);
-    const definition = definitionOf(name, this.#version);
+    const definition = definitionOf(name, this.#version) ?? listedDefinition(name, this.#version);
     if (!definition && name !== "is_superuser") throw unknownSetting(name, this.#version);
     const normalize = definition?.[1];
     if (!normalize) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
@@ -766,8 +797,7 @@ export class Settings {
       return names.print(catalog.get(objectNames!.parse("regconfig", value)), true);
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
-      // A language that only PostgreSQL has is refused where it is used.
-      return error.code === "0A000" ? value : undefined;
+      return undefined;
     }
   }
 

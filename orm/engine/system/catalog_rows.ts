@@ -61,6 +61,7 @@ import { type Finder, nodeTree, type SystemRow, type SystemTable } from "./syste
 import { notNullsOf } from "../catalog/not_null.ts";
 import { collationKey } from "../catalog/collations.ts";
 import { INDEX_METHODS } from "../commands/key_classes.ts";
+import { keyColumn } from "../catalog/index_columns.ts";
 
 export const LANGUAGES: Record<string, number> = {
   internal: 12,
@@ -632,7 +633,7 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
     islive: true,
     ...index.flags,
     key: numbered([
-      ...index.keys.map(({ source }) => typeof source === "number" ? source : -1),
+      ...index.keys.map((key) => keyColumn(key) ?? -1),
       ...index.include,
     ]),
     collation: keys.map(({ type }) =>
@@ -643,7 +644,9 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
     exprs: nodeTree(
       backend,
       (pretty) =>
-        keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty))
+        keys.filter((_, i) => keyColumn(index.keys[i]!) === undefined).map((key) =>
+          printExpr(key, backend, pretty)
+        )
           .join(
             ", ",
           ),

@@ -44,6 +44,7 @@ import {
   withSpecificName,
 } from "./system_table.ts";
 import { notNullsOf, tablesWithNotNull } from "../catalog/not_null.ts";
+import { keyColumn } from "../catalog/index_columns.ts";
 
 const CONSTRAINT_TYPES: Record<string, string> = {
   check: "CHECK",
@@ -460,7 +461,7 @@ export function addInformationFunctions(library: Library): void {
   define("_pg_index_position(oid, int2) -> int4", ({ catalog }, oid, column) => {
     const index = catalog.find(oid);
     return index?.kind === "index" &&
-        index.keys.findIndex(({ source }) => source === column - 1) + 1 || null;
+        index.keys.findIndex((key) => keyColumn(key) === column - 1) + 1 || null;
   });
   for (
     const [name, result, ofDomain] of [["typid", "oid", "typbasetype"], [
@@ -695,8 +696,8 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
         column_name: table.columns[column]!.name,
         ordinal_position: i + 1,
         position_in_unique_constraint: one.type === "foreign"
-          ? catalog.get<Index>(one.index).keys.findIndex(({ source }) =>
-            source === one.targetColumns[i]
+          ? catalog.get<Index>(one.index).keys.findIndex((key) =>
+            keyColumn(key) === one.targetColumns[i]
           ) + 1
           : null,
       })),

@@ -631,7 +631,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       Object.entries(rows.collations(backend)).map(([name, oid]) => {
         const own = userCollation(backend.catalog, name);
-        const { provider, locale, ctype = locale, isLenient } = localeOf(backend, name);
+        const { provider, locale, ctype = locale, isLenient, rules } = localeOf(backend, name);
         return {
           oid,
           name: own?.name ?? name,
@@ -641,7 +641,9 @@ export const CATALOGS: Record<string, SystemTable> = {
           isdeterministic: !isLenient,
           encoding: -1,
           ...name !== "default" &&
-            (provider === "icu" ? { iculocale: locale, locale } : { collate: locale, ctype }),
+            (provider === "icu"
+              ? { iculocale: locale, locale, icurules: rules }
+              : { collate: locale, ctype }),
         };
       }),
   },

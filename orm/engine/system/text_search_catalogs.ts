@@ -71,7 +71,7 @@ export const TEXT_SEARCH_CATALOGS: Record<string, SystemTable> = {
       Object.entries(SEARCH_TEMPLATES).flatMap(([name, oid]) => {
         const namespace = name === "unaccent" ? catalog.extension(name)?.schema : PG_CATALOG;
         const [init, lexize] = ["init", "lexize"].map((step) =>
-          functionOid(`d${name}_${step}`, version)
+          functionOid(`${name === "thesaurus" ? "" : "d"}${name}_${step}`, version)
         );
         return namespace ? { oid, name, namespace, init, lexize } : [];
       }),

@@ -22,7 +22,7 @@ export function searchDefinition<Kind extends SearchDefinition["kind"]>(
   return found as Extract<SearchDefinition, { kind: Kind }>;
 }
 
-/** Stored definitions may name Serbian, which has no stemmer here. They fail only when they are used. */
+/** Arabic, Serbian and Tamil have no stemmer here. They fail only when they are used. */
 function stemmerOf(language: string): (word: string) => string {
   const stem = STEMMERS[language];
   if (stem !== undefined) return stem;
@@ -41,6 +41,10 @@ export function lexize(
     const plain = unaccent(token, version);
     return plain === token ? undefined : plain;
   }
+  if (template !== "simple" && template !== "snowball") {
+    throw new SqlError("0A000", `text search template "${template}" is not supported`);
+  }
+
   const lower = lowerCase(token);
   const { stopwords, language } = parameters;
   if (lower === "" || (stopwords && stopWords(stopwords as Language).has(lower))) return "";

@@ -135,3 +135,15 @@ export function deriveCollation(type: Type, inputs: readonly { type: Type }[]): 
     }" and "${(rival.defined ?? rival).name}"`,
   );
 }
+
+/** Whether comparing values of a type may fail, since the runtime lacks the order of a string in them. */
+export function lacksOrder(type: Type): boolean {
+  const parts = [
+    type.base,
+    type.element,
+    type.subtype,
+    ...type.fields?.map(({ type }) => type) ?? [],
+  ];
+  return type.collation?.order.isLacking === true ||
+    parts.some((part) => part !== undefined && lacksOrder(part));
+}

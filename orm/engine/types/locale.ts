@@ -12,6 +12,8 @@ export interface Locale {
   readonly isLenient?: boolean;
   /** The locale of the C library that says what letters are, if that is not `locale`. */
   readonly ctype?: string | undefined;
+  /** ICU's rules for a tailored order, which `Intl` cannot follow. */
+  readonly rules?: string | undefined;
 }
 
 export interface Order {
@@ -19,6 +21,8 @@ export interface Order {
   readonly compare: (a: string, b: string) => number;
   /** The same text for equal strings; absent if only identical strings are equal. */
   readonly fold?: (text: string) => string;
+  /** Whether the runtime lacks this order, so that comparing different strings throws. */
+  readonly isLacking?: true;
   /** The argument of {@linkcode orderOfLocale} that gives it. */
   readonly locale: Locale;
 }
@@ -28,10 +32,13 @@ type Comparison = Omit<Order, "casing" | "locale">;
 /** ICU's old keywords, as in `@colNumeric=yes`, and their values in a language tag. */
 const KEYWORDS: Readonly<Record<string, string>> = {
   colalternate: "ka",
+  colbackwards: "kb",
   colcasefirst: "kf",
   colcaselevel: "kc",
   collation: "co",
+  colnormalization: "kk",
   colnumeric: "kn",
+  colreorder: "kr",
   colstrength: "ks",
   no: "false",
   phonebook: "phonebk",
@@ -41,12 +48,18 @@ const KEYWORDS: Readonly<Record<string, string>> = {
   traditional: "trad",
   yes: "true",
 };
-const KEYS = ["co", "ka", "kc", "kf", "kn", "ks"];
+/** `Intl` always normalizes, which is all that `kk` can ask for. */
+const KEYS = ["co", "ka", "kc", "kf", "kk", "kn", "ks"];
 /** glibc looks at these only where all else is equal. */
 const LIBC_IGNORED = /[^\p{L}\p{M}\p{N}\p{Sc}]+/gu;
 
 function isCodePointLocale(locale: string): boolean {
   return /^(?:C|POSIX|C\.UTF-?8)$/i.test(locale);
+}
+
+function isLanguage(tag: string): boolean {
+  const names = new Intl.DisplayNames("en", { type: "language", fallback: "none" });
+  return names.of(new Intl.Locale(tag).language) !== undefined;
 }
 
 function collatorOf(tag: string, given: string, options?: Intl.CollatorOptions): Intl.Collator {
@@ -56,8 +69,10 @@ function collatorOf(tag: string, given: string, options?: Intl.CollatorOptions):
     if (Intl.Collator.supportedLocalesOf(known).length > 0) {
       return new Intl.Collator(known, options);
     }
-  } catch {
-    // It is not a language tag.
+    if (isLanguage(known)) throw unsupported(`the order of the locale "${given}" on this runtime`);
+  } catch (error) {
+    // A RangeError says that it is not a language tag.
+    if (!(error instanceof RangeError)) throw error;
   }
   throw new SqlError("22023", `invalid locale name: "${given}"`);
 }
@@ -161,19 +176,44 @@ function icuOrder(locale: string, isLenient: boolean): Comparison {
   return { compare: (a, b) => totalOrder(fold(a), fold(b)), fold };
 }
 
+/** An order that can be named, and that fails when it is needed. */
+function lackingOrder({ code, message }: SqlError, isLenient: boolean): Comparison {
+  const refuse = (): never => {
+    throw new SqlError(code, message);
+  };
+  return {
+    isLacking: true,
+    compare: (a, b) => a === b ? 0 : refuse(),
+    ...isLenient && { fold: refuse },
+  };
+}
+
+function comparisonOf({ provider, locale, isLenient = false, rules }: Locale): Comparison {
+  try {
+    const comparison = provider === "libc" ? libcOrder(locale) : icuOrder(locale, isLenient);
+    return rules ? lackingOrder(unsupported("a collation with RULES"), isLenient) : comparison;
+  } catch (error) {
+    if (error instanceof SqlError && error.code === "0A000") return lackingOrder(error, isLenient);
+    throw error;
+  }
+}
+
 const orders = memoize((key: string): Order => {
-  const [provider, locale, isLenient, ctype] = JSON.parse(key);
-  const source = { provider, locale, isLenient, ctype };
-  return provider === "libc"
-    ? { ...libcOrder(locale), casing: libcCasing(ctype), locale: source }
-    : { ...icuOrder(locale, isLenient), casing: icuCasing(locale), locale: source };
+  const source: Locale = JSON.parse(key);
+  const casing = source.provider === "libc" ? libcCasing(source.ctype!) : icuCasing(source.locale);
+  return { ...comparisonOf(source), casing, locale: source };
 });
 
 /** @throws {SqlError} 22023 if there is no such locale. */
 export function orderOfLocale(
-  { provider, locale, isLenient = false, ctype = locale }: Locale,
+  { provider, locale, isLenient = false, ctype = locale, rules }: Locale,
 ): Order {
-  return orders(JSON.stringify([provider, locale, isLenient, ctype]));
+  return orders(JSON.stringify({ provider, locale, isLenient, ctype, rules }));
+}
+
+/** @throws {SqlError} 22023 if there is no such locale, or 0A000 if the runtime lacks its order. */
+export function requireOrder(locale: Locale): void {
+  orderOfLocale(locale).compare("a", "b");
 }
 
 export function isByCodePoint({ compare }: Order): boolean {

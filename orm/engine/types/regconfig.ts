@@ -29,7 +29,7 @@ const STEMMERS = {
   lithuanian: 13139,
   norwegian: 13141,
   romanian: 13143,
-  serbian: 13145, // has no stemmer, but stored definitions may refer to it
+  serbian: 13145,
   turkish: 13147,
   estonian: 13149,
   greek: 13151,
@@ -37,10 +37,12 @@ const STEMMERS = {
   indonesian: 13155,
   nepali: 13157,
   yiddish: 13159,
+  arabic: 13119,
+  tamil: 13161,
 };
 
 const WITHOUT_STOP_WORDS =
-  /^(?:armenian|basque|catalan|estonian|greek|hindi|indonesian|irish|lithuanian|romanian|serbian|yiddish)$/;
+  /^(?:arabic|armenian|basque|catalan|estonian|greek|hindi|indonesian|irish|lithuanian|romanian|serbian|tamil|yiddish)$/;
 
 type Builtin = SearchDefinition & { name: string };
 
@@ -78,16 +80,11 @@ export const BUILTIN_SEARCH_OBJECTS: ReadonlyMap<number, Builtin> = new Map([
   ]),
 ]);
 
-/** The languages that only PostgreSQL has. */
-const UNSUPPORTED = ["arabic", "tamil"];
-const SUPPORTED = Object.keys(STEMMERS).filter((language) => language !== "serbian");
+/** The languages of PostgreSQL's stemmers. A few are only names here, which fail when a word is stemmed. */
+export const SEARCH_LANGUAGES: readonly string[] = Object.keys(STEMMERS);
 
 export function missingSearchObject(kind: string, name: string): SqlError {
-  return UNSUPPORTED.includes(name.replace(/^pg_catalog\.|_stem$/g, ""))
-    ? new SqlError("0A000", `${kind} "${name}" is not supported`, {
-      hint: `The languages with a stemmer are ${SUPPORTED.join(", ")}.`,
-    })
-    : new SqlError("42704", `${kind} "${name}" does not exist`);
+  return new SqlError("42704", `${kind} "${name}" does not exist`);
 }
 
 function alias(type: string, id: number, kind: SearchDefinition["kind"]): Type<number> {

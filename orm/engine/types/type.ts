@@ -40,7 +40,7 @@ export type SearchDefinition =
   | { kind: "text search configuration"; mappings: Record<number, number[]> }
   | {
     kind: "text search dictionary";
-    template: "simple" | "snowball" | "unaccent";
+    template: "simple" | "snowball" | "unaccent" | "synonym" | "ispell" | "thesaurus";
     parameters: Record<string, string>;
   };
 

@@ -36,6 +36,8 @@ import { routineOf } from "./routines.ts";
 import { binaryFlags, sendCopyData, sendDescription, writeRow, writeValues } from "./rows.ts";
 import { SessionLog } from "./session_log.ts";
 import { traceStatement } from "./trace.ts";
+import { encodeUtf8 } from "../types/binary.ts";
+import type { Encoding } from "../types/encodings.ts";
 
 /** ReadyForQuery follows a `last` message. Those of COPY are ignored outside of one. */
 const MESSAGE_ROLES: Record<string, "step" | "last" | "copy" | undefined> = {
@@ -490,9 +492,9 @@ export class Connection {
       return;
     }
     const { prepared } = portal;
-    const cursor = new OpenCursor(backend, prepared.describe() ?? [], [], portal, {
-      sql: prepared.sql,
-    });
+    const fields = prepared.describe() ?? [];
+    const traits = { sql: prepared.sql };
+    const cursor = new OpenCursor(backend, fields, [], portal, traits, prepared.compiled);
     backend.cursors.open(name, cursor);
   }
 
@@ -593,7 +595,7 @@ export class Connection {
     if (fields) describe?.(fields);
     if (copy) this.#startCopy("H", copy.fields.length, copy.binary);
     if (copy?.binary) portal.binary = copy.fields.map(() => true);
-    if (copy?.header) channel.send("d", (out) => out.text(copy.header!));
+    if (copy?.header) this.#sendCopyLine(copy.header, copy.encoding);
 
     const sent = rows.length > 0 || more ? yield* this.#sendRows(portal, limit) : 0;
     backend.deliverNotices();
@@ -622,11 +624,20 @@ export class Connection {
           sent,
           (out) => writeRow(out, backend, copy.fields, portal.binary, row),
         );
-      } else if (copy) channel.send("d", (out) => out.text(copy.line(row)));
+      } else if (copy) this.#sendCopyLine(copy.line(row), copy.encoding);
       else channel.send("D", (out) => writeRow(out, backend, fields!, portal.binary, row));
       if (channel.out.length > BUFFER_BYTES) yield* backend.wait(channel.drain());
     }
     return sent;
+  }
+
+  /** Notices and errors between the lines keep the client's encoding. */
+  #sendCopyLine(line: string, encoding: Encoding | undefined): void {
+    const { channel } = this;
+    if (encoding === channel.out.encoding) return channel.send("d", (out) => out.text(line));
+
+    const bytes = encoding?.toBytes(line) ?? encodeUtf8(line);
+    channel.send("d", (out) => out.append(bytes));
   }
 
   #startCopy(type: "G" | "H", width: number, binary: boolean): void {

@@ -3,6 +3,7 @@ import { isOn } from "../../state/settings.ts";
 import { SqlError, unsupported } from "../../sql_error.ts";
 import { unescapeCopyText } from "../../syntax/lexer.ts";
 import { needsVersion } from "../../versions.ts";
+import { encodingName } from "../../types/encodings.ts";
 
 type Direction = "FROM" | "TO";
 type Fields = (string | null)[];
@@ -15,6 +16,7 @@ const OPTIONS = [
   "quote",
   "escape",
   "freeze",
+  "encoding",
   "force_quote",
   "force_null",
   "force_not_null",
@@ -56,6 +58,15 @@ function choiceOf(options: ReadonlyMap<string, string>, name: string, choices: s
   throw new SqlError("22023", `COPY ${name.toUpperCase()} "${value}" not recognized`);
 }
 
+function encodingOption(options: ReadonlyMap<string, string>): string | undefined {
+  const written = options.get("encoding");
+  if (written === undefined) return undefined;
+
+  const name = encodingName(written);
+  if (name) return name;
+  throw new SqlError("22023", 'argument to option "encoding" must be a valid encoding name');
+}
+
 /** The number of rows with malformed values that may be skipped. */
 function rejectLimitOf(options: ReadonlyMap<string, string>): number {
   const ignores = choiceOf(options, "on_error", ["stop", "ignore"]) === "ignore";
@@ -82,6 +93,8 @@ function endOfPlainText(data: string, start: number): number {
 export class CopyFormat {
   readonly rejectLimit: number;
   readonly verbosity: string;
+  /** The name of the encoding of the data, unless it is the client's. */
+  readonly encoding: string | undefined;
   readonly #default: string | undefined;
   /** Where the latest record was read. */
   readonly #record = { data: "", start: 0, end: 0 };
@@ -118,6 +131,7 @@ export class CopyFormat {
     }
     this.rejectLimit = rejectLimitOf(options);
     this.verbosity = choiceOf(options, "log_verbosity", ["default", "verbose", "silent"]);
+    this.encoding = encodingOption(options);
     this.#default = options.get("default");
     const format = options.get("format") ?? "text";
     if (!["text", "csv", "binary"].includes(format)) {
@@ -125,7 +139,7 @@ export class CopyFormat {
     }
     this.binary = format === "binary";
     const textual = this.binary &&
-      [...options.keys()].find((name) => name !== "format" && name !== "freeze");
+      [...options.keys()].find((name) => !["format", "freeze", "encoding"].includes(name));
     if (textual) {
       throw new SqlError("42601", `cannot specify ${textual.toUpperCase()} in BINARY mode`);
     }

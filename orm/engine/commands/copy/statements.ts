@@ -25,13 +25,15 @@ import { tableQuery } from "../../syntax/queries.ts";
 import type { Statement } from "../../syntax/statement_ast.ts";
 import { inCategory } from "../../types/categories.ts";
 import { type Field, int2, int4, int8, type Value } from "../../types/mod.ts";
-import { decodeClientText, decodeValue } from "../client_values.ts";
+import { decodeValue } from "../client_values.ts";
 import type { CommandContext } from "../context.ts";
 import { readBinary } from "./binary.ts";
 import { CHUNK_BYTES, type Chunks, CopyData } from "./data.ts";
 import { CopyFormat } from "./format.ts";
 import { CopyProgress } from "./progress.ts";
 import { lazy } from "../../catalog/lazy.ts";
+import { type Encoding, encodingOf } from "../../types/encodings.ts";
+import { decodeText } from "../../syntax/lexer.ts";
 
 type CopyFrom = Of<Statement, "copyFrom">;
 
@@ -115,8 +117,21 @@ function* chunksOfFile(file: AllowedFile): Generator<Buffer> {
   for (let at = 0; at < file.size; at += CHUNK_BYTES) yield file.read(at, CHUNK_BYTES);
 }
 
+/** The encoding of the data, or nothing for UTF-8. */
+function encodingFor(
+  backend: CatalogContext,
+  { encoding, binary }: CopyFormat,
+): Encoding | undefined {
+  return encoding === undefined || binary ? backend.clientEncoding : encodingOf(encoding);
+}
+
 /** Decodes whole lines. No encoding has the byte of a line feed within a character. */
-function* linesOf(backend: CatalogContext, chunks: Chunks): Generator<string | undefined> {
+function* linesOf(encoding: Encoding | undefined, chunks: Chunks): Generator<string | undefined> {
+  const decode = (parts: Buffer[]) => {
+    const bytes = Buffer.concat(parts);
+    return encoding?.toText(bytes) ?? decodeText(bytes);
+  };
+
   let pending: Buffer[] = [];
   for (const chunk of chunks) {
     if (chunk === undefined) {
@@ -125,12 +140,12 @@ function* linesOf(backend: CatalogContext, chunks: Chunks): Generator<string | u
     }
     const end = chunk.lastIndexOf(LINE_FEED) + 1;
     if (end > 0) {
-      yield decodeClientText(backend, Buffer.concat([...pending, chunk.subarray(0, end)]));
+      yield decode([...pending, chunk.subarray(0, end)]);
       pending = [];
     }
     pending.push(chunk.subarray(end));
   }
-  yield decodeClientText(backend, Buffer.concat(pending));
+  yield decode(pending);
 }
 
 const MAX_EXCERPT_LENGTH = 100;
@@ -145,7 +160,9 @@ function readRecords(
   data: string | Chunks,
 ): Iterable<(string | Uint8Array | null | undefined)[] | undefined> {
   if (format.binary) return readBinary(typeof data === "string" ? [Buffer.from(data)] : data);
-  return format.read(typeof data === "string" ? [data] : linesOf(backend, data));
+  return format.read(
+    typeof data === "string" ? [data] : linesOf(encodingFor(backend, format), data),
+  );
 }
 
 const LINE_FEED = 0x0a;
@@ -392,6 +409,12 @@ export function* copyTo(
     count: rows.length,
     rows,
     more,
-    copy: { fields, binary: format.binary, header, line },
+    copy: {
+      fields,
+      binary: format.binary,
+      encoding: encodingFor(scope.backend, format),
+      header,
+      line,
+    },
   };
 }

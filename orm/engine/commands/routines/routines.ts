@@ -258,7 +258,7 @@ export function withRoutineClauses(
     throw new SqlError("22023", "ROWS is not applicable when function does not return a set");
   }
   const amended = settings.reduce(
-    (old, clause) => backend.settings.amend(old, clause),
+    (old, clause) => backend.settings.amendForRoutine(old, clause),
     Object.fromEntries(routine.settings),
   );
   return {
@@ -338,6 +338,7 @@ function checkPseudoTypes({ catalog }: CommandContext, routine: Routine): void {
 function validateBody(backend: CommandContext, routine: Routine): void {
   checkPseudoTypes(backend, routine);
   if (backend.setting("check_function_bodies") === "off") return;
+  if (routine.settings.some(([name, value]) => backend.settings.lacks(name, value))) return;
   if (routine.language === "sql") return validateSql(backend, routine);
 
   // In PL/pgSQL, all parameters are variables of one block.

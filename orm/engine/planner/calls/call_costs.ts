@@ -6,7 +6,7 @@ import { expressionsOf, isCorrelated, type Plan } from "../../plan/plan.ts";
 import { taskOf } from "../../state/wait.ts";
 import type { Of } from "../../syntax/ast.ts";
 import * as t from "../../types/mod.ts";
-import type { PlannerContext } from "../context.ts";
+import type { Planner } from "../planner.ts";
 import { isFoldable } from "../folding.ts";
 import { listLength } from "../small/guesses.ts";
 import { isInlinedOnlyByPostgres } from "./sql_bodies.ts";
@@ -28,7 +28,7 @@ const PAGE_COST = 400;
 const MIN_HASHED_ITEMS = 9;
 const UNKNOWN_LIST_COST = 5;
 
-const FREE_OPERATIONS = /^(?:IS (?!DISTINCT$)|not$|array$|row$|field |subscript|default |collate)/;
+const FREE_OPERATIONS = /^(?:IS (?!DISTINCT$)|not$|array$|row$|field |\[|default |COLLATE )/;
 const BUILTIN_COSTS: [ids: RegExp, cost: CostRange][] = [
   [/^function (?:\w*to_ts(?:vector|query)|ts_headline|ts_rewrite|\w+_to_xml\w*)$/, exactly(100)],
   [/^function (?:(?:col|obj|shobj)_description|pg_\w+_actual_version)$/, exactly(100)],
@@ -43,6 +43,11 @@ function exactly(cost: number): CostRange {
 
 function sum(costs: CostRange[]): CostRange {
   return costs.reduce((a, b) => ({ min: a.min + b.min, max: a.max + b.max }), FREE);
+}
+
+/** Whether PostgreSQL computes it while planning. A lifted literal is a constant there. */
+function isKnown(planner: Planner, expr: Expr): boolean {
+  return isFoldable(expr, planner.hasClientParameters ? "const" : "param");
 }
 
 function isInteger(type: t.Type): boolean {
@@ -63,13 +68,14 @@ function castCost({ run, type, args, isThroughText }: Call): CostRange {
 }
 
 /** On average, half of a list is searched. */
-function searchCost(list: Expr): CostRange {
-  if (list.kind === "call" && list.cast) return searchCost(list.args[0]!);
+function searchCost(planner: Planner, list: Expr): CostRange {
+  if (list.kind === "call" && list.cast) return searchCost(planner, list.args[0]!);
 
   const length = listLength(list);
   const ofConstants = length < MIN_HASHED_ITEMS ? length / 2 : 2;
-  if (list.kind === "const") return exactly(ofConstants);
-  if (list.kind !== "call" || list.id !== "array") {
+  const isListed = list.kind === "const" || (list.kind === "call" && list.id === "array");
+  if (isListed && isKnown(planner, list)) return exactly(ofConstants);
+  if (!isListed) {
     return { min: isFoldable(list, "param") ? 0 : UNKNOWN_LIST_COST, max: UNKNOWN_LIST_COST };
   }
   // IN makes a comparison for each item that reads a column.
@@ -77,41 +83,42 @@ function searchCost(list: Expr): CostRange {
 }
 
 /** `flag = true` is simplified to `flag`. */
-function flagTestCost({ id, args }: Call): CostRange | undefined {
+function flagTestCost(planner: Planner, { id, args }: Call): CostRange | undefined {
   if ((id !== "=" && id !== "<>") || args[0]!.type !== t.bool) return undefined;
-  if (args.some((arg) => isFoldable(arg, "const"))) return FREE;
+  if (args.some((arg) => isKnown(planner, arg))) return FREE;
   return args.some((arg) => isFoldable(arg, "param")) ? { min: 0, max: 1 } : undefined;
 }
 
 /** The cost of a call without that of its arguments. */
-function callCost(backend: PlannerContext, call: Call): CostRange {
+function callCost(planner: Planner, call: Call): CostRange {
   const { id, args } = call;
   if (call.cast) return castCost(call);
   if (call.routine !== undefined) {
-    const routine = backend.catalog.get<Routine>(call.routine);
-    if (isInlinedOnlyByPostgres(backend, routine, call)) return UNKNOWN;
+    const routine = planner.backend.catalog.get<Routine>(call.routine);
+    if (isInlinedOnlyByPostgres(planner.backend, routine, call)) return UNKNOWN;
     const isCompiled = routine.language === "c" || routine.language === "internal";
     return exactly(routine.cost ?? (isCompiled ? 1 : ROUTINE_COST));
   }
 
   if (id.startsWith("operator ")) return UNKNOWN;
-  if (/ A(?:NY|LL)$/.test(id)) return searchCost(args[1]!);
+  if (/ A(?:NY|LL)$/.test(id)) return searchCost(planner, args[1]!);
   if (FREE_OPERATIONS.test(id)) return FREE;
   if (id === "@@" && args[0]!.type === t.text) return exactly(ROUTINE_COST);
   if (id === "||" && args[0]!.type.oid !== args[1]!.type.oid) return { min: 1, max: 3 };
-  return flagTestCost(call) ?? BUILTIN_COSTS.find(([ids]) => ids.test(id))?.[1] ?? exactly(1);
+  return flagTestCost(planner, call) ?? BUILTIN_COSTS.find(([ids]) => ids.test(id))?.[1] ??
+    exactly(1);
 }
 
 /** The cost of one run of a subquery. With `mayStop`, it is charged only for a share of its rows. */
-function planCost(backend: PlannerContext, plan: Plan, mayStop: boolean): CostRange {
+function planCost(planner: Planner, plan: Plan, mayStop: boolean): CostRange {
   if (plan.kind === "scan") return { min: mayStop ? ROW_COST : PAGE_COST, max: Infinity };
 
   // An aggregate may be `min()` or `max()`, which reads one row of an index.
   const inputMayStop = mayStop || plan.kind === "limit" || plan.kind === "aggregate";
   const { min, max } = sum([
     plan.inputs.length === 0 ? exactly(ROW_COST) : FREE,
-    ...expressionsOf(plan).map((expr) => costRangeOf(backend, expr)),
-    ...plan.inputs.map((input) => planCost(backend, input, inputMayStop)),
+    ...expressionsOf(plan).map((expr) => costRangeOf(planner, expr)),
+    ...plan.inputs.map((input) => planCost(planner, input, inputMayStop)),
   ]);
   const isOneRow = plan.kind === "project" || plan.kind === "filter" ||
     (plan.kind === "values" && plan.rows.length === 1);
@@ -123,26 +130,26 @@ function isHashed({ kind, args, ...test }: Expr): boolean {
   return kind === "and" ? args.every(isHashed) : "id" in test && test.id === "=";
 }
 
-function subqueryCost(backend: PlannerContext, subquery: Of<Expr, "subquery">): CostRange {
+function subqueryCost(planner: Planner, subquery: Of<Expr, "subquery">): CostRange {
   const { mode, plan, args: [test] } = subquery;
   const runsOnce = mode !== "all" && (mode !== "any" || isHashed(test!)) && !isCorrelated(plan);
   if (runsOnce) return FREE;
 
-  const cost = planCost(backend, plan, mode === "exists");
+  const cost = planCost(planner, plan, mode === "exists");
   // A search is charged for half of the rows, and EXISTS may be turned into a hashed one.
   if (mode === "exists") return { min: 1, max: cost.max };
   return mode === "any" || mode === "all" ? { min: cost.min / 2, max: cost.max + 1 } : cost;
 }
 
 /** The bounds of the cost of one evaluation. */
-export function costRangeOf(backend: PlannerContext, expr: Expr): CostRange {
+export function costRangeOf(planner: Planner, expr: Expr): CostRange {
   if (expr.args.length === 0 && expr.kind !== "call") return FREE;
-  if (isFoldable(expr, "const")) return FREE;
+  if (isKnown(planner, expr)) return FREE;
 
   const cost = sum([
-    expr.kind === "call" ? callCost(backend, expr) : FREE,
-    expr.kind === "subquery" ? subqueryCost(backend, expr) : FREE,
-    ...expr.args.map((arg) => costRangeOf(backend, arg)),
+    expr.kind === "call" ? callCost(planner, expr) : FREE,
+    expr.kind === "subquery" ? subqueryCost(planner, expr) : FREE,
+    ...expr.args.map((arg) => costRangeOf(planner, arg)),
   ]);
   // A plan for the values of the parameters has computed it already, and a generic plan has not.
   return isFoldable(expr, "param") ? { min: 0, max: cost.max } : cost;

@@ -143,7 +143,7 @@ export class FunctionInliner {
 
   #mayRepeat(arg: Expr): boolean {
     return !hasSubquery(arg) && !isVolatile(arg) &&
-      costRangeOf(this.#planner.backend, arg).min <= MAX_REPEATED_COST;
+      costRangeOf(this.#planner, arg).min <= MAX_REPEATED_COST;
   }
 
   /** Puts the arguments into a body, and gives its shared values slots of the statement. */

@@ -78,7 +78,7 @@ export function inTestOrder(planner: Planner, conditions: Expr[], rows?: Plan): 
   const waiting = new Set(conditions.map((condition): RankedCondition => ({
     condition,
     stage: stageOf(condition, isUnderPolicies),
-    cost: costRangeOf(planner.backend, condition),
+    cost: costRangeOf(planner, condition),
     isLate: isEquality(condition) && !followsPolicies &&
       (!condition.policyLevel || isLeakproof(condition)),
   })));

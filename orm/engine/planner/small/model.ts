@@ -168,7 +168,7 @@ export class Model implements JoinContext {
       const stable = late.filter((condition) => !isVolatile(condition));
       const calls = late.filter(isObservable);
       const testCost = calls.reduce(
-        (sum, test) => sum + OPERATOR_COST * costRangeOf(this.planner.backend, test).min,
+        (sum, test) => sum + OPERATOR_COST * costRangeOf(this.planner, test).min,
         0,
       );
       const found = this.candidatesOf(plan.inputs[0]!, early, wanted)?.map((input) => ({
