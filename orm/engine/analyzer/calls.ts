@@ -22,6 +22,7 @@ import { checkAllowed, sameKeys, sortKeys } from "./call_clauses.ts";
 import { callText } from "./call_text.ts";
 import { coerce, comparable, condition } from "./coercion.ts";
 import { inDefaultOrder, withoutDefaultOrder } from "./collations.ts";
+import { hasField, selectPart } from "./constructors.ts";
 import { castByName, describeCall, type ResolvedCall, resolveFunction } from "./functions.ts";
 import { resolveHypothetical } from "./hypothetical.ts";
 import type { Scope } from "./scope.ts";
@@ -330,13 +331,24 @@ export function analyzeCall(scope: Scope, node: Call): Expr {
   return "fn" in resolved ? buildCall(scope, node, resolved) : resolved.cast;
 }
 
-/** A call with one argument may be a cast to the type of its name. */
+/** A call with one argument may be a cast to the type of its name, or a field of a row. */
 export function resolveCallOrCast(scope: Scope, node: Call): ResolvedCall | { cast: Expr } {
   if (node.args.length !== 1 || node.json || node.withinGroup) return resolveCall(scope, node);
 
   const arg = scope.analyzeExpr(node.args[0]!);
   const type = castByName(scope, node, arg);
-  return type ? { cast: callOfCast(scope, arg, type) } : resolveCall(scope, node, [arg]);
+  if (type) return { cast: callOfCast(scope, arg, type) };
+
+  try {
+    return resolveCall(scope, node, [arg]);
+  } catch (error) {
+    // Without such a function, `id(t)` is the field `t.id`.
+    const { schema, name } = node.name;
+    const isPlain = !schema && !node.argNames?.[0] && CLAUSES.every(({ clause }) => !node[clause]);
+    const isMissing = error instanceof SqlError && error.code === "42883";
+    if (!isMissing || !isPlain || !hasField(scope, arg, name)) throw error;
+    return { cast: selectPart(scope, arg, name) };
+  }
 }
 
 /** Where PostgreSQL has a function for a cast, as `date(timestamp)`, it prints the call as written. */

@@ -57,6 +57,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   slotCount = 1;
   /** Whether the plan is for EXPLAIN, and so is not kept. */
   isExplained = false;
+  /** Whether it is the query of a cursor, whose first rows may be all that is fetched. */
+  isOfCursor = false;
   /** The relations that the statement must lock. */
   readonly locks: [Table, TableLockMode][] = [];
   /** Each returns further partitions to lock for reading, which the parameters of a run decide. */

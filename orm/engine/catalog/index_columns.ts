@@ -5,7 +5,7 @@ import { type IndexKey, versionOf } from "./objects.ts";
 
 const collatedColumns = new WeakMap<object, number | undefined>();
 
-/** The column of a key that is no expression. One with a COLLATE clause is stored as SQL. */
+/** The column of a key that is not an expression. One with a COLLATE clause is stored as SQL. */
 export function keyColumn({ source }: IndexKey): number | undefined {
   if (typeof source === "number") return source;
 

@@ -30,6 +30,7 @@ export function* declareCursor(
   const { plan, columns, rowIds = [] } = scope.analyzeQuery(
     query.kind === "select" && !hold ? { ...query, tracksRows: true } : query,
   );
+  scope.analysis.isOfCursor = true;
   const compiled = new CompiledQuery(scope, {
     plan,
     columns: [...columns, ...rowIds.map(({ expr }) => ({ name: "", expr }))],

@@ -1,4 +1,4 @@
-import type { Plan } from "../plan/plan.ts";
+import { isVolatile, type Plan } from "../plan/plan.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Code } from "./code_builder.ts";
 import { concatenated, filtered, followedBy, nested, spoolScan } from "./combinators.ts";
@@ -49,14 +49,20 @@ function hashProbe(c: Compiler, plan: Of<Plan, "hash" | "fullJoin">, input: Plan
       `if ((${index} = ${following}) < 0) { ${end} }
       ${following} = ${table}.next[${index}]; ${c.tick()} ${load}`,
   };
-  return { table, index, load, matches, build: `${table} = ${built()};` };
+  return { table, index, following, load, matches, build: `${table} = ${built()};` };
 }
 
 export function hashLookup(c: Compiler, plan: Of<Plan, "hash">): Operator {
   const input = plan.inputs[0]!;
   if (plan.keys.length > 0) {
-    const { build, matches } = hashProbe(c, plan, input);
-    return { ...matches, open: build + matches.open };
+    const { build, following, matches } = hashProbe(c, plan, input);
+    const open = build + matches.open;
+    if (input.kind !== "functions" || !isVolatile(input)) return { ...matches, open };
+
+    // No row matches NULL, so a function is not called for that.
+    const columns = plan.probes.filter(({ kind }) => kind === "slot");
+    const hasNull = columns.map((column) => `${c.expr(column)} === null`).join(" || ") || "false";
+    return { ...matches, open: `if (${hasNull}) ${following} = -1; else { ${open} }` };
   }
   const slots = c.live(input);
   const spool = c.memoized(

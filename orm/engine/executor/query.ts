@@ -81,12 +81,15 @@ export class CompiledQuery {
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
     c.optimizer.isKept = !scope.analysis.isExplained;
+    c.optimizer.isOfCursor = scope.analysis.isOfCursor;
     c.optimizer.hasClientParameters = !scope.analysis.lifted;
     this.plan = c.optimizer.optimize(plan);
     const listNodes = listNodesOf(this.plan);
     for (const node of listNodes) {
       Object.assign(node, mapExpressions(node, (expr) => c.optimizer.fold(expr)));
-      c.optimizer.unfolded.push(...unfoldedParts(plannedExprs(node, listNodes[0]!), node.inputs[0]));
+      c.optimizer.unfolded.push(
+        ...unfoldedParts(plannedExprs(node, listNodes[0]!), node.inputs[0]),
+      );
     }
 
     const parts = counted ? undefined : formulaOf(this.plan, exprs);

@@ -1,5 +1,6 @@
 // The ways to get the rows of a plan that match an outer row, and their costs.
 import { hasOwnOrder } from "../types/collation.ts";
+import { isObservable } from "../plan/observable.ts";
 import { hashKeys, partition, readsOnly } from "./conditions.ts";
 import {
   DISABLED_COST,
@@ -11,7 +12,7 @@ import {
   SPILLED_ROW_COST,
   STORED_ROW_COST,
 } from "./costs.ts";
-import type { Expr } from "../plan/expr.ts";
+import { contains, type Expr } from "../plan/expr.ts";
 import { bestPath } from "./indexes.ts";
 import type { Planner } from "./planner.ts";
 import {
@@ -66,6 +67,28 @@ export function takesJoinConditions(plan: Plan): boolean {
   return passesRows ? plan.inputs.every(takesJoinConditions) : !isVolatile(plan);
 }
 
+/** Outweighs the choice between join methods for a small table. */
+const NEEDLESS_CALLS_COST = 1e5;
+
+/** Whether it searches rows that it must compute anew each time, by calling a user's function. */
+function isCostlySearch(expr: Expr): boolean {
+  return expr.kind === "subquery" && expr.mode !== "scalar" && isCorrelated(expr.plan) &&
+    expr.plan.inputs[0]?.kind !== "hash" && isObservable(expr.plan);
+}
+
+/**
+ * Whether the start of a join decides its method, which is so for a cursor, and where a subquery for each
+ * row outweighs the join itself. That matters only where it changes which rows a volatile call sees.
+ */
+export function favorsFastStart(planner: Planner, plan: Plan): boolean {
+  if (plan.inputs.some((input) => favorsFastStart(planner, input))) return true;
+  if (planner.isOfCursor && plan.kind === "project") return plan.exprs.some(isVolatile);
+  return plan.kind === "filter" &&
+    plan.conditions.some((test) =>
+      isVolatile(test) && (planner.isOfCursor || contains(test, isCostlySearch))
+    );
+}
+
 /** The cost of reading all that is under a naive plan. */
 function scanCost(planner: Planner, plan: Plan): number {
   return plan.inputs.reduce((sum, input) => sum + scanCost(planner, input), 0) ||
@@ -76,6 +99,8 @@ function scanCost(planner: Planner, plan: Plan): number {
 export class Operand {
   readonly rows: number;
   readonly cost: number;
+  /** The part of `cost` that stands for the volatile calls which an index would spare. */
+  readonly callsCost: number;
   readonly outputs: number[];
   readonly isCorrelated: boolean;
 
@@ -84,7 +109,9 @@ export class Operand {
       1,
       planner.estimates.rows(plan) * planner.estimates.selectivity(conditions),
     );
-    this.cost = Math.min(scanCost(planner, plan), lookupCost(planner, plan, conditions));
+    this.callsCost = favorsFastStart(planner, plan) ? NEEDLESS_CALLS_COST : 0;
+    this.cost = this.callsCost +
+      Math.min(scanCost(planner, plan), lookupCost(planner, plan, conditions));
     this.outputs = outputsOf(plan);
     this.isCorrelated = isCorrelated(plan);
   }
@@ -147,8 +174,11 @@ export class Access {
   }
 
   #cost(method: JoinMethod, outer: number): number {
-    const { rows, cost } = this.operand;
     if (method === "rescan") return this.#penalty("nestloop") + outer * this.#rescanCost;
+
+    // A side that is stored or sorted makes all its calls before a cursor has its first row.
+    const { rows, callsCost, planner } = this.operand;
+    const cost = this.operand.cost + (planner.isOfCursor && method !== "hashOuter" ? callsCost : 0);
     if (method === "materialize") {
       return this.#penalty("nestloop") + this.#penalty("material") + cost + hashCost(rows) +
         outer * (PROBE_COST + (rows + 1) * STORED_ROW_COST);

@@ -197,7 +197,9 @@ export function plannedExprs(node: Plan, list: Plan): Expr[] {
   if (node.kind !== "aggregate") return expressionsOf(node);
 
   const outputs = expressionsOf(list);
-  const calls = node.calls.filter(({ slot }) => outputs.some((expr) => alwaysReads(expr, slot.slot)));
+  const calls = node.calls.filter(({ slot }) =>
+    outputs.some((expr) => alwaysReads(expr, slot.slot))
+  );
   return expressionsOf({ ...node, calls });
 }
 

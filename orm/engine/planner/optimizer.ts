@@ -141,6 +141,7 @@ export class Optimizer implements Planner {
   needsValues = false;
   isKept = true;
   hasClientParameters = true;
+  isOfCursor = false;
   readonly #calls = new CallRewriter(this);
   readonly #inliner = new FunctionInliner(this);
   #switches: Map<PlannerSwitch, boolean> | undefined;
@@ -483,9 +484,12 @@ export class Optimizer implements Planner {
     let plan: Plan | undefined;
     for (const [i, step] of steps.entries()) {
       const { access } = step;
-      const chosen = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin")
-        ? "hash"
-        : step.method;
+      const isPair = pairsFunctions(steps[i - 1], step) && this.enabled("hashjoin");
+      const chosen = isPair ? "hash" : step.method;
+      // The side that reads no enclosing query keeps its rows for all runs.
+      if (isPair && plan && isVolatile(plan) && !isCorrelated(plan) && isCorrelated(root)) {
+        plan = materialize(plan);
+      }
       // An operand that is read once in each run of a subquery makes its calls in each run.
       const isReadOnce = !plan || isSingleRow(plan);
       const method = isReadOnce && isVolatile(access.operand.plan)

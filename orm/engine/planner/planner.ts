@@ -23,6 +23,8 @@ export interface Planner {
   readonly isKept: boolean;
   /** Whether the parameters are a client's or a routine's, and not literals of the statement. */
   readonly hasClientParameters: boolean;
+  /** Whether the plan is for a cursor, which favors a fast start. */
+  readonly isOfCursor: boolean;
   enabled(name: PlannerSwitch): boolean;
   newSlot(type: Type): Slot;
   /** Computes the constant parts of an expression. */

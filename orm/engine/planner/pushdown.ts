@@ -49,6 +49,7 @@ function isPlainValue({ kind }: Expr): boolean {
 /** Whether an operand only picks among plain values, or is a built-in computation without columns. */
 function isSafeOperand(expr: Expr): boolean {
   if (isPlainValue(expr)) return true;
+  if (expr.kind === "subquery") return !runsSubquery(expr);
 
   // Nested arrays fail if their sizes differ.
   const isFlatArray = expr.kind === "call" && expr.id === "array" && !expr.args[0]?.type.element;

@@ -2,13 +2,7 @@
 // part is not certain there, and so is not raised here.
 import type { Table } from "../catalog/objects.ts";
 import { contains, type Expr, hasSubquery } from "../plan/expr.ts";
-import {
-  expressionsOf,
-  pathConditions,
-  type Plan,
-  slotsWithin,
-  SlotUsage,
-} from "../plan/plan.ts";
+import { expressionsOf, pathConditions, type Plan, slotsWithin, SlotUsage } from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
 import { readsAny } from "./conditions.ts";
 import { isFoldable } from "./folding.ts";

@@ -7,7 +7,7 @@ import { taskOf } from "../../state/wait.ts";
 import type { Of } from "../../syntax/ast.ts";
 import * as t from "../../types/mod.ts";
 import type { Planner } from "../planner.ts";
-import { isFoldable } from "../folding.ts";
+import { isConstant, isFoldable, tryEvaluate } from "../folding.ts";
 import { listLength } from "../small/guesses.ts";
 import { isInlinedOnlyByPostgres } from "./sql_bodies.ts";
 
@@ -54,10 +54,15 @@ function isInteger(type: t.Type): boolean {
   return type === t.int2 || type === t.int4 || type === t.int8;
 }
 
-function castCost({ run, type, args, isThroughText }: Call): CostRange {
+function castCost(planner: Planner, { run, type, args, isThroughText }: Call): CostRange {
   const source = baseType(args[0]!.type);
   if (isThroughText) return exactly(2);
-  if (type.base) return { min: 0, max: 1 };
+  if (type.base) {
+    return {
+      min: Math.min(1, planner.backend.catalog.children(type.oid, "constraint").length),
+      max: 1,
+    };
+  }
   if (run !== unchanged) return type.element || type.fields || taskOf(run) ? UNKNOWN : exactly(1);
 
   // These casts change nothing in JavaScript, but are functions in PostgreSQL.
@@ -92,7 +97,7 @@ function flagTestCost(planner: Planner, { id, args }: Call): CostRange | undefin
 /** The cost of a call without that of its arguments. */
 function callCost(planner: Planner, call: Call): CostRange {
   const { id, args } = call;
-  if (call.cast) return castCost(call);
+  if (call.cast) return castCost(planner, call);
   if (call.routine !== undefined) {
     const routine = planner.backend.catalog.get<Routine>(call.routine);
     if (isInlinedOnlyByPostgres(planner.backend, routine, call)) return UNKNOWN;
@@ -109,20 +114,30 @@ function callCost(planner: Planner, call: Call): CostRange {
     exactly(1);
 }
 
+function isEmpty(plan: Plan): boolean {
+  if (plan.kind === "project") return isEmpty(plan.inputs[0]!);
+  return plan.kind === "filter" &&
+    plan.conditions.some((test) => isConstant(test) && tryEvaluate(test) !== true);
+}
+
 /** The cost of one run of a subquery. With `mayStop`, it is charged only for a share of its rows. */
 function planCost(planner: Planner, plan: Plan, mayStop: boolean): CostRange {
   if (plan.kind === "scan") return { min: mayStop ? ROW_COST : PAGE_COST, max: Infinity };
 
+  if (isEmpty(plan)) return { min: 0, max: ROW_COST };
+
   // An aggregate may be `min()` or `max()`, which reads one row of an index.
   const inputMayStop = mayStop || plan.kind === "limit" || plan.kind === "aggregate";
+  const below = sum(plan.inputs.map((input) => planCost(planner, input, inputMayStop)));
   const { min, max } = sum([
-    plan.inputs.length === 0 ? exactly(ROW_COST) : FREE,
+    plan.inputs.length === 0 ? exactly(ROW_COST) : below,
     ...expressionsOf(plan).map((expr) => costRangeOf(planner, expr)),
-    ...plan.inputs.map((input) => planCost(planner, input, inputMayStop)),
   ]);
-  const isOneRow = plan.kind === "project" || plan.kind === "filter" ||
+  if (plan.kind === "aggregate") return { min, max: max + ROW_COST + plan.calls.length };
+
+  const addsNoRows = plan.kind === "project" || plan.kind === "filter" ||
     (plan.kind === "values" && plan.rows.length === 1);
-  return { min, max: isOneRow ? max : Infinity };
+  return { min, max: addsNoRows ? max : Infinity };
 }
 
 /** Whether the test of ANY is an equality for each column, which a hash table answers. */
@@ -136,8 +151,7 @@ function subqueryCost(planner: Planner, subquery: Of<Expr, "subquery">): CostRan
   if (runsOnce) return FREE;
 
   const cost = planCost(planner, plan, mode === "exists");
-  // A search is charged for half of the rows, and EXISTS may be turned into a hashed one.
-  if (mode === "exists") return { min: 1, max: cost.max };
+  // A search is charged for half of the rows.
   return mode === "any" || mode === "all" ? { min: cost.min / 2, max: cost.max + 1 } : cost;
 }
 

@@ -3,7 +3,14 @@
 import { type Expr, hasSubquery, junction, rewrite, sameExpr } from "../../plan/expr.ts";
 import { mapExpressions } from "../../plan/map_expressions.ts";
 import { isObservable } from "../../plan/observable.ts";
-import { expressionsOf, isVolatile, outputsOf, type Plan, sort } from "../../plan/plan.ts";
+import {
+  expressionsOf,
+  isCorrelated,
+  isVolatile,
+  outputsOf,
+  type Plan,
+  sort,
+} from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { inlineCommonTables } from "../inlining.ts";
 import type { Planner } from "../planner.ts";
@@ -78,7 +85,10 @@ export class CallRewriter {
     const inputs = shared.inputs.map((input) => this.#node(input));
     const plan = mapExpressions(
       { ...shared, inputs },
-      (expr) => isObservable(expr) ? this.#expr(this.#planner.fold(expr)) : expr,
+      (expr) =>
+        isObservable(expr) || ("conditions" in shared && hasSubquery(expr))
+          ? this.#expr(this.#planner.fold(expr))
+          : expr,
     );
     if (plan.kind === "sort") {
       return sort(
@@ -102,10 +112,9 @@ export class CallRewriter {
       (plan.kind !== "filter" && plan.kind !== "join") || !plan.conditions.some(hasSubquery) ||
       !isVolatile(plan)
     ) return plan;
-    const { version } = this.#planner.backend;
     return {
       ...plan,
-      conditions: plan.conditions.flatMap((test) => withOuterTests(test, plan, version)),
+      conditions: plan.conditions.flatMap((test) => withOuterTests(this.#planner, test, plan)),
     };
   }
 
@@ -117,8 +126,19 @@ export class CallRewriter {
       if (part.kind !== "subquery") return undefined;
 
       const source = part.mode === "exists" && forExistence(part.plan);
-      const plan = source ? this.rewrite(source, []) : this.rewrite(part.plan);
-      return { ...part, plan, args: part.args.map((arg) => this.#expr(arg)) };
+      const args = part.args.map((arg) => this.#expr(arg));
+      if (isObservable(part.plan)) {
+        return { ...part, args, plan: source ? this.rewrite(source, []) : this.rewrite(part.plan) };
+      }
+
+      // Without its unused columns, a subquery may be the same for all rows, and run before them.
+      const read = new Set(source ? [] : outputsOf(part.plan));
+      const pruned = withoutUnused(this.#planner, source || part.plan, read);
+      return {
+        ...part,
+        args,
+        plan: !isCorrelated(pruned) ? pruned : (isObservable(expr) && source) || part.plan,
+      };
     });
   }
 

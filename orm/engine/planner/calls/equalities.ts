@@ -1,5 +1,12 @@
 // From `a = b` and `a = 1` follows `b = 1`, which spares the other table's rows their calls.
-import { baseType, comparisons, type Expr, familyOf, sameExpr, withoutRelabeling } from "../../plan/expr.ts";
+import {
+  baseType,
+  comparisons,
+  type Expr,
+  familyOf,
+  sameExpr,
+  withoutRelabeling,
+} from "../../plan/expr.ts";
 import { int8 } from "../../types/mod.ts";
 import { hasOwnOrder } from "../../types/collation.ts";
 import { isVolatile, type Plan, slotsWithin } from "../../plan/plan.ts";

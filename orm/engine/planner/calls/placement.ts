@@ -86,7 +86,8 @@ export class Placement {
     const [fixed, varying] = partition(
       conditions,
       (condition) =>
-        hasCalls && !(hasEffects && isMerged(plan)) && !callsVolatile(condition) &&
+        hasCalls && !(hasEffects && (isMerged(plan) || plan.kind === "hash")) &&
+        !callsVolatile(condition) &&
         !readsAny(condition, outputs),
     );
 

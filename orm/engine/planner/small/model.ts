@@ -16,6 +16,7 @@ import {
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
+import { favorsFastStart } from "../access.ts";
 import { isPinned, partition, runsSubquery } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
@@ -189,7 +190,9 @@ export class Model implements JoinContext {
       }
       return !node.conditions.some(isVolatile) && node.inputs.every(isPlain);
     };
-    if (!isPlain(plan)) return undefined;
+    if (!isPlain(plan) || (plan.kind === "join" && favorsFastStart(this.planner, plan))) {
+      return undefined;
+    }
 
     // The idle joins still run, last, which keeps the order.
     const { rest, idle } = withoutIdleJoins(this, plan);
