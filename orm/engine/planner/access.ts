@@ -72,8 +72,9 @@ const NEEDLESS_CALLS_COST = 1e5;
 
 /** Whether it searches rows that it must compute anew each time, by calling a user's function. */
 function isCostlySearch(expr: Expr): boolean {
-  return expr.kind === "subquery" && expr.mode !== "scalar" && isCorrelated(expr.plan) &&
-    expr.plan.inputs[0]?.kind !== "hash" && isObservable(expr.plan);
+  return expr.kind === "subquery" && (expr.mode === "any" || expr.mode === "all") &&
+    isCorrelated(expr.plan) &&
+    isObservable(expr.plan);
 }
 
 /**

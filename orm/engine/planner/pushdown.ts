@@ -55,8 +55,7 @@ function isSafeOperand(expr: Expr): boolean {
   const isFlatArray = expr.kind === "call" && expr.id === "array" && !expr.args[0]?.type.element;
   const isElement = expr.kind === "call" && expr.id.startsWith("[") &&
     expr.args[0]!.type.element === expr.type;
-  const isPick = isFlatArray || isElement || expr.kind === "coalesce";
-  if (isPick) return expr.args.every(isSafeOperand);
+  if (isFlatArray || isElement) return expr.args.every(isSafeOperand);
   return !isObservable(expr) && !hasSubquery(expr) && freeSlots(expr).length === 0;
 }
 

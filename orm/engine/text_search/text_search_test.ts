@@ -108,7 +108,7 @@ Deno.test("a generated tsvector column with a GIN index is searched", async () =
   const sql = "SELECT body FROM posts WHERE search @@ websearch_to_tsquery($1)";
   assertEquals((await db.query(sql, ['dog -"run dog"'])).rows, [{ body: "The dog runs" }]);
   await assertRejects(
-    () => db.query("SELECT to_tsvector('tamil', '')"),
+    () => db.query("SELECT to_tsvector('tamil', 'word')"),
     SqlError,
     "not supported",
   );

@@ -73,6 +73,15 @@ function hasNode(plan: Plan, test: (node: Plan) => boolean): boolean {
   return test(plan) || plan.inputs.some((input) => hasNode(input, test));
 }
 
+/** The cost of such a subquery is not known here, and a wrong choice of a join would run it more often. */
+function hasVolatileExists(node: Plan): boolean {
+  return node.kind === "filter" &&
+    node.conditions.some((test) =>
+      test.kind === "subquery" && test.mode === "exists" && isCorrelated(test.plan) &&
+      test.plan.inputs[0]?.kind !== "hash" && isVolatile(test)
+    );
+}
+
 /** Whether a node finds equal rows, by sorting or by hashing. */
 function findsGroups(node: Plan): boolean {
   if (node.kind === "aggregate") return node.keys.length > 0;
@@ -190,7 +199,11 @@ export class Model implements JoinContext {
       }
       return !node.conditions.some(isVolatile) && node.inputs.every(isPlain);
     };
-    if (!isPlain(plan) || (plan.kind === "join" && favorsFastStart(this.planner, plan))) {
+    if (!isPlain(plan)) return undefined;
+    if (
+      plan.kind === "join" &&
+      (favorsFastStart(this.planner, plan) || hasNode(plan, hasVolatileExists))
+    ) {
       return undefined;
     }
 
