@@ -21,10 +21,16 @@ export interface Planner {
   needsValues: boolean;
   /** Whether the plan may run again later, when tables that are empty now have rows. */
   readonly isKept: boolean;
+  /** Whether the parameters are a client's or a routine's, and not literals of the statement. */
+  readonly hasClientParameters: boolean;
+  /** Whether the plan is for a cursor, which favors a fast start. */
+  readonly isOfCursor: boolean;
   enabled(name: PlannerSwitch): boolean;
   newSlot(type: Type): Slot;
   /** Computes the constant parts of an expression. */
   fold(expr: Expr): Expr;
+  /** Simplifies an expression of an index or a partition key, so that it equals that of a query. */
+  foldStored(expr: Expr): Expr;
   /**
    * The rows of a table that meet the conditions, found in the cheapest way, and in `order` if one
    * is given.

@@ -1,6 +1,6 @@
 // The rule that moves conditions towards the scans.
 import { taskOf } from "../state/wait.ts";
-import { partition, readsAny } from "./conditions.ts";
+import { partition, readsAny, runsSubquery } from "./conditions.ts";
 import {
   comparisons,
   type Expr,
@@ -11,7 +11,15 @@ import {
   sameExpr,
   TRUE,
 } from "../plan/expr.ts";
-import { isSecurityBarrier, isVolatile, keyExprs, outputsOf, type Plan } from "../plan/plan.ts";
+import { isObservable } from "../plan/observable.ts";
+import {
+  freeSlots,
+  isSecurityBarrier,
+  isVolatile,
+  keyExprs,
+  outputsOf,
+  type Plan,
+} from "../plan/plan.ts";
 
 /** The conditions that stay above a node, and those for each of its inputs. */
 export interface Split {
@@ -24,14 +32,31 @@ function substituting({ slots }: Plan, exprs: Expr[][], conditions: Expr[]): Spl
   const opaque = slots.filter((_, i) =>
     exprs.some((list) => !list[i] || hasSubquery(list[i]) || isVolatile(list[i]))
   );
-  const [kept, moved] = partition(conditions, (one) => hasSubquery(one) || readsAny(one, opaque));
+  const [kept, moved] = partition(conditions, (one) => runsSubquery(one) || readsAny(one, opaque));
+  // All inputs share a subquery, which then runs once.
   const inline = (condition: Expr, list: Expr[]) =>
-    rewrite(condition, (part) => part.kind === "slot" ? list[slots.indexOf(part.slot)] : undefined);
+    rewrite(condition, (part) => {
+      if (part.kind === "subquery") return part;
+      return part.kind === "slot" ? list[slots.indexOf(part.slot)] : undefined;
+    });
   return { kept, pushed: exprs.map((list) => moved.map((one) => inline(one, list))) };
 }
 
 function isPlainValue({ kind }: Expr): boolean {
   return kind === "slot" || kind === "const" || kind === "param";
+}
+
+/** Whether an operand only picks among plain values, or is a built-in computation without columns. */
+function isSafeOperand(expr: Expr): boolean {
+  if (isPlainValue(expr)) return true;
+  if (expr.kind === "subquery") return !runsSubquery(expr);
+
+  // Nested arrays fail if their sizes differ.
+  const isFlatArray = expr.kind === "call" && expr.id === "array" && !expr.args[0]?.type.element;
+  const isElement = expr.kind === "call" && expr.id.startsWith("[") &&
+    expr.args[0]!.type.element === expr.type;
+  if (isFlatArray || isElement) return expr.args.every(isSafeOperand);
+  return !isObservable(expr) && !hasSubquery(expr) && freeSlots(expr).length === 0;
 }
 
 /** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
@@ -52,7 +77,7 @@ export function isLeakproof(condition: Expr): boolean {
     condition.operator === "<>" ? { ...condition, operator: "=" } : condition,
   );
   return found !== undefined && !taskOf(condition.run) &&
-    [found.left, found.right].every(isPlainValue);
+    [found.left, found.right].every(isSafeOperand);
 }
 
 /** For a node that treats each group of equal `keys` alone: a condition on the keys removes whole groups. */

@@ -16,7 +16,8 @@ import {
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
-import { isPinned, partition } from "../conditions.ts";
+import { favorsFastStart } from "../access.ts";
+import { isPinned, partition, runsSubquery } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
 import type { Planner } from "../planner.ts";
@@ -39,7 +40,7 @@ import { type JoinContext, JoinSearch } from "./joins.ts";
 import { SmallTable } from "./scans.ts";
 import { combined, isSetOperation } from "./set_operations.ts";
 import { isObservable } from "../../plan/observable.ts";
-import { costOf } from "../calls/mod.ts";
+import { costRangeOf, needsGuard } from "../calls/mod.ts";
 
 /** The guess for a LIMIT that is a parameter. */
 const USUAL_LIMIT = 10;
@@ -70,6 +71,15 @@ function readsLittle(planner: Planner, plan: Plan): boolean {
 
 function hasNode(plan: Plan, test: (node: Plan) => boolean): boolean {
   return test(plan) || plan.inputs.some((input) => hasNode(input, test));
+}
+
+/** The cost of such a subquery is not known here, and a wrong choice of a join would run it more often. */
+function hasVolatileExists(node: Plan): boolean {
+  return node.kind === "filter" &&
+    node.conditions.some((test) =>
+      test.kind === "subquery" && test.mode === "exists" && isCorrelated(test.plan) &&
+      test.plan.inputs[0]?.kind !== "hash" && isVolatile(test)
+    );
 }
 
 /** Whether a node finds equal rows, by sorting or by hashing. */
@@ -160,11 +170,15 @@ export class Model implements JoinContext {
     // A condition with a subquery is tested last, which keeps the order of the other tables.
     if (plan.kind === "filter") {
       const all = [...plan.conditions, ...conditions];
-      const [late, early] = partition(all, (one) => hasSubquery(one) || isVolatile(one));
+      const hasGuarded = all.some(needsGuard);
+      const [late, early] = partition(
+        all,
+        (one) => isVolatile(one) || (hasGuarded ? runsSubquery(one) : hasSubquery(one)),
+      );
       const stable = late.filter((condition) => !isVolatile(condition));
       const calls = late.filter(isObservable);
       const testCost = calls.reduce(
-        (sum, test) => sum + OPERATOR_COST * costOf(this.planner, test),
+        (sum, test) => sum + OPERATOR_COST * costRangeOf(this.planner, test).min,
         0,
       );
       const found = this.candidatesOf(plan.inputs[0]!, early, wanted)?.map((input) => ({
@@ -186,6 +200,12 @@ export class Model implements JoinContext {
       return !node.conditions.some(isVolatile) && node.inputs.every(isPlain);
     };
     if (!isPlain(plan)) return undefined;
+    if (
+      plan.kind === "join" &&
+      (favorsFastStart(this.planner, plan) || hasNode(plan, hasVolatileExists))
+    ) {
+      return undefined;
+    }
 
     // The idle joins still run, last, which keeps the order.
     const { rest, idle } = withoutIdleJoins(this, plan);
