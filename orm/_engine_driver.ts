@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
-import type { Engine } from "./postgres/engine_types.ts";
+import type { Engine, EngineIdentity } from "./postgres/engine_types.ts";
 
 function toServerSocket(stream: Duplex): ServerSocket {
   const chunks = stream[Symbol.asyncIterator]();
@@ -29,13 +29,13 @@ function toServerSocket(stream: Duplex): ServerSocket {
 export class EngineDriver extends PostgresDriver {
   #engine: Promise<Engine> | undefined;
 
-  constructor(url: string, options: PoolOptions) {
+  constructor(url: string, options: PoolOptions, identity: EngineIdentity = {}) {
     const path = url === "engine::memory:" ? undefined : resolve(url.slice("engine:".length));
     super("postgres://postgres@localhost/postgres?sslmode=disable", postgresDialect, {
       // Loading the engine and opening its data is work of this process, and may take long.
       connectTimeoutMs: 0,
       ...options,
-      socket: () => this.#connect(path),
+      socket: () => this.#connect(path, identity),
     });
   }
 
@@ -45,10 +45,10 @@ export class EngineDriver extends PostgresDriver {
     await this.#engine?.then((engine) => engine.close(), () => {});
   }
 
-  async #connect(path: string | undefined): Promise<ServerSocket> {
+  async #connect(path: string | undefined, identity: EngineIdentity): Promise<ServerSocket> {
     this.#engine ??=
       // @ts-types="./postgres/engine_types.ts"
-      import("./engine/mod.ts").then(({ Engine }) => Engine.open(path));
+      import("./engine/mod.ts").then(({ Engine }) => Engine.open(path, identity));
     return toServerSocket((await this.#engine).socket());
   }
 }

@@ -49,6 +49,8 @@ import {
   writeMigration,
 } from "./mod.ts";
 import type { ValueKind } from "./dialect.ts";
+import { checkModelFiles } from "./migrations/check_model_files.ts";
+import { leftOut } from "./migrations/left_out.ts";
 import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 
@@ -97,8 +99,19 @@ function lookAt(url: string | undefined, mustExist: boolean): Database {
   }
 }
 
+/** Opens the database of `--shadow-database`, if it is given. */
+function openShadow({ text }: Given<typeof MIGRATE_OPTIONS>): Database | undefined {
+  const url = text["shadow-database"];
+  if (url === undefined) return undefined;
+  if (![url, text.database ?? ""].every((one) => /^postgres(?:ql)?:\/\//.test(one))) {
+    throw new UsageError("--shadow-database and --database must both be postgres://…");
+  }
+  return open(url);
+}
+
 async function readModels(path: string | undefined): Promise<TableBase[]> {
   if (path === undefined) throw new UsageError("Give the module of the models with --models");
+  await checkModelFiles(path);
   const module: Record<string, unknown> = await import(toFileUrl(resolve(path)).href);
   const tables = Object.values(module).filter((content): content is TableBase =>
     typeof content === "object" && content !== null && TABLE in content
@@ -132,6 +145,8 @@ const MIGRATE_OPTIONS = {
   "--database <url>": "The database.",
   "--models <file>": null,
   "--dir <folder>": "The folder of the migrations. [default: migrations]",
+  "--shadow-database <url>": "An empty PostgreSQL database in which migrations are replayed. " +
+    "[default: in memory]",
 } as const;
 const MODELS_OPTION = { "--models <file>": "The module that exports the tables." } as const;
 const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
@@ -145,7 +160,7 @@ const CHANGE_OPTIONS = {
 const GENERATE_OPTIONS = {
   ...MIGRATE_OPTIONS,
   ...MODELS_OPTION,
-  "--database <url>": "A PostgreSQL database, where a schema is made and rolled back. " +
+  "--database <url>": "The PostgreSQL database that the migrations are for. It is not changed. " +
     "[default: migrations for SQLite]",
   "--rename <old=new>...": "A renamed table; TABLE.OLD=NEW for a column, and " +
     "SCHEMA.OLD=SCHEMA.NEW in another schema.",
@@ -179,17 +194,17 @@ function checkTitle(title: string): string {
 async function readMigrations(
   { text }: Given<typeof MIGRATE_OPTIONS>,
   ifWrongFolder?: "fail" | "warn",
-): Promise<{ folder: string; migrations: Migration[] }> {
+): Promise<{ folder: string; migrations: Migration[]; skipped: readonly string[] }> {
   const folder = text.dir ?? "migrations";
-  const { migrations, misnamed, entries } = await scanMigrations(folder);
-  for (const file of misnamed) {
+  const { migrations, skipped, entries } = await scanMigrations(folder);
+  for (const file of skipped) {
     console.error(`skipped ${folder}/${file}: a migration needs a file named NAME.up.sql`);
   }
   if (migrations.length === 0 && entries?.length !== 0 && text.database !== undefined) {
     if (ifWrongFolder === "fail") throw noMigrations(folder, entries);
     if (ifWrongFolder === "warn") console.error(noMigrations(folder, entries).message);
   }
-  return { folder, migrations };
+  return { folder, migrations, skipped };
 }
 
 async function saveMigration(folder: string, migration: Migration | undefined): Promise<void> {
@@ -212,8 +227,9 @@ async function reportBranches(
   { text }: Given<typeof MIGRATE_OPTIONS>,
   migrations: readonly Migration[],
   db: Database | undefined,
+  shadowDatabase: Database | undefined,
 ): Promise<MigrationBranches | undefined> {
-  const branches = await findBranches(migrations, db);
+  const branches = await findBranches(migrations, db, { shadowDatabase });
   if (branches === undefined) return undefined;
 
   const { conflicts, isTried, toReplace } = branches;
@@ -227,15 +243,15 @@ async function reportBranches(
     );
   } else if (conflicts.length === 0) console.error("They do not conflict.");
 
-  // The password must not get into a log.
-  const database = text.database?.replace(
-    /(?<=\/\/[^:@/]*):[^/]*(?=@)|(?<=[?&])password=[^&]*&?/g,
-    "",
+  // A password must not get into a log.
+  const [database, shadow] = [text.database, text["shadow-database"]].map((url) =>
+    url?.replace(/(?<=\/\/[^:@/]*):[^/]*(?=@)|(?<=[?&])password=[^&]*&?/g, "")
   );
   const words = [
     ...["--models", text.models ?? "FILE"],
     ...text.dir === undefined ? [] : ["--dir", text.dir],
     ...database === undefined ? [] : ["--database", database],
+    ...shadow === undefined ? [] : ["--shadow-database", shadow],
     ...toReplace.flatMap((name) => ["--replace", name]),
   ];
   console.error(
@@ -251,7 +267,7 @@ function stepCommand(direction: "up" | "down"): Command<void> {
     options: {
       ...CHANGE_OPTIONS,
       "--steps <number>": `How many. [default: ${isUp ? "all" : 1}]`,
-      "--resume": "Continue a dirty migration: one without a transaction that stopped partway.",
+      "--resume": "Continue a dirty migration: one that stopped after it had committed something.",
       ...isUp && NEWER_OPTION,
       ...!isUp && NAME_OPTION,
     },
@@ -261,7 +277,9 @@ function stepCommand(direction: "up" | "down"): Command<void> {
       const steps = readNumber("steps", text.steps, 1);
       const { migrations } = await readMigrations(given, isUp ? "fail" : "warn");
       const what = `${flags["dry-run"] ? "would have " : ""}${isUp ? "applied" : "took back"}`;
+      await using shadowDatabase = openShadow(given);
       const options = {
+        shadowDatabase,
         ...changeOptionsOf(given),
         ...steps && { steps },
         resume: flags.resume,
@@ -309,10 +327,14 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
           ? lookAt(text.database, false)
           : undefined;
 
-        const branches = await reportBranches(given, migrations, db);
+        await using shadowDatabase = openShadow(given);
+
+        const branches = await reportBranches(given, migrations, db, shadowDatabase);
         if (branches !== undefined && branches.toReplace.length > 0) return 1;
 
-        const made = await generateMigration(migrations, tables, title, renames, db);
+        const made = await generateMigration(migrations, tables, title, renames, db, {
+          shadowDatabase,
+        });
         await saveMigration(folder, made);
         return 0;
       },
@@ -348,8 +370,10 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         }
 
         const { replace } = lists;
+        await using shadowDatabase = openShadow(given);
         const made = await mergeMigrations(migrations, tables, title, renamesOf(given), db, {
           replace,
+          shadowDatabase,
         });
         for (const migration of migrations.filter(({ name }) => replace.includes(name))) {
           await setAside(folder, migration);
@@ -362,7 +386,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
     down: stepCommand("down"),
     status: databaseCommand({
       summary: "List the migrations, each with its state in the database.",
-      options: { ...MIGRATE_OPTIONS, "--json": "Print JSON." },
+      options: { ...MIGRATE_OPTIONS, "--shadow-database <url>": null, "--json": "Print JSON." },
       examples: ["--database sqlite:app.db"],
       async run(given) {
         const { migrations } = await readMigrations(given, "warn");
@@ -375,21 +399,23 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
     check: databaseCommand({
       summary: "Fail unless the database is as the migrations and the models say.",
       options: { ...MIGRATE_OPTIONS, ...MODELS_OPTION },
-      details: "It also reports branches of migrations that are not joined yet.",
+      details:
+        "It also fails on a file that looks like a migration and is skipped, and reports\nbranches of migrations that are not joined yet.",
       examples: ["--database sqlite:app.db --models models.ts"],
       async run(given) {
         const { database, models } = given.text;
-        const { migrations } = await readMigrations(given, models ? undefined : "fail");
+        const { migrations, skipped } = await readMigrations(given, models ? undefined : "fail");
         await using db = lookAt(database, false);
         const list = await migrationStatus(db, migrations);
-        await reportBranches(given, migrations, db);
+        await using shadowDatabase = openShadow(given);
+        await reportBranches(given, migrations, db, shadowDatabase);
         const behind = list.filter(({ state }) => state !== "applied");
         for (const { name, state } of behind) console.error(`The migration ${name} is ${state}`);
         // The pending migrations may well make what the database lacks of the models.
-        if (behind.length > 0) return 1;
+        if (behind.length > 0 || skipped.length > 0) return 1;
 
         const statements = models
-          ? (await checkSchema(db, await readModels(models))).statements
+          ? (await checkSchema(db, await readModels(models), { shadowDatabase })).statements
           : [];
         if (statements.length > 0) {
           console.error("The database differs from the models by these statements:");
@@ -412,14 +438,23 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const title = checkTitle(given.words[0] ?? "baseline");
         const { folder, migrations } = await readMigrations(given);
         await using db = lookAt(given.text.database, true);
-        const adopted = await adoptDatabase(db, migrations, title, { schemas: given.lists.schema });
+        await using shadowDatabase = openShadow(given);
+        const adopted = await adoptDatabase(db, migrations, title, {
+          schemas: given.lists.schema,
+          shadowDatabase,
+        });
         if (migrations.length === 0) await writeMigration(folder, adopted[0]!);
         for (const { name } of adopted) console.log(`adopted ${name}`);
       },
     }),
     push: databaseCommand({
       summary: "Bring a development database straight to what the models say, without migrations.",
-      options: { ...CHANGE_OPTIONS, ...MODELS_OPTION, "--dir <folder>": null },
+      options: {
+        ...CHANGE_OPTIONS,
+        ...MODELS_OPTION,
+        "--dir <folder>": null,
+        "--shadow-database <url>": null,
+      },
       examples: ["--database sqlite:dev.db --models models.ts"],
       async run(given) {
         const { database, models } = given.text;
@@ -765,6 +800,9 @@ export const COMMANDS: Group<void> = {
         await using db = openDatabase(words[0]);
         const schema = await introspect(db, { values: true, schemas: lists.schema });
         console.log(modelSource(schema).trimEnd());
+        for (const name of await leftOut(db, schema, lists.schema)) {
+          console.error(`No model for the ${printable(name)}; migrations leave it as it is.`);
+        }
       },
     }),
     postgres: POSTGRES,

@@ -2,20 +2,19 @@
 import { AUTOMATIC_CHECK_NAME, readDrop, readRename } from "./_definitions.ts";
 import { schemaParts } from "./_schema_parts.ts";
 import { statementsOf, stepOf } from "./_step.ts";
-import { describeSteps } from "./_trial.ts";
-import { describeMigrations } from "./introspect.ts";
+import { describeHistory, describeSteps } from "./_trial.ts";
 import { namesIn } from "../_sql_tokens.ts";
-import type { Database } from "../database.ts";
+import type { TrialSite } from "./_trial_site.ts";
 import type { Migration } from "./migrate.ts";
 import type { SchemaDescription, TableDescription } from "./schema_description.ts";
 
-const dialectOf = (db: Database | undefined) => db?.dialect.name ?? "sqlite";
+const dialectOf = (db: TrialSite) => db?.dialect.name ?? "sqlite";
 
 /** Describes the schema after some migrations, and the renames of the next one. */
 function describeRenamed(
   migrations: readonly Migration[],
   next: Migration,
-  db: Database | undefined,
+  db: TrialSite,
 ): Promise<SchemaDescription> {
   const renames = statementsOf(next.up, dialectOf(db))
     .filter((statement) => readRename(statement)?.table.startsWith("_new_") === false);
@@ -26,7 +25,7 @@ function describeRenamed(
 export async function dropsAnything(
   migrations: readonly Migration[],
   next: Migration,
-  db: Database | undefined,
+  db: TrialSite,
 ): Promise<boolean> {
   const before = schemaParts(await describeRenamed(migrations, next, db), dialectOf(db));
   const steps = migrations.map((one) => stepOf(one));
@@ -48,7 +47,7 @@ export async function withBranchObjects(
   migrations: readonly Migration[],
   forked: readonly string[],
   merge: Migration,
-  db: Database | undefined,
+  db: TrialSite,
 ): Promise<SchemaDescription | undefined> {
   const dropped = statementsOf(merge.up, dialectOf(db)).flatMap((one) => readDrop(one) ?? [])
     .filter(({ type }) => type === "index" || type === "constraint")
@@ -56,7 +55,7 @@ export async function withBranchObjects(
     .map(({ name }) => name.split(".").at(-1)!).filter((name) => !AUTOMATIC_CHECK_NAME.test(name));
   if (dropped.length === 0 || forked.length === 0) return undefined;
 
-  const base = await describeMigrations(
+  const base = await describeHistory(
     migrations.filter(({ name }) => !forked.includes(name)),
     db,
   );

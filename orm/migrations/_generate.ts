@@ -1,12 +1,12 @@
 /** Generates a migration and its way back. */
 import { nextNumber } from "./_order.ts";
+import { inDatabaseSpelling } from "./_rename_spelling.ts";
 import { stepOf } from "./_step.ts";
-import { describeSteps } from "./_trial.ts";
-import { describeMigrations, diffSchemas } from "./introspect.ts";
+import { describeHistory, describeSteps, diffDescriptions } from "./_trial.ts";
 import { invert, migrationText } from "./schema_diff.ts";
 import { withKinds } from "./sqlite_kinds.ts";
 import { declaredIn, diffWithViews } from "../_views.ts";
-import type { Database } from "../database.ts";
+import type { TrialSite } from "./_trial_site.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
@@ -16,16 +16,17 @@ export async function migrationTo(
   migrations: readonly Migration[],
   target: SchemaDescription,
   title: string,
-  renames: Renames,
-  db: Database | undefined,
+  given: Renames,
+  db: TrialSite,
 ): Promise<Migration | undefined> {
-  const present = await describeMigrations(migrations, db);
+  const present = await describeHistory(migrations, db);
+  const renames = inDatabaseSpelling(given, present, target);
   const views = [...target.others.keys(), ...declaredIn(migrations.map((one) => one.up))];
   const up = await diffWithViews(
     present,
     target,
     views,
-    (from) => diffSchemas(from, target, renames, db),
+    (from) => diffDescriptions(from, target, renames, db),
   );
   if (up.statements.length === 0) return undefined;
   const back = {
@@ -47,7 +48,7 @@ export async function migrationTo(
     ? withKinds(present, renames)
     : present;
   const diffBack = (to: SchemaDescription) =>
-    diffWithViews(after, present, views, (from) => diffSchemas(from, to, back, db));
+    diffWithViews(after, present, views, (from) => diffDescriptions(from, to, back, db));
   try {
     return { ...made, down: migrationText(await diffBack(before)) };
   } catch (error) {

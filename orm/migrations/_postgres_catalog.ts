@@ -4,7 +4,6 @@
  * @module
  */
 import { columnDefinition, stableText } from "./postgres_diff.ts";
-import { IS_SCRATCH } from "./_postgres_scratch.ts";
 import { read } from "./schema_diff.ts";
 import { qualified } from "../_sql_tokens.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -25,7 +24,7 @@ const isOwn = (catalog: string, oid: string, bonds = "'e', 'i'") =>
 /** The schemas that are described, and their relations with the keys that they have in the description. */
 const SCOPE = `WITH spaces AS (
     SELECT oid, nullif(nspname, current_schema())::text AS schema FROM pg_namespace
-    WHERE nspname = current_schema() OR $1::jsonb ? nspname OR ${IS_SCRATCH}
+    WHERE nspname = current_schema() OR $1::jsonb ? nspname
   ), relations AS (
     SELECT c.*, n.schema, concat_ws('.', n.schema, c.relname) AS key
     FROM pg_class c JOIN spaces n ON n.oid = c.relnamespace

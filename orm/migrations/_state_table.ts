@@ -1,11 +1,13 @@
 /** The table `_migrations`, in which a database records the migrations that it has applied. */
 import { createHash } from "node:crypto";
 import { callerClock } from "../../_internal/time.ts";
+import { qualified } from "../_sql_tokens.ts";
+import type { ScriptStatement } from "../_statements.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 
-const STATE_TABLE = `CREATE TABLE IF NOT EXISTS "_migrations" (
+const COLUMNS = `(
   "name" TEXT PRIMARY KEY NOT NULL, "checksum" TEXT NOT NULL, "applied" TEXT NOT NULL,
   "progress" TEXT)`;
 
@@ -18,19 +20,45 @@ export function isSame({ up }: { readonly up: string }, checksum: string): boole
     .some((text) => checksumOf(text) === checksum);
 }
 
+function digestOf(statements: readonly ScriptStatement[]): string {
+  const texts = statements.map(({ text, data = "" }) => (text + data).replaceAll("\r\n", "\n"));
+  return checksumOf(JSON.stringify(texts));
+}
+
+/** The progress of a migration of which these statements have run. */
+export function progressOf(isUp: boolean, done: readonly ScriptStatement[]): string {
+  return `${isUp ? "up" : "down"} ${done.length} ${digestOf(done)}`;
+}
+
+/** Whether a script starts with the statements that have run; `undefined` if they have no checksum. */
+export function isProgressOf(
+  progress: string,
+  statements: readonly ScriptStatement[],
+): boolean | undefined {
+  const [, count, digest] = progress.split(" ");
+  return digest === undefined ? undefined : digest === digestOf(statements.slice(0, Number(count)));
+}
+
 /** The table of applied migrations, in the words of one database. */
 export class StateTable {
   readonly #connection: DriverConnection;
   readonly #dialect: Dialect;
+  /** The schema in which it was prepared. A migration may change the search path after that. */
+  #schema: string | undefined;
 
   constructor(connection: DriverConnection, dialect: Dialect) {
     this.#connection = connection;
     this.#dialect = dialect;
   }
 
+  get #name(): string {
+    return qualified({ name: "_migrations", schema: this.#schema });
+  }
+
   async #run(text: string, ...parameters: DriverValue[]): Promise<DriverValue[][]> {
     let number = 0;
-    const numbered = text.replaceAll("?", () => this.#dialect.placeholder(++number, undefined, 0));
+    const numbered = text.replaceAll("?", () => this.#dialect.placeholder(++number, undefined, 0))
+      .replace('"_migrations"', () => this.#name);
     return (await this.#connection.execute({ text: numbered, parameters }, { wide: false })).rows;
   }
 
@@ -42,7 +70,11 @@ export class StateTable {
 
   /** Makes the table where there is none, and gives an older one the column that it lacks. */
   async prepare(): Promise<void> {
-    await this.#connection.script(STATE_TABLE);
+    if (this.#dialect.name === "postgres") {
+      const [[schema]] = await this.#run("SELECT current_schema()::text") as [[string | null]];
+      this.#schema ??= schema ?? undefined;
+    }
+    await this.#connection.script(`CREATE TABLE IF NOT EXISTS ${this.#name} ${COLUMNS}`);
     const columns = await this.#columns();
     if (!columns.includes("progress") && isStateTable(columns)) {
       await this.#connection.script('ALTER TABLE "_migrations" ADD COLUMN "progress" TEXT');
@@ -77,25 +109,26 @@ export class StateTable {
     );
   }
 
-  async add(
+  /** Records a migration as applied, or with `progress` as dirty. */
+  async save(
     migration: { readonly name: string; readonly up: string },
     progress: string | null,
   ): Promise<void> {
+    const query = 'SELECT 1 FROM "_migrations" WHERE "name" = ?';
+    const isKnown = (await this.#run(query, migration.name)).length > 0;
     await this.#run(
-      'INSERT INTO "_migrations" ("name", "checksum", "applied", "progress") VALUES (?, ?, ?, ?)',
-      migration.name,
+      isKnown
+        ? 'UPDATE "_migrations" SET "checksum" = ?, "progress" = ? WHERE "name" = ?'
+        : 'INSERT INTO "_migrations" ("checksum", "progress", "name", "applied") VALUES (?, ?, ?, ?)',
       checksumOf(migration.up.replaceAll("\r\n", "\n")),
-      new Date(callerClock.now()).toISOString(),
       progress,
+      migration.name,
+      ...isKnown ? [] : [new Date(callerClock.now()).toISOString()],
     );
   }
 
   async remove(name: string): Promise<void> {
     await this.#run('DELETE FROM "_migrations" WHERE "name" = ?', name);
-  }
-
-  async progress(name: string, progress: string | null): Promise<void> {
-    await this.#run('UPDATE "_migrations" SET "progress" = ? WHERE "name" = ?', progress, name);
   }
 }
 
@@ -107,6 +140,9 @@ function isStateTable(columns: readonly string[]): boolean {
 /** A row of the table. */
 export interface AppliedMigration {
   readonly checksum: string;
-  /** `up 2` after two statements of a migration without a transaction; null once it is through. */
+  /**
+   * `up 2 CHECKSUM` after two statements of a migration that is not one transaction; null once it is
+   * through. The checksum is of those statements, and earlier releases neither write nor read it.
+   */
   readonly progress: string | null;
 }

@@ -1,9 +1,12 @@
 /** Runs models and migrations in an empty schema. */
 import { rebase } from "./_rebase.ts";
-import type { Step } from "./_step.ts";
-import type { SchemaDescription } from "./schema_description.ts";
+import { type Step, stepOf } from "./_step.ts";
+import type { TrialSite } from "./_trial_site.ts";
+import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 import { NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
-import type { Database } from "../database.ts";
+import { DatabaseError } from "../errors.ts";
+import type { TableBase } from "../table.ts";
+import type { Migration } from "./migrate.ts";
 import { memory } from "../sqlite/open_sqlite.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -11,7 +14,7 @@ import { schemaDialectOf } from "../postgres_dialect.ts";
 
 /** Runs a function on a connection of the database that is given, or of an empty SQLite database. */
 export async function onConnection<T>(
-  db: Database | undefined,
+  db: TrialSite,
   run: (connection: DriverConnection, dialect: Dialect) => Promise<T>,
 ): Promise<T> {
   if (db !== undefined) return await db.exclusive((connection) => run(connection, db.dialect));
@@ -31,14 +34,56 @@ export function trialTexts(texts: readonly string[]): string[] {
 export function describeSteps(
   steps: readonly Step[],
   further: readonly string[],
-  db: Database | undefined,
+  db: TrialSite,
 ): Promise<SchemaDescription> {
   return onConnection(db, async (connection, dialect) => {
     const schema = schemaDialectOf(dialect);
     const texts = (await rebase(dialect, connection, steps)).map(({ text }) => text);
     return await schema.scratch(connection, async (scratch) => {
-      for (const text of trialTexts([...texts, ...further])) await schema.apply(scratch, text);
+      for (const [at, text] of trialTexts([...texts, ...further]).entries()) {
+        await schema.apply(scratch, text).catch((error) => {
+          if (error instanceof DatabaseError && at < steps.length) {
+            error.message = `Cannot replay migration ${steps[at]!.name}: ${error.message}`;
+          }
+          throw error;
+        });
+      }
       return await schema.introspect(scratch);
     });
   });
+}
+
+/** Describes the schema that migrations make. */
+export function describeHistory(
+  migrations: readonly Migration[],
+  db: TrialSite,
+): Promise<SchemaDescription> {
+  return describeSteps(migrations.map((migration) => stepOf(migration)), [], db);
+}
+
+/** Describes the schema that models make. */
+export function describeTables(
+  tables: readonly TableBase[],
+  db: TrialSite,
+): Promise<SchemaDescription> {
+  return onConnection(db, (connection, dialect) => {
+    const schema = schemaDialectOf(dialect);
+    return schema.scratch(connection, async (scratch) => {
+      for (const text of schema.create(tables)) await scratch.script(text);
+      return await schema.introspect(scratch);
+    });
+  });
+}
+
+/** Finds the statements that turn one schema into another. Renames need a trial. */
+export function diffDescriptions(
+  from: SchemaDescription,
+  to: SchemaDescription,
+  renames: Renames,
+  db: TrialSite,
+): Promise<SchemaDiff> {
+  return onConnection(
+    db,
+    (connection, dialect) => schemaDialectOf(dialect).diff(connection, from, to, renames),
+  );
 }

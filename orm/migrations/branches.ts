@@ -14,13 +14,13 @@ import { areTwins, compareNames, nextNumber } from "./_order.ts";
 import { namePairsIn, repeatRenames } from "./_replaced_renames.ts";
 import { StateTable } from "./_state_table.ts";
 import { JOINS, stepOf } from "./_step.ts";
-import { onConnection } from "./_trial.ts";
+import { describeHistory, describeTables, onConnection } from "./_trial.ts";
+import { TRIAL_RULES, type TrialSite, withTrialSite } from "./_trial_site.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { describeMigrations, describeModels } from "./introspect.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration, TrialOptions } from "./migrate.ts";
 import type { Renames, SchemaDescription } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 
@@ -118,14 +118,23 @@ async function chooseReplaced(
  * Finds migrations that were written on different branches: they have the same number, or one would
  * overwrite a change that it never saw. Returns `undefined` if there are none, or if they are joined.
  *
- * The migrations are tried in an empty schema, on SQLite or in the database that is given. The order
- * in which that database has applied them is examined too. Nothing in it is changed.
+ * The migrations are tried in an empty schema, for SQLite or for the database that is given. The
+ * order in which that database has applied them is examined too. Nothing in it is changed.
  *
  * @see {@linkcode mergeMigrations} for an example.
  */
-export function findBranches(
+export async function findBranches(
   migrations: readonly Migration[],
   db?: Database,
+  options: TrialOptions = {},
+): Promise<MigrationBranches | undefined> {
+  options = checkOptions("findBranches()", options, TRIAL_RULES, BAD_QUERY);
+  return await withTrialSite(db, migrations, options, (site) => branchesOf(migrations, site));
+}
+
+function branchesOf(
+  migrations: readonly Migration[],
+  db: TrialSite,
 ): Promise<MigrationBranches | undefined> {
   return onConnection(db, async (connection, dialect) => {
     const applied = [...(await new StateTable(connection, dialect).applied()).keys()];
@@ -143,14 +152,14 @@ async function withRepeatedRenames(
   kept: readonly Migration[],
   replaced: readonly Migration[],
   target: SchemaDescription,
-  db: Database | undefined,
+  db: TrialSite,
 ): Promise<Renames> {
   const pairsIn = (migrations: readonly Migration[]) =>
     namePairsIn(migrations.map(({ up }) => up), db?.dialect.name ?? "sqlite");
   const pairs = pairsIn(replaced);
   if (pairs.length === 0) return given;
 
-  const present = await describeMigrations(kept, db);
+  const present = await describeHistory(kept, db);
   const { tables, columns } = repeatRenames(present, target, pairs, pairsIn(kept));
   return {
     ...given,
@@ -204,12 +213,12 @@ export async function mergeMigrations(
   title: string,
   renames: Renames = {},
   db?: Database,
-  options: { replace?: readonly string[] } = {},
+  options: TrialOptions & { replace?: readonly string[] } = {},
 ): Promise<Migration | undefined> {
-  const { replace = [] } = checkOptions(
+  const { replace = [], ...trial } = checkOptions(
     "mergeMigrations()",
     options,
-    { replace: "strings" },
+    { ...TRIAL_RULES, replace: "strings" },
     BAD_QUERY,
   );
   checkTitle(title);
@@ -217,10 +226,28 @@ export async function mergeMigrations(
   if (unknown !== undefined) {
     throw new DatabaseError("bad_query", `Cannot replace ${unknown}: there is no such migration`);
   }
+
+  const models = [...tables];
+  return await withTrialSite(
+    db,
+    migrations,
+    trial,
+    (site) => joinBranches(migrations, replace, models, title, renames, site),
+  );
+}
+
+async function joinBranches(
+  migrations: readonly Migration[],
+  replace: readonly string[],
+  tables: readonly TableBase[],
+  title: string,
+  renames: Renames,
+  db: TrialSite,
+): Promise<Migration | undefined> {
   const replaced = migrations.filter(({ name }) => replace.includes(name));
   const kept = migrations.filter(({ name }) => !replace.includes(name));
 
-  const branches = await findBranches(kept, db);
+  const branches = await branchesOf(kept, db);
   const conflict = branches?.conflicts.find(({ isMergeable }) => !isMergeable);
   if (conflict !== undefined) {
     const advice = `replace ${branches!.toReplace.join(" and ")}`;
@@ -230,7 +257,7 @@ export async function mergeMigrations(
     );
   }
 
-  const target = await describeModels(tables, db);
+  const target = await describeTables(tables, db);
   renames = await withRepeatedRenames(renames, kept, replaced, target, db);
   let made = await migrationTo(kept, target, title, renames, db).catch((error) => {
     throw replaced.length > 0 ? withStepsAdvice(error) : error;
@@ -239,7 +266,7 @@ export async function mergeMigrations(
   if (made !== undefined && branches?.conflicts.length === 0 && replaced.length === 0) {
     if (await dropsAnything(kept, made, db)) made = undefined;
   } else if (made !== undefined) {
-    const forked = (replaced.length === 0 ? branches : await findBranches(migrations, db))
+    const forked = (replaced.length === 0 ? branches : await branchesOf(migrations, db))
       ?.migrations;
     const extended = await withBranchObjects(target, kept, forked ?? [], made, db);
     if (extended !== undefined) made = await migrationTo(kept, extended, title, renames, db);

@@ -2,14 +2,14 @@ import { checkOptions, truthy } from "../../_internal/options.ts";
 import { withHeldKinds, withHeldSizes } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
 
-import { stepOf } from "./_step.ts";
-import { describeSteps, onConnection } from "./_trial.ts";
+import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
+import { TRIAL_RULES, withModelSite, withTrialSite } from "./_trial_site.ts";
 import { schemasOf, within } from "./schema_diff.ts";
 import { normalize, qualified } from "../_sql_tokens.ts";
 import { diffWithViews } from "../_views.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
 import type { Database } from "../database.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration, TrialOptions } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 import { schemaDialectOf } from "../postgres_dialect.ts";
@@ -80,17 +80,13 @@ export function describeModels(
   tables: Iterable<TableBase>,
   db?: Database,
 ): Promise<SchemaDescription> {
-  return onConnection(db, (connection, dialect) => {
-    const schema = schemaDialectOf(dialect);
-    return schema.scratch(connection, async (scratch) => {
-      for (const text of schema.create([...tables])) await scratch.script(text);
-      return await schema.introspect(scratch);
-    });
-  });
+  const models = [...tables];
+  return withModelSite(db, {}, (site) => describeTables(models, site));
 }
 
 /**
- * Describes the schema that migrations make, by applying them like {@linkcode describeModels}.
+ * Describes the schema that migrations make, by replaying them in memory. For PostgreSQL, give the
+ * database; see {@linkcode TrialOptions}.
  *
  * @see {@linkcode diffSchemas} for an example.
  */
@@ -98,7 +94,7 @@ export function describeMigrations(
   migrations: readonly Migration[],
   db?: Database,
 ): Promise<SchemaDescription> {
-  return describeSteps(migrations.map((migration) => stepOf(migration)), [], db);
+  return withTrialSite(db, migrations, {}, (site) => describeHistory(migrations, site));
 }
 
 /**
@@ -162,10 +158,7 @@ export function diffSchemas(
   renames: Renames = {},
   db?: Database,
 ): Promise<SchemaDiff> {
-  return onConnection(
-    db,
-    (connection, dialect) => schemaDialectOf(dialect).diff(connection, from, to, renames),
-  );
+  return withModelSite(db, {}, (site) => diffDescriptions(from, to, renames, site));
 }
 
 /**
@@ -173,8 +166,14 @@ export function diffSchemas(
  *
  * @see {@linkcode introspect} for an example.
  */
-export async function checkSchema(db: Database, tables: Iterable<TableBase>): Promise<SchemaDiff> {
-  const target = await describeModels(tables, db);
+export async function checkSchema(
+  db: Database,
+  tables: Iterable<TableBase>,
+  options: TrialOptions = {},
+): Promise<SchemaDiff> {
+  options = checkOptions("checkSchema()", options, TRIAL_RULES, BAD_QUERY);
+  const models = [...tables];
+  const target = await withModelSite(db, options, (site) => describeTables(models, site));
   const found = within(target, await introspect(db, { schemas: schemasOf(target) }));
   const present = db.dialect.name === "sqlite"
     ? await db.exclusive((connection) => withHeldSizes(connection, found, target))
@@ -183,6 +182,6 @@ export async function checkSchema(db: Database, tables: Iterable<TableBase>): Pr
     present,
     target,
     [...target.others.keys()],
-    (from) => diffSchemas(from, target, {}, db),
+    (from) => diffDescriptions(from, target, {}, db),
   );
 }

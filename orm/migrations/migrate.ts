@@ -13,36 +13,31 @@ import { unseenDependents } from "./_dependents.ts";
 import { checkTitle, migrationTo, noWayBack } from "./_generate.ts";
 import { refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
-import { type AppliedMigration, isSame, StateTable } from "./_state_table.ts";
+import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
+import { type AppliedMigration, isProgressOf, isSame, StateTable } from "./_state_table.ts";
 import { type Step, stepOf } from "./_step.ts";
+import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
+import { TRIAL_RULES, type TrialSite, withTrialDialect, withTrialSite } from "./_trial_site.ts";
 import {
   lossesOf,
   migrationText,
   NO_DOWN_FILE,
   NO_TRANSACTION,
+  read,
   schemasOf,
   splitNewLabels,
   within,
 } from "./schema_diff.ts";
 import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
-import { type ScriptStatement, statementsIn } from "../_statements.ts";
+import { statementsIn } from "../_statements.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import {
-  checkSchema,
-  describeMigrations,
-  describeModels,
-  diffSchemas,
-  fingerprint,
-  introspect,
-  type IntrospectOptions,
-} from "./introspect.ts";
+import { checkSchema, fingerprint, introspect, type IntrospectOptions } from "./introspect.ts";
 import type { Renames } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 import { schemaDialectOf } from "../postgres_dialect.ts";
-import { runStatement } from "./_run_statement.ts";
 
 /** One migration, as it is kept in two files. */
 export interface Migration {
@@ -60,13 +55,23 @@ export interface MigrationStatus {
   readonly name: string;
   /**
    * `changed`: the file is not the one that was applied; `missing`: there is no file; `dirty`: it
-   * runs without a transaction, and stopped partway.
+   * stopped partway, after it had committed something.
    */
   readonly state: "applied" | "pending" | "changed" | "missing" | "dirty";
 }
 
+/**
+ * Where PostgreSQL's migrations are replayed to learn what they make. By default that is the SQL engine,
+ * in memory. If it cannot run them, only their definitions run in empty schemas of the live database,
+ * and are rolled back.
+ */
+export interface TrialOptions {
+  /** An empty PostgreSQL database to replay them in instead. Everything in it is rolled back. */
+  shadowDatabase?: Database | undefined;
+}
+
 /** Options of {@linkcode migrateUp} and {@linkcode migrateDown}. */
-export interface MigrateOptions {
+export interface MigrateOptions extends TrialOptions {
   /**
    * Allows what loses data: all of it, or, as a list, what is named there in the words of the
    * migration's `-- loses:` lines (`column users.age`).
@@ -76,7 +81,7 @@ export interface MigrateOptions {
   dryRun?: boolean;
   /** How many migrations; all for up, one for down, by default. */
   steps?: number;
-  /** Resumes a migration that runs without a transaction and stopped partway. */
+  /** Resumes a dirty migration, after the last statement that it committed. */
   resume?: boolean;
   /** Gets the name of each migration as soon as it has run, even if a later one fails. */
   onMigration?: (name: string) => void;
@@ -102,6 +107,7 @@ export interface MigrateUpOptions extends MigrateOptions {
 export { migrationText };
 
 function statusOf(
+  dialect: Dialect,
   migrations: readonly Migration[],
   applied: ReadonlyMap<string, AppliedMigration>,
 ): MigrationStatus[] {
@@ -113,7 +119,10 @@ function statusOf(
       const { name } = migration;
       const known = applied.get(name);
       if (known === undefined) return { name, state: "pending" };
-      if (!isSame(migration, known.checksum)) return { name, state: "changed" };
+      // The statements that have not run yet may be corrected.
+      const isCorrected = known.progress?.startsWith("up ") &&
+        isProgressOf(known.progress, statementsIn(partedText(migration.up), dialect.name));
+      if (!isSame(migration, known.checksum) && !isCorrected) return { name, state: "changed" };
       return { name, state: known.progress === null ? "applied" : "dirty" };
     }),
   ].sort((a, b) => compareNames(a.name, b.name));
@@ -129,13 +138,14 @@ export function migrationStatus(
   migrations: readonly Migration[],
 ): Promise<MigrationStatus[]> {
   return db.exclusive(async (connection) =>
-    statusOf(migrations, await new StateTable(connection, db.dialect).applied())
+    statusOf(db.dialect, migrations, await new StateTable(connection, db.dialect).applied())
   );
 }
 
 const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: truthy };
 const MIGRATE_RULES = {
   ...PUSH_RULES,
+  ...TRIAL_RULES,
   steps: AMOUNT,
   resume: truthy,
   onMigration: "function",
@@ -218,6 +228,8 @@ function withLock(
   const { dialect } = db;
   const schema = schemaDialectOf(dialect);
   const byName = new Map(migrations.map((migration) => [migration.name, migration]));
+  const withTrials = <T>(run: (dialect: Dialect) => Promise<T>) =>
+    withTrialDialect(dialect, migrations, options, run);
   return db.exclusive(async (connection) => {
     const unlock = await schema.lock(connection);
     const table = new StateTable(connection, dialect);
@@ -237,7 +249,11 @@ function withLock(
       const isValid = [...history, next].every(({ name, isUp }, at) =>
         prepared[at]?.name === name && prepared[at].isUp === isUp
       );
-      if (!isValid) prepared = await prepareSteps(dialect, connection, history, remaining, mayTry);
+      if (!isValid) {
+        prepared = await withTrials((tried) =>
+          prepareSteps(tried, connection, history, remaining, mayTry)
+        );
+      }
       const texts = prepared.slice(0, history.length).map(({ text }) => text);
       return { step: prepared[history.length]!, history: texts };
     };
@@ -245,10 +261,11 @@ function withLock(
     try {
       const found = await table.applied();
       if ([...found.keys()].every((name) => byName.has(name))) {
-        refuseBad(statusOf(migrations, found), { resume: true });
+        refuseBad(statusOf(dialect, migrations, found), { resume: true });
         const applied = [...found.keys()].map((name) => byName.get(name)!);
-        if (options.name !== undefined) {
-          await checkRevertible(dialect, connection, applied, options.name);
+        const { name } = options;
+        if (name !== undefined) {
+          await withTrials((tried) => checkRevertible(tried, connection, applied, name));
         }
         await prepare(found, true);
       }
@@ -258,13 +275,13 @@ function withLock(
         if (!options.dryRun || done.length === 0) await connection.script(schema.begin);
         await table.prepare();
         const applied = await table.applied();
-        const status = statusOf(migrations, applied);
+        const status = statusOf(dialect, migrations, applied);
         if (options.allowNewer && isAhead(status, options)) break;
         refuseBad(status, options);
 
         const { step, history } = await prepare(applied, false) ?? {};
         if (step === undefined) break;
-        const { name, text, isUp } = step;
+        const { name, text } = step;
         const migration = byName.get(name)!;
         if (text === NO_DOWN_FILE) {
           throw new DatabaseError(
@@ -275,27 +292,16 @@ function withLock(
         const unseen = await unseenDependents(dialect, connection, step, history!);
         refuseLosses([...lossesOf(text), ...unseen], options, name);
 
-        if (NO_TRANSACTION.test(text)) {
-          if (options.dryRun) {
-            throw new DatabaseError(
-              "bad_query",
-              `Migration ${name} runs without a transaction: it cannot be tried`,
-            );
-          }
-          const progress = applied.get(name)?.progress ?? null;
-          const statements = statementsIn(text, dialect.name);
-          await namingFailure(
-            step,
-            () => runOpenly(connection, table, migration, isUp, statements, progress),
-          );
-        } else {
-          await namingFailure(step, async () => {
-            const rest = options.dryRun ? text : await commitNewLabels(db, connection, text);
-            await applyStep(db, connection, { ...step, text: rest }, history!);
-            await (isUp ? table.add(migration, null) : table.remove(name));
-            if (!options.dryRun) await connection.script("COMMIT");
-          });
-        }
+        const run: StepRun = {
+          dialect,
+          connection,
+          table,
+          migration,
+          step,
+          progress: applied.get(name)?.progress ?? null,
+          apply: (text) => applyStep(db, connection, { ...step, text }, history!),
+        };
+        await namingFailure(step, () => runStep(db, run, Boolean(options.dryRun)));
         done.push(name);
         options.onMigration?.(name);
       }
@@ -398,37 +404,42 @@ function refuseBad(list: readonly MigrationStatus[], { resume = false }: Migrate
   }
 }
 
-/**
- * Runs a text that no transaction may enclose a statement at a time, and notes each: after a kill
- * only the statement that was in progress is in doubt.
- */
-async function runOpenly(
-  connection: DriverConnection,
-  table: StateTable,
-  migration: Migration,
-  up: boolean,
-  statements: readonly ScriptStatement[],
-  progress: string | null,
-): Promise<void> {
-  const direction = up ? "up" : "down";
-  const [before, count] = progress?.split(" ") ?? [direction, "0"];
-  if (before !== direction) {
-    throw new DatabaseError(
-      "bad_query",
-      `Migration ${migration.name} stopped partway ${before}`,
-    );
+/** The text whose statements a dirty migration's progress counts. */
+function partedText(text: string): string {
+  return NO_TRANSACTION.test(text) ? text : splitNewLabels(text).rest;
+}
+
+/** Returns what restores the search path, which decides where the table and the lock of migrations are. */
+async function keepSearchPath(
+  { dialect, connection, step }: StepRun,
+): Promise<() => Promise<void>> {
+  if (dialect.name !== "postgres" || !/\bsearch_path\b|\bSET\s+SCHEMA\s+'/i.test(step.text)) {
+    return () => Promise.resolve();
   }
-  if (progress === null) {
-    await (up
-      ? table.add(migration, `${direction} 0`)
-      : table.progress(migration.name, `${direction} 0`));
+  const [[path]] = await read(connection, "SELECT current_setting('search_path')") as [[string]];
+  return async () => {
+    await read(connection, "SELECT set_config('search_path', $1, false)", path);
+  };
+}
+
+/** Runs a step in the transaction that is open, and commits it unless this is a dry run. */
+async function runStep(db: Database, run: StepRun, isDryRun: boolean): Promise<void> {
+  const { dialect, connection, table, migration, step } = run;
+  const restoreSearchPath = await keepSearchPath(run);
+  const keepsLabels = isDryRun || NO_TRANSACTION.test(step.text);
+  const text = keepsLabels ? step.text : await commitNewLabels(db, connection, step.text);
+
+  // A dirty migration may have been corrected into one without parts.
+  const isParted = run.progress !== null || hasParts(text, dialect);
+  if (isParted && !isDryRun) {
+    await runInParts({ ...run, step: { ...step, text } });
+    return await restoreSearchPath();
   }
-  await connection.script("COMMIT");
-  for (let at = Number(count); at < statements.length; at++) {
-    await runStatement(connection, statements[at]!);
-    await table.progress(migration.name, `${direction} ${at + 1}`);
-  }
-  await (up ? table.progress(migration.name, null) : table.remove(migration.name));
+
+  await (isParted ? rehearseParts(run) : run.apply(text));
+  await restoreSearchPath();
+  await (step.isUp ? table.save(migration, null) : table.remove(step.name));
+  if (!isDryRun) await connection.script("COMMIT");
 }
 
 async function rollBack(connection: DriverConnection): Promise<void> {
@@ -452,7 +463,7 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  *
  * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
  * conflict, or an applied migration's file was changed or is missing; whatever a statement reports.
- * The failed step is rolled back.
+ * The failed step is rolled back, or is dirty if it had committed something itself.
  *
  * @example
  * ```ts
@@ -524,7 +535,7 @@ export function migrateDown(
 
 /**
  * Makes the next migration out of what the models have that the migrations so far do not make: for
- * SQLite, or for the database that is given, where both are made in a schema that is rolled back.
+ * SQLite, or for the database that is given, which stays as it is; see {@linkcode TrialOptions}.
  *
  * @see {@linkcode migrateUp} for an example.
  */
@@ -534,9 +545,18 @@ export async function generateMigration(
   title: string,
   renames: Renames = {},
   db?: Database,
+  options: TrialOptions = {},
 ): Promise<Migration | undefined> {
+  options = checkOptions("generateMigration()", options, TRIAL_RULES, BAD_QUERY);
   checkTitle(title);
-  return await migrationTo(migrations, await describeModels(tables, db), title, renames, db);
+  const models = [...tables];
+  return await withTrialSite(
+    db,
+    migrations,
+    options,
+    async (site) =>
+      migrationTo(migrations, await describeTables(models, site), title, renames, site),
+  );
 }
 
 /** Runs a function in one transaction that holds the lock of migrations. */
@@ -558,6 +578,29 @@ function inOneStep(
       await settle(unlock);
     }
   });
+}
+
+/** Refuses migrations that do not make the database's schema. */
+async function checkAdoptable(
+  db: Database,
+  migrations: readonly Migration[],
+  site: TrialSite,
+): Promise<void> {
+  const made = await describeHistory(migrations, site);
+  const present = within(made, await introspect(db, { schemas: schemasOf(made) }));
+  if (fingerprint(made) === fingerprint(present)) return;
+
+  const { statements } = await diffDescriptions(
+    made,
+    { ...present, others: made.others },
+    {},
+    site,
+  );
+  const difference = statements[0]?.split("\n")[0] ?? "the order or the names of its parts";
+  throw new DatabaseError(
+    "bad_query",
+    `Cannot adopt the database: the migrations make another schema; it differs by ${difference}`,
+  );
 }
 
 /**
@@ -585,37 +628,41 @@ export async function adoptDatabase(
   db: Database,
   migrations: readonly Migration[],
   title = "baseline",
-  options: Pick<IntrospectOptions, "schemas"> = {},
+  options: Pick<IntrospectOptions, "schemas"> & TrialOptions = {},
 ): Promise<Migration[]> {
-  options = checkOptions("adoptDatabase()", options, { schemas: "strings" }, BAD_QUERY);
+  options = checkOptions(
+    "adoptDatabase()",
+    options,
+    { ...TRIAL_RULES, schemas: "strings" },
+    BAD_QUERY,
+  );
   const status = await migrationStatus(db, migrations);
   if (status.some(({ state }) => state !== "pending")) {
     throw new DatabaseError("bad_query", "The database is under migrations already");
   }
   const adopted = [...migrations];
   if (adopted.length === 0) {
-    const statements = schemaDialectOf(db.dialect).statements(await introspect(db, options));
+    const statements = schemaDialectOf(db.dialect).statements(
+      await introspect(db, { schemas: options.schemas ?? [] }),
+    );
     adopted.push({
       name: `0001_${checkTitle(title)}`,
       up: migrationText({ statements, losses: [] }),
       down: migrationText(noWayBack("The database existed before its baseline")),
     });
   }
-  const made = await describeMigrations(adopted, db);
-  const present = within(made, await introspect(db, { schemas: schemasOf(made) }));
-  if (fingerprint(made) !== fingerprint(present)) {
-    const { statements } = await diffSchemas(made, { ...present, others: made.others }, {}, db);
-    throw new DatabaseError(
-      "bad_query",
-      `Cannot adopt the database: the migrations make another schema; it differs by ${
-        statements[0]?.split("\n")[0] ?? "the order or the names of its parts"
-      }`,
-    );
+  try {
+    await withTrialSite(db, adopted, options, (site) => checkAdoptable(db, adopted, site));
+  } catch (error) {
+    const isEngines = db.dialect.name === "postgres" && options.shadowDatabase === undefined;
+    if (!(error instanceof DatabaseError) || !isEngines) throw error;
+    // The engine may print a definition differently, so the server has the last word.
+    await checkAdoptable(db, adopted, db);
   }
   await inOneStep(db, async (connection) => {
     const table = new StateTable(connection, db.dialect);
     await table.prepare();
-    for (const migration of adopted) await table.add(migration, null);
+    for (const migration of adopted) await table.save(migration, null);
   });
   return adopted;
 }

@@ -12,6 +12,13 @@ const DOWN = ".down.sql";
 const METADATA = /^\.[_#]/;
 /** SQL files that were probably meant as migrations, unlike `seed.sql`. */
 const LIKE_MIGRATION = /^v?\d.*\.sql$|[._-](?:up|down)\.sql$/i;
+/** The same under another extension, such as `.pgsql` or `.sql.txt`. */
+const OTHER_EXTENSION =
+  /^v?\d.*\.(?:up|down|\w*sql\w*|ddl)(?:\.\w+|\s+)?$|\.up\.\w*sql\w*(?:\.\w+)?$/i;
+/** The endings of files that were set aside on purpose, or that editors and Git leave behind. */
+const SET_ASIDE = /\.(?:replaced|bak|orig|rej|old|swp|tmp|disabled|skip|md)$/i;
+/** A folder of one migration, as Diesel and Prisma write it. */
+const NUMBERED = /^v?\d/i;
 
 const readText = async (path: string) => decodeText(await Deno.readFile(path), path).text;
 
@@ -21,6 +28,8 @@ export interface MigrationFolder {
   readonly migrations: Migration[];
   /** The files that look like migrations but are not named like them. */
   readonly misnamed: readonly string[];
+  /** These files, those with another extension, and the SQL files in numbered folders. */
+  readonly skipped: readonly string[];
   /** The names of all entries that are not hidden; `undefined` if the folder does not exist. */
   readonly entries: readonly string[] | undefined;
 }
@@ -34,6 +43,20 @@ async function listFolder(folder: string): Promise<string[] | undefined> {
     throw error;
   }
   return names.sort(compareNames);
+}
+
+async function findSkipped(folder: string, unread: readonly string[]): Promise<string[]> {
+  const skipped: string[] = [];
+  for (const name of unread) {
+    if (SET_ASIDE.test(name)) continue;
+    if (LIKE_MIGRATION.test(name) || OTHER_EXTENSION.test(name)) skipped.push(name);
+    else if (NUMBERED.test(name)) {
+      // Listing a plain file fails.
+      const files = await listFolder(`${folder}/${name}`).catch(() => undefined) ?? [];
+      skipped.push(...files.filter((file) => /sql$/i.test(file)).map((file) => `${name}/${file}`));
+    }
+  }
+  return skipped;
 }
 
 /** Reads a folder's migrations, and reports what else it holds. */
@@ -54,6 +77,7 @@ export async function scanMigrations(folder: string): Promise<MigrationFolder> {
   return {
     migrations,
     misnamed: [...unread].filter((file) => LIKE_MIGRATION.test(file)),
+    skipped: await findSkipped(folder, [...unread]),
     entries: listed?.filter((name) => !name.startsWith(".")),
   };
 }

@@ -10,6 +10,8 @@ import type {
 } from "./schema_description.ts";
 
 function key(name: string): string {
+  // In any other form, this key would set the prototype.
+  if (name === "__proto__") return '["__proto__"]';
   return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
 }
 
@@ -41,7 +43,10 @@ function variablesOf(schema: SchemaDescription): ReadonlyMap<string, string> {
 
 /** SQL as a template of `sql`. */
 function template(expression: string): string {
-  return `sql\`${expression.replaceAll(/[\\`$]/g, "\\$&")}\``;
+  // JavaScript reads a raw CR as a line feed, and Git or an editor may change the other line ends.
+  const escaped = expression.replaceAll(/[\\`$]/g, "\\$&").replaceAll("\r", "\\r")
+    .replaceAll("\n", "\\n");
+  return `sql\`${escaped}\``;
 }
 
 /** A foreign key. */

@@ -296,6 +296,12 @@ interface Drop {
 
 const isForeign = ({ type }: ConstraintDescription) => type === "foreign key";
 
+/** Whether a unique constraint has options that models cannot declare, and all its columns stay. */
+function isHandWrittenUnique(constraint: ConstraintDescription, target: TableDescription): boolean {
+  return constraint.type === "unique" && constraintMeaning(constraint) !== constraint.sql &&
+    constraint.columns.every((column) => target.columns.some(({ name }) => name === column));
+}
+
 /** The constraints that go, foreign keys first. */
 function droppedConstraints(changes: Changes): Drop[] {
   const all = [...changes.values()].flatMap((change) =>
@@ -312,7 +318,8 @@ function droppedConstraints(changes: Changes): Drop[] {
     if (isForeign(constraint) || target === undefined) return false;
     // The server rebuilds keys for a new type by itself.
     const blocked = constraint.type === "check" ? touched : anew;
-    return !isWanted(one) || constraint.columns.some((column) => blocked.has(column));
+    const stays = isWanted(one) || isHandWrittenUnique(constraint, target);
+    return !stays || constraint.columns.some((column) => blocked.has(column));
   });
   const foreign = all.filter((one) => {
     const { columns, target, targetColumns = [] } = one.constraint;

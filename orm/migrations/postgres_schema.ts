@@ -1,6 +1,7 @@
-import { introspect } from "./_postgres_catalog.ts";
+import { introspect as readCatalog } from "./_postgres_catalog.ts";
 import { diff, ownSequences } from "./postgres_diff.ts";
-import { scratch } from "./_postgres_scratch.ts";
+import { scratch as liveScratch } from "./_postgres_scratch.ts";
+import { PostgresTrial } from "./_postgres_trial.ts";
 import { read, withLabelsFromStart } from "./schema_diff.ts";
 import { namesIn, qualified, quote } from "../_sql_tokens.ts";
 import { statementsIn } from "../_statements.ts";
@@ -11,6 +12,14 @@ import type { SchemaDescription } from "./schema_description.ts";
 import { createStatements } from "./postgres_create.ts";
 import { runStatement } from "./_run_statement.ts";
 import { copyInOf } from "../postgres/copy_in.ts";
+
+function introspect(
+  connection: DriverConnection,
+  schemas?: readonly string[],
+): Promise<SchemaDescription> {
+  if (connection instanceof PostgresTrial) return connection.describe();
+  return readCatalog(connection, schemas);
+}
 
 function statementsOf(schema: SchemaDescription): string[] {
   const tables = [...schema.tables.values()];
@@ -48,6 +57,7 @@ function statementsOf(schema: SchemaDescription): string[] {
 
 /** Describes a schema after some statements, by running them on a copy without rows. */
 function describeAfter(
+  scratch: SchemaDialect["scratch"],
   connection: DriverConnection,
   schema: SchemaDescription,
   statements: readonly string[],
@@ -75,9 +85,10 @@ const ATTACHMENTS = `SELECT c.oid::regclass::text, sql FROM pg_class c, LATERAL 
 ) attached (step, sql) WHERE relkind IN ('v', 'm') AND c.oid >= 16384 ORDER BY step`;
 
 async function apply(connection: DriverConnection, text: string): Promise<void> {
+  if (connection instanceof PostgresTrial) return await connection.script(text);
+
   const attachments = async () => await read(connection, ATTACHMENTS) as [string, string][];
   const before = text.includes(RECREATES.trim()) ? await attachments() : [];
-  // A trial splits the text by itself.
   if (copyInOf(connection) === undefined) await connection.script(text);
   else {for (const statement of statementsIn(text, "postgres")) {
       await runStatement(connection, statement);
@@ -96,23 +107,35 @@ async function apply(connection: DriverConnection, text: string): Promise<void> 
   for (const [, sql] of missing(before, after)) await connection.script(sql);
 }
 
-const LOCK_KEY = "1735551332, hashtext(current_schema())";
+const LOCK_CLASS = 1735551332;
+const LOCK_KEY = `${LOCK_CLASS}, hashtext(current_schema())`;
 
-/** The part of PostgreSQL's dialect that reads and changes schemas. */
-export const postgresSchema = (dialect: Dialect): SchemaDialect => ({
+/** The part of PostgreSQL's dialect that reads and changes schemas, with the place of its trials. */
+export const postgresSchema = (
+  dialect: Dialect,
+  scratch: SchemaDialect["scratch"] = liveScratch,
+): SchemaDialect => ({
   introspect,
   statements: statementsOf,
   create: (models) => createStatements(dialect, models),
   scratch,
   diff: (connection, from, to, renames) =>
-    diff(dialect, from, to, renames, (statements) => describeAfter(connection, from, statements)),
+    diff(
+      dialect,
+      from,
+      to,
+      renames,
+      (statements) => describeAfter(scratch, connection, from, statements),
+    ),
 
   // Held by the session: it goes with a client that is killed.
   async lock(connection) {
     if (connection.isShared) return () => Promise.resolve();
-    await read(connection, `SELECT pg_advisory_lock(${LOCK_KEY})`);
+    // A migration that fails may leave another search path behind.
+    const query = `SELECT hashtext(current_schema()), pg_advisory_lock(${LOCK_KEY})`;
+    const [[schemaKey]] = await read(connection, query) as [[number | null]];
     return async () => {
-      await read(connection, `SELECT pg_advisory_unlock(${LOCK_KEY})`);
+      await read(connection, `SELECT pg_advisory_unlock(${LOCK_CLASS}, ${schemaKey})`);
     };
   },
   // Behind a pooler only a transaction can hold the lock.

@@ -99,8 +99,14 @@ export function renameStatements(
     const source = from.tables.get(invert(tables)[table] ?? table);
     const has = (where: TableDescription | undefined, column: string) =>
       where?.columns.some((one) => one.name === column) ?? false;
-    if (!has(source, old) || has(source, name) || !has(to.tables.get(table), name)) {
-      throw new DatabaseError("bad_query", `Cannot rename column ${key} to ${name}`);
+    const refusal = (reason: string) =>
+      new DatabaseError("bad_query", `Cannot rename column ${key} to ${name}: ${reason}`);
+    const listOf = (where: TableDescription | undefined) =>
+      where?.columns.map((one) => one.name).join(", ") ?? "no such table";
+    if (!has(source, old)) throw refusal(`the migrations make ${listOf(source)}`);
+    if (has(source, name)) throw refusal(`the migrations make ${name} already`);
+    if (!has(to.tables.get(table), name)) {
+      throw refusal(`the models have ${listOf(to.tables.get(table))}`);
     }
     const place = qualified(to.tables.get(table)!);
     statements.push(`ALTER TABLE ${place} RENAME COLUMN ${quote(old)} TO ${quote(name)}`);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { withSingleQuotes } from "../migrations/quoted_strings.ts";
 import {
   COPY,
   lossesOf,
@@ -144,7 +145,8 @@ async function withOwnChanges(
 ): Promise<string> {
   const [insert, temporary, targets, sources, name] = copy;
   const table = unquote(name!);
-  const sql = (await sqlOf(connection, table))!;
+  const columns = await read(connection, "SELECT name FROM pragma_table_xinfo(?)", table);
+  const sql = withSingleQuotes((await sqlOf(connection, table))!, columns.flat() as string[]);
   const [present, wanted] = [parseTable(sql), parseTable(create)];
   // Without a history, only the columns that the migration does not mention count as added by hand.
   const known = expected ? parseTable(expected.sql) : {

@@ -3,6 +3,8 @@ import { nodeSqlite } from "./_node_sqlite.ts";
 import { apply, nameViewColumns } from "./_sqlite_apply.ts";
 import { conversionSql, fittingSql, isWiderKind } from "../migrations/convert_kind.ts";
 import { createTableSql, indexSql, tablesAmong, viewSql } from "../migrations/schema_sql.ts";
+import { withSingleQuotes } from "../migrations/quoted_strings.ts";
+import { sqliteTrialScript } from "../migrations/sqlite_trial_script.ts";
 import { withKinds } from "../migrations/sqlite_kinds.ts";
 import { isLimited, isWiderSize, writeLabel } from "../migrations/sqlite_sizes.ts";
 import { normalize, quote, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
@@ -76,9 +78,10 @@ async function introspect(connection: DriverConnection): Promise<SchemaDescripti
       'SELECT "from", "table", "to", on_delete, on_update FROM pragma_foreign_key_list(?) ORDER BY id DESC, seq',
       name!,
     );
+    const names = columns.map(([column]) => column as string);
     tables.set(name!, {
       name: name!,
-      sql: sql!,
+      sql: withSingleQuotes(sql!, names),
       columns: columns.map((row) => ({
         name: row[0] as string,
         type: row[1] as string,
@@ -96,7 +99,7 @@ async function introspect(connection: DriverConnection): Promise<SchemaDescripti
       })),
       indexes: new Map(
         (master as string[][]).filter((row) => row[0] === "index" && row[2] === name)
-          .map((row) => [row[1]!, row[3]!]),
+          .map((row) => [row[1]!, withSingleQuotes(row[3]!, names)]),
       ),
       constraints: new Map(),
     });
@@ -165,6 +168,7 @@ function describeAfter(
 async function scratch<T>(run: (scratch: DriverConnection) => Promise<T>): Promise<T> {
   const { DatabaseSync } = nodeSqlite();
   const database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
+  const openReadOnly = (path: string) => new DatabaseSync(path, { readOnly: true });
   const attempt = <R>(text: string, act: () => R): R => {
     try {
       return act();
@@ -182,7 +186,7 @@ async function scratch<T>(run: (scratch: DriverConnection) => Promise<T>): Promi
           const rows = statement.all(...bound) as unknown as DriverValue[][];
           return { columns: statement.columns().map(({ name }) => name), rows, changes: 0 };
         }),
-      script: (text) => attempt(text, () => database.exec(text)),
+      script: (text) => attempt(text, () => database.exec(sqliteTrialScript(text, openReadOnly))),
       stream: () => {
         throw new DatabaseError("bad_query", "A scratch schema has no rows to read");
       },

@@ -1,0 +1,51 @@
+/** Lets renames use the models' spelling, such as `hourlyRate` for the column `hourly_rate`. */
+import { invert } from "./schema_diff.ts";
+import type { Renames, SchemaDescription, TableDescription } from "./schema_description.ts";
+
+const withoutCasing = (name: string) => name.replaceAll("_", "").toLowerCase();
+
+/** The only name that differs from the given one by casing at most; else the given one. */
+function spelled(given: string, names: readonly string[]): string {
+  const alike = names.filter((name) => withoutCasing(name) === withoutCasing(given));
+  return alike.length === 1 ? alike[0]! : given;
+}
+
+function columnIn(table: TableDescription | undefined, given: string): string {
+  return spelled(given, table?.columns.map(({ name }) => name) ?? []);
+}
+
+function splitKey(key: string): [table: string, column: string] {
+  const at = key.lastIndexOf(".");
+  return [key.slice(0, at), key.slice(at + 1)];
+}
+
+/** Returns the renames with the names that the two schemas have. */
+export function inDatabaseSpelling(
+  { tables = {}, columns = {}, kinds = {} }: Renames,
+  from: SchemaDescription,
+  to: SchemaDescription,
+): Renames {
+  const oldTable = (given: string) => spelled(given, [...from.tables.keys()]);
+  const newTable = (given: string) => spelled(given, [...to.tables.keys()]);
+  const tableNames = Object.fromEntries(
+    Object.entries(tables).map(([old, name]) => [oldTable(old), newTable(name)]),
+  );
+  const oldNames = new Map(Object.entries(invert(tableNames)));
+
+  const columnNames = Object.entries(columns).map(([key, name]) => {
+    const [given, old] = splitKey(key);
+    const table = newTable(given);
+    const source = from.tables.get(oldNames.get(table) ?? table);
+    return [`${table}.${columnIn(source, old)}`, columnIn(to.tables.get(table), name)];
+  });
+  const oldKinds = Object.entries(kinds).map(([key, kind]) => {
+    const [given, column] = splitKey(key);
+    const table = oldTable(given);
+    return [`${table}.${columnIn(from.tables.get(table), column)}`, kind];
+  });
+  return {
+    tables: tableNames,
+    columns: Object.fromEntries(columnNames),
+    kinds: Object.fromEntries(oldKinds),
+  };
+}

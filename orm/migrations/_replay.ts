@@ -1,0 +1,274 @@
+/**
+ * Replays migrations away from the live database, under their real names: in a new SQL engine, or in a
+ * shadow database, where everything is rolled back.
+ *
+ * @module
+ */
+import { objectsNamedIn } from "./_outside_objects.ts";
+import { FULL_NAME, IF, masked, type ObjectName, objectNameOf } from "./_postgres_names.ts";
+import { PostgresTrial } from "./_postgres_trial.ts";
+import { runStatement } from "./_run_statement.ts";
+import { transactionControlOf } from "./_transaction_control.ts";
+import { NO_TRANSACTION, read } from "./schema_diff.ts";
+import { EngineDriver } from "../_engine_driver.ts";
+import { quote } from "../_sql_tokens.ts";
+import { type ScriptStatement, statementsIn } from "../_statements.ts";
+import type { Database } from "../database.ts";
+import type { DriverConnection } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+
+/** The engine cannot stand in for the server. This is not a fault of the migration. */
+export class EngineLimit extends Error {
+  override readonly name = "EngineLimit";
+}
+
+/** The versions of PostgreSQL that the engine imitates. */
+const ENGINE_VERSIONS = { oldest: 13, newest: 18 } as const;
+/** How long a chain of outside objects may be, each of which the one before it needs. */
+const MAX_COPY_DEPTH = 8;
+
+/** Statements that make no table, and that act beyond the database or cannot run in a transaction. */
+const NEVER_RUN = new RegExp(
+  String.raw`^(?:(?:CREATE|ALTER|DROP)\s+(?:DATABASE|TABLESPACE|SUBSCRIPTION|SYSTEM)|VACUUM|` +
+    String.raw`REINDEX|CLUSTER|DISCARD|CHECKPOINT|SET\s+TRANSACTION|PREPARE\s+TRANSACTION|` +
+    String.raw`(?:COMMIT|ROLLBACK)\s+PREPARED|COPY\b(?![^]*\bFROM\s+STDIN\b))\b`,
+  "i",
+);
+/** Statements whose failure leaves the schema as their success would. */
+const SHAPES_NOTHING = new RegExp(
+  String.raw`^(?:SELECT|WITH|INSERT|UPDATE|DELETE|MERGE|COPY|TRUNCATE|REFRESH|ANALY[SZ]E|LOCK|` +
+    String.raw`NOTIFY|SET|RESET|GRANT|REVOKE|REASSIGN|COMMENT|SECURITY\s+LABEL|` +
+    String
+      .raw`ALTER\s+DEFAULT\s+PRIVILEGES|(?:CREATE|ALTER|DROP)\s+(?:ROLE|USER|GROUP|PUBLICATION))\b`,
+  "i",
+);
+/** The extensions that connect to other databases, even from the engine. */
+const CONNECTS = /\b(?:dblink|postgres_fdw)/i;
+const ALTERED_TABLE = new RegExp(
+  String.raw`^(?:ALTER|DROP)\s+TABLE\s+${IF}(?:ONLY\s+)?(?<name>${FULL_NAME})`,
+  "iu",
+);
+
+/** The SQLSTATEs of a missing table, schema, function, and other object such as a type or a role. */
+const MISSING = new Set(["42P01", "3F000", "42883", "42704", "22023"]);
+/** The SQLSTATEs of a missing table and column, by which a change of rows conflicts with a branch. */
+const MISSING_DATA = new Set(["42P01", "42703"]);
+/** The SQLSTATEs of a statement that does not fit the schema, on any server. */
+const MISFITS = new Set([...MISSING_DATA, "42701", "42P07", "42710", "42830", "42P16", "2BP01"]);
+
+/** What a replay takes from the live database. */
+interface Surroundings {
+  readonly live: DriverConnection;
+  /** The schemas of the search path, the connection's own first. */
+  readonly path: readonly string[];
+  /** What the migrations create. It is never copied, since a trial must notice that it is missing. */
+  readonly created: readonly ObjectName[];
+}
+
+class Replay extends PostgresTrial {
+  readonly #surroundings: Surroundings;
+  /** Whether it may commit. In a shadow database, all of it is one transaction. */
+  readonly #isEngine: boolean;
+  #isInTransaction: boolean;
+
+  constructor(connection: DriverConnection, surroundings: Surroundings, isEngine: boolean) {
+    super(connection);
+    this.#surroundings = surroundings;
+    this.#isEngine = isEngine;
+    this.#isInTransaction = !isEngine;
+  }
+
+  /** Gives the session the live one's search path, and marks what is there already as outside. */
+  async start(): Promise<void> {
+    for (const schema of this.#surroundings.path) {
+      const query = "SELECT 1 FROM pg_namespace WHERE nspname = $1";
+      const isThere = (await read(this.connection, query, schema)).length > 0;
+      if (!isThere) await this.connection.script(`CREATE SCHEMA ${quote(schema)}`);
+      this.copies.add(`schema ${schema}`);
+    }
+    await this.#resetSession();
+    if (this.#isEngine) return;
+
+    const { tables, types } = await this.describe();
+    const own = [...tables.values()].find(({ schema }) => schema === undefined);
+    if (own !== undefined) {
+      throw new ShadowRefusal(`it has the table ${own.name}; give an empty database`);
+    }
+    for (const key of [...tables.keys(), ...types!.keys()]) this.copies.add(key);
+  }
+
+  protected override async schemas(): Promise<string[]> {
+    const query = `SELECT nspname::text FROM pg_namespace
+      WHERE nspname <> 'information_schema' AND left(nspname, 3) <> 'pg_'`;
+    return (await read(this.connection, query)).flat() as string[];
+  }
+
+  override async script(text: string): Promise<void> {
+    const statements = statementsIn(text, "postgres");
+    if (!NO_TRANSACTION.test(text)) await this.#control("BEGIN");
+    for (const statement of statements) {
+      const control = transactionControlOf(statement.text);
+      if (control === undefined) await this.#run(statement, 0);
+      else if (control.verb !== "BEGIN" || !this.#isInTransaction) {
+        await this.#control(control.verb);
+        if (control.chains) await this.#control("BEGIN");
+      }
+    }
+    await this.#control("COMMIT");
+    await this.#resetSession();
+  }
+
+  async #control(verb: "BEGIN" | "COMMIT" | "ROLLBACK"): Promise<void> {
+    if (this.#isEngine) {
+      await this.connection.script(verb);
+      this.#isInTransaction = verb === "BEGIN";
+    } else if (verb === "ROLLBACK") await this.connection.script("ROLLBACK TO _begun");
+    else await this.connection.script("SAVEPOINT _begun");
+  }
+
+  async #resetSession(): Promise<void> {
+    const path = this.#surroundings.path.map(quote).join(", ");
+    await this.connection.script(
+      `RESET ROLE; SET search_path = ${path}; SET check_function_bodies = off`,
+    );
+  }
+
+  /** Runs a statement, and returns its error. The transaction stays usable. */
+  async #attempt(statement: ScriptStatement): Promise<DatabaseError | undefined> {
+    // Releasing this savepoint would also release those that the statement makes.
+    if (this.#isInTransaction) await this.connection.script("SAVEPOINT _attempt");
+    try {
+      await runStatement(this.connection, statement);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof DatabaseError) || error.code === "connection") throw error;
+      if (this.#isInTransaction) await this.connection.script("ROLLBACK TO _attempt");
+      return error;
+    }
+  }
+
+  async #run(given: ScriptStatement, depth: number): Promise<void> {
+    const code = masked(given.text);
+    if (NEVER_RUN.test(code)) return;
+    if (CONNECTS.test(given.text)) {
+      if (this.#isEngine) throw new EngineLimit("The migrations connect to other databases");
+      if (!/^(?:CREATE|ALTER|DROP)\b/i.test(code)) return;
+    }
+
+    let text = given.text.replace(/^CREATE\s+EXTENSION\s+(?!IF\b)/i, "$&IF NOT EXISTS ");
+    // A block that commits in batches has no rows to work on here.
+    if (!this.#isEngine) text = text.replaceAll(/(?<=\s|;)COMMIT\s*;/gi, "NULL;");
+
+    let error: DatabaseError | undefined;
+    do error = await this.#attempt({ ...given, text }); while (
+      error !== undefined && depth < MAX_COPY_DEPTH && await this.#copyMissing(error, code, depth)
+    );
+    if (error === undefined) return;
+
+    const state = error.sqlState ?? "";
+    if (SHAPES_NOTHING.test(code) && !MISSING_DATA.has(state)) return;
+    if (this.#isEngine && !MISFITS.has(state)) throw new EngineLimit(error.message);
+    throw error;
+  }
+
+  /** Copies the outside objects that a statement has missed. Returns whether there were any. */
+  async #copyMissing(error: DatabaseError, code: string, depth: number): Promise<boolean> {
+    if (!MISSING.has(error.sqlState ?? "")) return false;
+    const { live, path, created } = this.#surroundings;
+    // A table of the connection's own schema that migrations alter is theirs to create.
+    const written = ALTERED_TABLE.exec(code)?.groups!.name;
+    const altered = written === undefined ? [] : [objectNameOf(written)];
+    const own = [...created, ...altered.filter(({ schema }) => (schema ?? path[0]) === path[0])];
+
+    let hasCopied = false;
+    for (const { schema, name, key, sql } of await objectsNamedIn(live, error.message)) {
+      const isOwn = own.some((one) => one.name === name && (one.schema ?? path[0]) === schema);
+      if (isOwn || this.copies.has(key)) continue;
+      this.copies.add(key);
+      await this.#run({ text: sql }, depth + 1);
+      hasCopied = true;
+    }
+    return hasCopied;
+  }
+}
+
+/** The database that was named as the shadow cannot be one. No trial may take this for a conflict. */
+export class ShadowRefusal extends Error {}
+
+const SESSION = `SELECT current_setting('server_version_num')::int / 10000, current_user::text,
+  current_database()::text, to_json(current_schemas(false))::text,
+  extract(epoch FROM pg_postmaster_start_time())::text`;
+
+async function sessionOf(connection: DriverConnection) {
+  const [[version, user, database, schemas, startedAt]] = await read(connection, SESSION) as [
+    [number, string, string, string, string],
+  ];
+  const path: string[] = JSON.parse(schemas);
+  return { version, user, database, startedAt, path: path.length > 0 ? path : ["public"] };
+}
+
+/**
+ * Runs a function on a new engine that resembles the live database. That one is only read.
+ *
+ * @throws {EngineLimit} If the engine lacks something that a script needs.
+ */
+export async function replayInEngine<T>(
+  live: DriverConnection,
+  created: readonly ObjectName[],
+  run: (trial: DriverConnection) => Promise<T>,
+): Promise<T> {
+  const { version, user, database, path } = await sessionOf(live);
+  const { oldest, newest } = ENGINE_VERSIONS;
+  const driver = new EngineDriver("engine::memory:", { user, database }, {
+    version: Math.min(Math.max(version, oldest), newest),
+    user,
+    database,
+  });
+  let connection: DriverConnection | undefined;
+  try {
+    connection = await driver.acquire().catch((cause) => {
+      throw new EngineLimit("The engine does not start on this runtime", { cause });
+    });
+    const replay = new Replay(connection, { live, path, created }, true);
+    await replay.start();
+    return await run(replay);
+  } finally {
+    connection?.release();
+    await driver.close();
+  }
+}
+
+/**
+ * Runs a function in a transaction of the shadow database, which is rolled back.
+ *
+ * @throws {ShadowRefusal} If it is the live database, or has tables.
+ */
+export async function replayInShadow<T>(
+  live: DriverConnection,
+  shadow: Database,
+  created: readonly ObjectName[],
+  run: (trial: DriverConnection) => Promise<T>,
+): Promise<T> {
+  if (shadow.dialect.name !== "postgres") throw new ShadowRefusal("it is not PostgreSQL");
+  const { database, startedAt, path } = await sessionOf(live);
+  const connection = await shadow.reserve().catch((cause) => {
+    throw new ShadowRefusal(cause.message, { cause });
+  });
+  try {
+    const there = await sessionOf(connection);
+    if (there.database === database && there.startedAt === startedAt) {
+      throw new ShadowRefusal("it is the database itself");
+    }
+
+    await connection.script("BEGIN");
+    try {
+      const replay = new Replay(connection, { live, path, created }, false);
+      await replay.start();
+      return await run(replay);
+    } finally {
+      await connection.script("ROLLBACK");
+    }
+  } finally {
+    connection.release();
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Runs a migration that is not one transaction: it has its own `COMMIT`, or is marked
+ * `-- no transaction`. Its progress is recorded in the transactions that it commits, so that a failure
+ * or a kill leaves it dirty at the right statement.
+ *
+ * @module
+ */
+import { runStatement } from "./_run_statement.ts";
+import { isProgressOf, progressOf, type StateTable } from "./_state_table.ts";
+import { replaceStatements, type Step } from "./_step.ts";
+import { transactionControlOf } from "./_transaction_control.ts";
+import { NO_TRANSACTION } from "./schema_diff.ts";
+import { type ScriptStatement, statementsIn } from "../_statements.ts";
+import type { Dialect } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+import { schemaDialectOf } from "../postgres_dialect.ts";
+import type { Migration } from "./migrate.ts";
+
+/** Statements that every transaction accepts, and that must not be repeated after a kill. */
+const CHANGES_ROWS = /^(?:INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|COPY)\b/i;
+/** Statements that only set up the session, which a resumed migration needs again. */
+const SETS_SESSION = /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b)/i;
+/** Stands for a statement of transaction control while a text is split. No SQL holds it. */
+const SEPARATOR = "\0";
+
+/** A step that is about to run, in the transaction that holds the lock of migrations. */
+export interface StepRun {
+  readonly dialect: Dialect;
+  readonly connection: DriverConnection;
+  readonly table: StateTable;
+  readonly migration: Migration;
+  readonly step: Step;
+  /** What the table says of an earlier attempt. */
+  readonly progress: string | null;
+  /** Runs a part of the step's text, within a transaction. */
+  apply(text: string): Promise<void>;
+}
+
+/** Whether a text is not simply one transaction. */
+export function hasParts(text: string, dialect: Dialect): boolean {
+  return NO_TRANSACTION.test(text) ||
+    statementsIn(text, dialect.name).some((one) => transactionControlOf(one.text) !== undefined);
+}
+
+/** The texts between a script's statements of transaction control, with their comments. */
+function partsOf(text: string, statements: readonly ScriptStatement[]): string[] {
+  const controls = statements.flatMap((one, at) =>
+    transactionControlOf(one.text) === undefined ? [] : [[at, SEPARATOR] as const]
+  );
+  return replaceStatements(text, statements.map((one) => one.text), new Map(controls))
+    .split(SEPARATOR);
+}
+
+/** Runs all parts of a step in the present transaction, for a dry run. */
+export async function rehearseParts({ dialect, step, progress, apply }: StepRun): Promise<void> {
+  const statements = statementsIn(step.text, dialect.name);
+  const rollsBack = statements.some(({ text }) => transactionControlOf(text)?.verb === "ROLLBACK");
+  if (NO_TRANSACTION.test(step.text) || rollsBack || progress !== null) {
+    throw new DatabaseError(
+      "bad_query",
+      `Migration ${step.name} runs without a transaction: it cannot be tried`,
+    );
+  }
+  for (const part of partsOf(step.text, statements)) await apply(part);
+}
+
+/** The number of statements that an earlier attempt has run. */
+function startOf({ step, progress }: StepRun, statements: readonly ScriptStatement[]): number {
+  if (progress === null) return 0;
+  const [direction, count] = progress.split(" ");
+  if (direction !== (step.isUp ? "up" : "down")) {
+    throw new DatabaseError("bad_query", `Migration ${step.name} stopped partway ${direction}`);
+  }
+  if (isProgressOf(progress, statements) === false) {
+    throw new DatabaseError(
+      "bad_query",
+      `Migration ${step.name} is changed: its first ${count} statements have run, and must stay`,
+    );
+  }
+  return Number(count);
+}
+
+/** Runs a step from where it stopped, and leaves the connection in no transaction. */
+export async function runInParts(run: StepRun): Promise<void> {
+  const { dialect, connection, table, migration, step } = run;
+  const statements = statementsIn(step.text, dialect.name);
+  const controls = statements.map(({ text }) => transactionControlOf(text));
+  const parts = partsOf(step.text, statements);
+  const start = startOf(run, statements);
+  const begin = () => connection.script(schemaDialectOf(dialect).begin);
+  const record = async (count: number) => {
+    if (count === statements.length && !step.isUp) return await table.remove(step.name);
+    const isDone = count === statements.length;
+    await table.save(migration, isDone ? null : progressOf(step.isUp, statements.slice(0, count)));
+  };
+
+  let isOpen = start === 0 ? !NO_TRANSACTION.test(step.text) : controls[start - 1]?.chains === true;
+  if (!isOpen) {
+    await record(start);
+    await connection.script("COMMIT");
+  }
+  for (const { text } of statements.slice(0, start)) {
+    if (SETS_SESSION.test(text)) await connection.script(text);
+  }
+
+  for (let at = start; at < statements.length; at++) {
+    const statement = statements[at]!;
+    const control = controls[at];
+    if (control?.verb === "BEGIN") {
+      if (!isOpen) await connection.script(statement.text);
+      isOpen = true;
+    } else if (control !== undefined) {
+      if (isOpen && control.verb === "COMMIT") {
+        await record(at + 1);
+        await connection.script("COMMIT");
+      } else {
+        if (isOpen) await connection.script("ROLLBACK");
+        // The rollback may have taken the table with it.
+        await table.prepare();
+        await record(at + 1);
+      }
+      isOpen = control.chains;
+      if (isOpen) await begin();
+    } else if (isOpen) {
+      await run.apply(parts[controls.slice(0, at).filter(Boolean).length]!);
+      while (at + 1 < statements.length && controls[at + 1] === undefined) at++;
+    } else if (CHANGES_ROWS.test(statement.text)) {
+      await begin();
+      await runStatement(connection, statement);
+      await record(at + 1);
+      await connection.script("COMMIT");
+    } else {
+      // After a kill, only this statement is in doubt.
+      await runStatement(connection, statement);
+      await record(at + 1);
+    }
+  }
+
+  if (!isOpen) return;
+  await record(statements.length);
+  await connection.script("COMMIT");
+}

@@ -1,0 +1,102 @@
+/**
+ * Chooses where PostgreSQL's trials run. All trials of one command run in one place, so that their
+ * descriptions compare.
+ *
+ * @module
+ */
+import type { Rule } from "../../_internal/options.ts";
+import { createdIn } from "./_postgres_names.ts";
+import { EngineLimit, replayInEngine, replayInShadow, ShadowRefusal } from "./_replay.ts";
+import { postgresSchema } from "./postgres_schema.ts";
+import { read } from "./schema_diff.ts";
+import type { Database } from "../database.ts";
+import type { Dialect, SchemaDialect } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+import type { Migration, TrialOptions } from "./migrate.ts";
+
+/** A database whose dialect runs trials in the chosen place; `undefined` for SQLite in memory. */
+export type TrialSite = Pick<Database, "dialect" | "exclusive"> | undefined;
+
+/** The rules of {@linkcode TrialOptions}. */
+export const TRIAL_RULES = { shadowDatabase: "object" } as const satisfies Record<string, Rule>;
+
+function dialectWith(dialect: Dialect, scratch: SchemaDialect["scratch"]): Dialect {
+  return { ...dialect, schema: postgresSchema(dialect, scratch) };
+}
+
+/**
+ * Runs a function with a dialect whose trials replay migrations in the shadow database, or else in the
+ * engine. If the engine cannot run them, the function runs again, with trials in the live database. It
+ * must therefore change nothing.
+ */
+export async function withTrialDialect<T>(
+  dialect: Dialect,
+  migrations: readonly Pick<Migration, "up">[],
+  { shadowDatabase: shadow }: TrialOptions,
+  run: (dialect: Dialect) => Promise<T>,
+): Promise<T> {
+  if (dialect.name !== "postgres") return await run(dialect);
+  const created = () => migrations.flatMap(({ up }) => createdIn(up));
+
+  if (shadow !== undefined) {
+    try {
+      return await run(
+        dialectWith(dialect, (live, trial) => replayInShadow(live, shadow, created(), trial)),
+      );
+    } catch (error) {
+      if (!(error instanceof ShadowRefusal)) throw error;
+      throw new DatabaseError("bad_query", `Cannot use the shadow database: ${error.message}`);
+    }
+  }
+
+  const failures = new Set<unknown>();
+  const inEngine: SchemaDialect["scratch"] = (live, trial) =>
+    replayInEngine(live, created(), trial).catch((error) => {
+      failures.add(error);
+      throw error;
+    });
+  try {
+    return await run(dialectWith(dialect, inEngine));
+  } catch (error) {
+    if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
+    return await run(dialect);
+  }
+}
+
+/** Like {@linkcode withTrialDialect}, for a function that takes its connections itself. */
+export function withTrialSite<T>(
+  db: Database | undefined,
+  migrations: readonly Pick<Migration, "up">[],
+  options: TrialOptions,
+  run: (site: TrialSite) => Promise<T>,
+): Promise<T> {
+  if (db === undefined) return run(undefined);
+  return withTrialDialect(
+    db.dialect,
+    migrations,
+    options,
+    (dialect) => run({ dialect, exclusive: (use) => db.exclusive(use) }),
+  );
+}
+
+/** Whether a trial in the live database would be refused, or would fire an event trigger. */
+const NEEDS_DISTANCE = `SELECT 1 WHERE current_setting('transaction_read_only') = 'on'
+  OR NOT has_database_privilege(current_database(), 'CREATE')
+  OR EXISTS (SELECT FROM pg_event_trigger WHERE evtenabled <> 'D')`;
+
+/**
+ * Like {@linkcode withTrialSite}, for trials of models alone. They are compared with the live schema,
+ * so they stay in that server, which prints definitions in its own way, unless that has a side effect.
+ */
+export async function withModelSite<T>(
+  db: Database | undefined,
+  options: TrialOptions,
+  run: (site: TrialSite) => Promise<T>,
+): Promise<T> {
+  const needsDistance = async (connection: DriverConnection) =>
+    (await read(connection, NEEDS_DISTANCE)).length > 0;
+  const staysLive = db?.dialect.name !== "postgres" ||
+    (options.shadowDatabase === undefined && !await db.exclusive(needsDistance));
+  return await (staysLive ? run(db) : withTrialSite(db, [], options, run));
+}

@@ -1,0 +1,59 @@
+/** Keeps a trial of SQLite's migrations away from the files that they name. */
+import type { DatabaseSync } from "node:sqlite";
+import { replaceStatements, statementsOf } from "./_step.ts";
+import { transactionControlOf } from "./_transaction_control.ts";
+import { quote, tokensOf, unquote } from "../_sql_tokens.ts";
+
+const NEEDS_CARE = /\b(?:ATTACH|VACUUM|BEGIN|COMMIT|END|ROLLBACK)\b/i;
+const CREATES = /^CREATE\s+(?:UNIQUE\s+|VIRTUAL\s+)?\w+\s+/i;
+const DEFINITIONS = `SELECT sql FROM sqlite_master WHERE type IN ('table', 'view', 'index')
+  AND sql IS NOT NULL AND name NOT LIKE 'sqlite^_%' ESCAPE '^' ORDER BY rowid`;
+
+/** The statements that make a file's tables, views and indexes under another schema's name. */
+function emptyCopy(open: (path: string) => DatabaseSync, path: string, schema: string): string[] {
+  let file: DatabaseSync;
+  try {
+    file = open(path);
+  } catch {
+    // The migration would create the file.
+    return [];
+  }
+  try {
+    return file.prepare(DEFINITIONS).all().map(({ sql }) =>
+      (sql as string).replace(CREATES, (head) => `${head}IF NOT EXISTS ${schema}.`)
+    );
+  } finally {
+    file.close();
+  }
+}
+
+/**
+ * Adapts a script to a trial in memory. An attached file becomes an empty copy in memory, with the help
+ * of `openReadOnly`, and `VACUUM INTO` writes nothing.
+ */
+export function sqliteTrialScript(
+  text: string,
+  openReadOnly: (path: string) => DatabaseSync,
+): string {
+  if (!NEEDS_CARE.test(text)) return text;
+  const statements = statementsOf(text, "sqlite");
+  const replacements = new Map<number, string>();
+  for (const [at, statement] of statements.entries()) {
+    // A migration starts in a transaction, which a trial does not have.
+    const control = transactionControlOf(statement);
+    if (control?.verb === "BEGIN") replacements.set(at, "SAVEPOINT _trial;");
+    else if (control?.verb === "ROLLBACK") replacements.set(at, "SAVEPOINT _trial; ROLLBACK;");
+    else if (control !== undefined) replacements.set(at, "SAVEPOINT _trial; COMMIT;");
+    else if (/^VACUUM\b/i.test(statement)) replacements.set(at, "");
+    else if (/^ATTACH\b/i.test(statement)) {
+      const tokens = tokensOf(statement).filter((token) => token !== ";");
+      const [path, schema] = [tokens.at(-3)!, tokens.at(-1)!].map((token) =>
+        token[0] === "'" ? token.slice(1, -1).replaceAll("''", "'") : unquote(token)
+      ) as [string, string];
+      const attach = `ATTACH ':memory:' AS ${quote(schema)}`;
+      const copy = emptyCopy(openReadOnly, path, quote(schema));
+      replacements.set(at, [attach, ...copy, ""].join(";\n"));
+    }
+  }
+  return replaceStatements(text, statements, replacements);
+}
