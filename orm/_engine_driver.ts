@@ -25,17 +25,28 @@ function toServerSocket(stream: Duplex): ServerSocket {
   };
 }
 
+/** Loads the engine, and opens it on a data folder or in memory. */
+export async function openEngine(path?: string, identity: EngineIdentity = {}): Promise<Engine> {
+  // @ts-types="./postgres/engine_types.ts"
+  const { Engine } = await import("./engine/mod.ts");
+  return await Engine.open(path, identity);
+}
+
 /** The PostgreSQL driver on an engine of its own, which is loaded and opened on first use. */
 export class EngineDriver extends PostgresDriver {
   #engine: Promise<Engine> | undefined;
 
-  constructor(url: string, options: PoolOptions, identity: EngineIdentity = {}) {
+  constructor(
+    url: string,
+    options: PoolOptions,
+    open: (path?: string) => Promise<Engine> = openEngine,
+  ) {
     const path = url === "engine::memory:" ? undefined : resolve(url.slice("engine:".length));
     super("postgres://postgres@localhost/postgres?sslmode=disable", postgresDialect, {
       // Loading the engine and opening its data is work of this process, and may take long.
       connectTimeoutMs: 0,
       ...options,
-      socket: () => this.#connect(path, identity),
+      socket: () => this.#connect(() => open(path)),
     });
   }
 
@@ -45,10 +56,8 @@ export class EngineDriver extends PostgresDriver {
     await this.#engine?.then((engine) => engine.close(), () => {});
   }
 
-  async #connect(path: string | undefined, identity: EngineIdentity): Promise<ServerSocket> {
-    this.#engine ??=
-      // @ts-types="./postgres/engine_types.ts"
-      import("./engine/mod.ts").then(({ Engine }) => Engine.open(path, identity));
+  async #connect(open: () => Promise<Engine>): Promise<ServerSocket> {
+    this.#engine ??= open();
     return toServerSocket((await this.#engine).socket());
   }
 }

@@ -10,12 +10,12 @@ import { PostgresTrial } from "./_postgres_trial.ts";
 import { runStatement } from "./_run_statement.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
-import { EngineDriver } from "../_engine_driver.ts";
 import { quote } from "../_sql_tokens.ts";
 import { type ScriptStatement, statementsIn } from "../_statements.ts";
 import type { Database } from "../database.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import type { Engine, EngineIdentity } from "../postgres/engine_types.ts";
 
 /** The engine cannot stand in for the server. This is not a fault of the migration. */
 export class EngineLimit extends Error {
@@ -207,6 +207,17 @@ async function sessionOf(connection: DriverConnection) {
   return { version, user, database, startedAt, path: path.length > 0 ? path : ["public"] };
 }
 
+/** The empty engine of the last trial. It is in memory and has no session, so nothing needs closing. */
+let empty: { key: string; engine: Promise<Engine> } | undefined;
+
+/** Makes an empty engine. Forks share their plans, so that reading the catalog takes a tenth as long. */
+async function forkEmpty(identity: EngineIdentity): Promise<Engine> {
+  const { openEngine } = await import("../_engine_driver.ts");
+  const key = JSON.stringify(identity);
+  if (empty?.key !== key) empty = { key, engine: openEngine(undefined, identity) };
+  return (await empty.engine).fork();
+}
+
 /**
  * Runs a function on a new engine that resembles the live database. That one is only read.
  *
@@ -219,11 +230,10 @@ export async function replayInEngine<T>(
 ): Promise<T> {
   const { version, user, database, path } = await sessionOf(live);
   const { oldest, newest } = ENGINE_VERSIONS;
-  const driver = new EngineDriver("engine::memory:", { user, database }, {
-    version: Math.min(Math.max(version, oldest), newest),
-    user,
-    database,
-  });
+  const identity = { version: Math.min(Math.max(version, oldest), newest), user, database };
+  // A program that migrates SQLite need not load PostgreSQL's pool.
+  const { EngineDriver } = await import("../_engine_driver.ts");
+  const driver = new EngineDriver("engine::memory:", { user, database }, () => forkEmpty(identity));
   let connection: DriverConnection | undefined;
   try {
     connection = await driver.acquire().catch((cause) => {

@@ -13,6 +13,7 @@ export interface EngineIdentity {
  */
 export declare class Engine {
   static open(path?: string, options?: EngineIdentity): Promise<Engine>;
+  fork(): Engine;
   socket(): Duplex;
   close(): Promise<void>;
 }

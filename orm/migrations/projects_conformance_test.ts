@@ -1,0 +1,55 @@
+/** The migration folders of public projects, which `deno task suites migration_folders` fetches. */
+import { findSuite } from "../../_internal/testing/suites.ts";
+import { postgresTest } from "../postgres/_test_cluster.ts";
+import { compareNames } from "./_order.ts";
+import { assertUntouched, type Project } from "./_test_untouched.ts";
+
+/** What each project's own tool does before it runs the files. */
+const PROJECTS: Record<string, Pick<Project, "before" | "schemas"> & { schemaMark?: RegExp }> = {
+  atuin: {},
+  crates_io: {},
+  graphile_worker: { schemaMark: /:GRAPHILE_WORKER_SCHEMA\.?/g },
+  harbor: { before: "CREATE TABLE schema_migrations (version bigint PRIMARY KEY, dirty boolean)" },
+  linkwarden: {},
+  plume: {},
+  river: { schemaMark: /\/\* TEMPLATE: schema \*\//g },
+  supabase_auth: {
+    before: "CREATE SCHEMA auth",
+    schemas: ["auth"],
+    schemaMark: /\{\{ ?index \.Options "Namespace" \}\}/g,
+  },
+  umami: {},
+  vaultwarden: {},
+};
+
+/** The up files of a folder in their order, whether each is a file or has a folder of its own. */
+function upFiles(folder: string): string[] {
+  const entries = [...Deno.readDirSync(folder)].sort((a, b) => compareNames(a.name, b.name));
+  return entries.filter(({ name }) => /^\d/.test(name)).flatMap(({ name, isDirectory }) =>
+    isDirectory
+      ? [...Deno.readDirSync(`${folder}/${name}`)].map((file) => `${name}/${file.name}`)
+      : name
+  ).filter((path) => path.endsWith(".sql") && !path.endsWith("down.sql"));
+}
+
+for (const [name, { schemaMark, ...project }] of Object.entries(PROJECTS)) {
+  const title = `\`migrate\` leaves the cluster alone with the migrations of ${name}`;
+  const folder = findSuite(`migration_folders/${name}`);
+  if (folder === undefined) {
+    Deno.test.ignore(`${title} (ignored: the suite migration_folders is absent)`, () => {});
+    continue;
+  }
+
+  postgresTest(title, async () => {
+    const schema = project.schemas?.[0] ?? "public";
+    const files = upFiles(folder).map((path, at) => {
+      let text = Deno.readTextFileSync(`${folder}/${path}`);
+      if (schemaMark !== undefined) {
+        text = text.replaceAll(schemaMark, (mark) => /[./]$/.test(mark) ? `${schema}.` : schema);
+      }
+      const head = /\bINDEX\s+CONCURRENTLY\b/i.test(text) ? "-- no transaction\n" : "";
+      return [`${String(at + 1).padStart(4, "0")}_step`, head + text];
+    });
+    await assertUntouched({ ...project, files: Object.fromEntries(files) });
+  }, { needsPrivate: true });
+}
