@@ -227,6 +227,56 @@ export const SOURCES: readonly Source[] = [
     paths: { "": "" },
   },
   {
+    folder: "migration_folders/atuin",
+    origin: "atuinsh/atuin@824c8716d82bed774ee6a83c683087ae77715814",
+    paths: { "crates/atuin-server-postgres/migrations": "" },
+  },
+  {
+    folder: "migration_folders/crates_io",
+    origin: "rust-lang/crates.io@57fa000662f511321daa61e6769f190ea0e80771",
+    paths: { "migrations": "" },
+  },
+  {
+    folder: "migration_folders/graphile_worker",
+    origin: "graphile/worker@abfb4cff30747ad423046d117dfb88470f03ae00",
+    paths: { "sql": "" },
+  },
+  {
+    folder: "migration_folders/harbor",
+    origin: "goharbor/harbor@c50c7ddd6ea4e335a480b49c618281882ab7eec9",
+    paths: { "make/migrations/postgresql": "" },
+  },
+  {
+    folder: "migration_folders/linkwarden",
+    origin: "linkwarden/linkwarden@7550ebb8907e0cd22e8b3e0785bf3da03ab96e3a",
+    paths: { "packages/prisma/migrations": "" },
+  },
+  {
+    folder: "migration_folders/plume",
+    origin: "Plume-org/Plume@befea20fdfb279c30cf2e61a98a2d52ed17752d8",
+    paths: { "migrations/postgres": "" },
+  },
+  {
+    folder: "migration_folders/river",
+    origin: "riverqueue/river@fdf6cdf12567a5b70c003f5ff850273f09e7efcf",
+    paths: { "riverdriver/riverpgxv5/migration/main": "" },
+  },
+  {
+    folder: "migration_folders/supabase_auth",
+    origin: "supabase/auth@bc32168e13fdc928c98b449fc76bc3fdb9a293c5",
+    paths: { "migrations": "" },
+  },
+  {
+    folder: "migration_folders/umami",
+    origin: "umami-software/umami@c0ea3aefbee7a3429ee2f824b06dc4a9dbe0b7e1",
+    paths: { "prisma/migrations": "" },
+  },
+  {
+    folder: "migration_folders/vaultwarden",
+    origin: "dani-garcia/vaultwarden@46d71107f5094460dd5ecbe1dbac6e6c71e5189a",
+    paths: { "migrations/postgresql": "" },
+  },
+  {
     folder: "porsager_postgres",
     origin: "porsager/postgres@e7dfa14519f363229ccc3ead7b1b2f2051937efb",
     paths: below("", ["package.json", "src", "tests"]),

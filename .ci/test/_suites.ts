@@ -50,6 +50,7 @@ export const SUITE_USES: readonly SuiteUse[] = [
   { folder: "porsager_postgres", usedBy: "orm/postgres/porsager_conformance_test.ts" },
   { folder: "libpq_pipeline", usedBy: "orm/postgres/pipeline_conformance_test.ts" },
   { folder: "sample_databases", usedBy: "orm/samples_conformance_test.ts" },
+  { folder: "migration_folders", usedBy: "orm/migrations/projects_conformance_test.ts" },
   { folder: "compose", usedBy: "cloud/compose/up_conformance_test.ts" },
   { folder: "sql", usedBy: "orm/engine/conformance/sql_conformance_test.ts" },
 ];

@@ -18,6 +18,9 @@ const CREATED = new RegExp(
   "giu",
 );
 
+/** Stands for a space within a quoted name, so that no keyword is found there. No SQL holds it. */
+const HIDDEN_SPACE = "\0";
+
 /** A name as the catalog holds it. */
 export interface ObjectName {
   readonly schema: string | undefined;
@@ -26,7 +29,7 @@ export interface ObjectName {
 
 /** Reads one name as PostgreSQL does. */
 export function nameOf(written: string): string {
-  if (written[0] === '"') return unquote(written);
+  if (written[0] === '"') return unquote(written).replaceAll(HIDDEN_SPACE, " ");
   return written.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
 }
 
@@ -41,7 +44,7 @@ export function createdIn(text: string): ObjectName[] {
   return Array.from(text.matchAll(CREATED), ({ groups }) => objectNameOf(groups!.name!));
 }
 
-/** Blanks a text's comments and the contents of its strings. All else keeps its position. */
+/** Hides a text's comments, its strings and the spaces in its names. All else keeps its position. */
 export function masked(text: string): string {
   const tokens = tokenPattern("postgres");
   let result = "";
@@ -54,7 +57,11 @@ export function masked(text: string): string {
 
     const isComment = token === "/*" || token.startsWith("--");
     const isString = token.length > 1 && /^(?:[eE]?'|\$)/.test(token);
-    const kept = isComment ? "" : isString ? "'".repeat(token.length) : token;
+    const kept = isComment
+      ? ""
+      : isString
+      ? "'".repeat(token.length)
+      : token.replaceAll(" ", HIDDEN_SPACE);
     result = result.padEnd(match.index) + kept;
   }
   return result.padEnd(text.length);

@@ -23,7 +23,7 @@ import { PostgresTrial } from "./_postgres_trial.ts";
 import { safeForm, type TrialRules } from "./_safe_statements.ts";
 import { withTrialCatalog } from "./_trial_catalog.ts";
 import { read } from "./schema_diff.ts";
-import { quote } from "../_sql_tokens.ts";
+import { qualified, quote } from "../_sql_tokens.ts";
 import { statementsIn } from "../_statements.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";
 import type { CompiledQuery } from "../sql.ts";
@@ -136,7 +136,8 @@ class Scratch extends PostgresTrial implements TrialRules {
 
     let schema = given ?? this.#own;
     const mayCopy = !this.#created.has(`${schema}.${name}`) && !(isOwn && schema === this.#own);
-    const [table] = mayCopy ? await read(this.connection, TABLE, written) as string[][] : [];
+    const real = qualified({ name, schema: given });
+    const [table] = mayCopy ? await read(this.connection, TABLE, real) as string[][] : [];
     if (table !== undefined && !table[0]!.startsWith(this.#prefix)) {
       schema = table[0]!;
       if (!this.#schemas.has(schema)) this.copies.add(`schema ${schema}`);
@@ -227,7 +228,12 @@ class Scratch extends PostgresTrial implements TrialRules {
   override async script(script: string): Promise<void> {
     for (const { text } of statementsIn(script, "postgres")) {
       const safe = await safeForm(text, this);
-      if (safe !== undefined) await this.connection.script(safe);
+      try {
+        if (safe !== undefined) await this.connection.script(safe);
+      } catch (error) {
+        if (error instanceof Error) error.message = error.message.replaceAll(this.#prefix, "");
+        throw error;
+      }
     }
   }
 

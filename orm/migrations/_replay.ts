@@ -61,7 +61,7 @@ interface Surroundings {
   readonly live: DriverConnection;
   /** The schemas of the search path, the connection's own first. */
   readonly path: readonly string[];
-  /** What the migrations create. It is never copied, since a trial must notice that it is missing. */
+  /** What the migrations create. Such a table is never copied, since a trial must notice that it is missing. */
   readonly created: readonly ObjectName[];
 }
 
@@ -182,7 +182,8 @@ class Replay extends PostgresTrial {
 
     let hasCopied = false;
     for (const { schema, name, key, sql } of await objectsNamedIn(live, error.message)) {
-      const isOwn = own.some((one) => one.name === name && (one.schema ?? path[0]) === schema);
+      const isOwn = sql.startsWith("CREATE TABLE") &&
+        own.some((one) => one.name === name && (one.schema ?? path[0]) === schema);
       if (isOwn || this.copies.has(key)) continue;
       this.copies.add(key);
       await this.#run({ text: sql }, depth + 1);

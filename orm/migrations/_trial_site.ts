@@ -80,6 +80,8 @@ export function withTrialSite<T>(
   );
 }
 
+const UNDEFINED_FUNCTION = "42883";
+
 /** Whether a trial in the live database would be refused, or would fire an event trigger. */
 const NEEDS_DISTANCE = `SELECT 1 WHERE current_setting('transaction_read_only') = 'on'
   OR NOT has_database_privilege(current_database(), 'CREATE')
@@ -98,5 +100,12 @@ export async function withModelSite<T>(
     (await read(connection, NEEDS_DISTANCE)).length > 0;
   const staysLive = db?.dialect.name !== "postgres" ||
     (options.shadowDatabase === undefined && !await db.exclusive(needsDistance));
-  return await (staysLive ? run(db) : withTrialSite(db, [], options, run));
+  try {
+    if (staysLive) return await run(db);
+  } catch (error) {
+    // A real function does not accept the stand-in of an enum, whereas its copy in the engine does.
+    const lacksFunction = error instanceof DatabaseError && error.sqlState === UNDEFINED_FUNCTION;
+    if (!lacksFunction) throw error;
+  }
+  return await withTrialSite(db, [], options, run);
 }

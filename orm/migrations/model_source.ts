@@ -71,7 +71,9 @@ interface Facts {
 
 /** What stands in the first parentheses after a word. */
 function contentAfter(written: string, word: string): string {
-  const at = written.toUpperCase().indexOf(word);
+  const tokens = allTokensOf(written);
+  const at =
+    tokens.slice(0, tokens.findIndex((token) => token.toUpperCase() === word)).join("").length;
   const start = written.indexOf("(", at);
   let depth = 0;
   for (const match of written.slice(start).matchAll(/'(?:[^']|'')*'|"(?:[^"]|"")*"|[()]/g)) {
@@ -83,30 +85,42 @@ function contentAfter(written: string, word: string): string {
   return "";
 }
 
-/** A foreign key out of what a clause means: `a,b to t(c,d) DELETE CASCADE`, all in small letters. */
+/** The columns of a table that the first parentheses among some tokens list. */
+function listedColumns(tokens: readonly string[], { columns }: TableDescription): string[] {
+  const list = tokens.slice(tokens.indexOf("("), tokens.indexOf(")"));
+  return list.filter((_, at) => list[at - 1] === "(" || list[at - 1] === ",").flatMap((token) => {
+    const name = unquote(token.replace(/^'(\w+)'$/, "$1")).toLowerCase();
+    return columns.find((column) => column.name.toLowerCase() === name)?.name ?? [];
+  });
+}
+
+/** Reads the tokens of a foreign key of SQLite's on some columns. */
 function readReference(
-  meaning: string,
-  table: TableDescription,
+  tokens: readonly string[],
+  columns: readonly string[],
   schema: SchemaDescription,
 ): Reference[] {
-  const parts = /^(.*) to (.*)\((.*?)\)((?: DELETE [A-Z ]+?)?)((?: UPDATE [A-Z ]+)?)$/.exec(
-    meaning,
+  const [target, ...rest] = tokens.slice(
+    tokens.findIndex((token) => /^REFERENCES$/i.test(token)) + 1,
   );
-  const there = [...schema.tables.values()].find(({ name }) => name.toLowerCase() === parts?.[2]);
-  if (parts === null || there === undefined) return [];
-  const find = (list: string, { columns }: TableDescription) =>
-    list.split(",").flatMap((name) =>
-      columns.find((one) => one.name.toLowerCase() === name)?.name ?? []
-    );
+  const there = [...schema.tables.values()].find(({ name }) =>
+    name.toLowerCase() === unquote(target!).toLowerCase()
+  );
+  if (there === undefined) return [];
+
   const keys = there.columns.filter(({ primaryKey }) => primaryKey > 0)
     .sort((a, b) => a.primaryKey - b.primaryKey).map(({ name }) => name);
-  const columns = find(parts[1]!, table);
-  const targets = parts[3] === "" ? keys : find(parts[3]!, there);
+  const targets = rest[0] === "(" ? listedColumns(rest, there) : keys;
   if (columns.length === 0 || columns.length !== targets.length) return [];
-  const actions = [["onDelete", parts[4]!], ["onUpdate", parts[5]!]]
-    .filter(([, action]) => action !== "")
-    .map(([event, action]) => [event!, action!.trim().replace(/^\w+ /, "").toLowerCase()] as const);
-  return [{ columns, table: there.name, targets, actions }];
+
+  const tail = ` ${rest.slice(rest.indexOf(")") + 1).join(" ").toUpperCase()}`;
+  return [{ columns, table: there.name, targets, actions: actionsIn(tail) }];
+}
+
+/** The actions in a foreign key's definition, as the options of a model. */
+function actionsIn(sql: string): Reference["actions"] {
+  return Object.entries({ onDelete: actionOf(sql, "DELETE"), onUpdate: actionOf(sql, "UPDATE") })
+    .flatMap(([event, action]) => action === null ? [] : [[event, action.toLowerCase()] as const]);
 }
 
 /** Reads the constraints of a table of PostgreSQL's. */
@@ -127,14 +141,7 @@ function serverFacts(
       const isOwn = name.endsWith(`_${columns.join()}_check`) && !columnChecks.has(columns[0]!);
       (isOwn ? columnChecks : checks).set(isOwn ? columns[0]! : name, contentAfter(sql, "CHECK"));
     } else if (target !== null && schema.tables.has(target)) {
-      const actions = Object.entries({
-        onDelete: actionOf(sql, "DELETE"),
-        onUpdate: actionOf(sql, "UPDATE"),
-      })
-        .flatMap(([event, action]) =>
-          action === null ? [] : [[event, action.toLowerCase()] as const]
-        );
-      references.push({ columns, table: target, targets: targetColumns, actions });
+      references.push({ columns, table: target, targets: targetColumns, actions: actionsIn(sql) });
     }
   }
   const generated = new Map(
@@ -154,10 +161,6 @@ function sqliteFacts(table: TableDescription, schema: SchemaDescription): Facts 
   const generated = new Map<string, { expression: string; stored: boolean }>();
   const collations = new Map<string, string>();
   const parsed = parseTable(table.sql);
-  const real = (list: string) =>
-    list.split(",").map((name) =>
-      table.columns.find((one) => one.name.toLowerCase() === name)?.name ?? name
-    );
   const nameOfClause = (written: string) => {
     const tokens = tokensOf(written);
     return tokens[0]?.toUpperCase() === "CONSTRAINT" ? unquote(tokens[1]!) : undefined;
@@ -168,9 +171,13 @@ function sqliteFacts(table: TableDescription, schema: SchemaDescription): Facts 
   ];
   for (const { column, clauses } of lists) {
     for (const { kind, written, meaning } of clauses) {
-      if (kind === "unique") uniques.push(real(meaning));
-      else if (kind === "references") references.push(...readReference(meaning, table, schema));
-      else if (kind === "check") {
+      const tokens = tokensOf(written);
+      if (kind === "unique") {
+        uniques.push(column === undefined ? listedColumns(tokens, table) : [column]);
+      } else if (kind === "references") {
+        const columns = column === undefined ? listedColumns(tokens, table) : [column];
+        references.push(...readReference(tokens, columns, schema));
+      } else if (kind === "check") {
         const content = contentAfter(written, "CHECK");
         if (column !== undefined && !columnChecks.has(column)) columnChecks.set(column, content);
         else checks.set(nameOfClause(written) ?? `check_${checks.size + 1}`, content);

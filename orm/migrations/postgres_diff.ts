@@ -95,6 +95,8 @@ function defaultOf({ default: content, type }: ColumnDescription): string | null
   if (content === null) return null;
   if (/^nextval\('.*'::regclass\)$/.test(content)) return "nextval";
   // The text of a constant's type depends on how it was written.
+  const literal = /^('(?:[^']|'')*')::(?:text|character varying|bpchar)$/.exec(content)?.[1];
+  if (literal !== undefined && TEXTS.test(type)) return literal;
   return content.replace(`::${type}`, "").replace(/^\((.*)\)$/, "$1").replace(
     /^'(-?[\d.]+)'$/,
     "$1",

@@ -1,15 +1,21 @@
 /** The migration folders of public projects, which `deno task suites migration_folders` fetches. */
 import { findSuite } from "../../_internal/testing/suites.ts";
 import { postgresTest } from "../postgres/_test_cluster.ts";
-import { compareNames } from "./_order.ts";
 import { assertUntouched, type Project } from "./_test_untouched.ts";
 
-/** What each project's own tool does before it runs the files. */
-const PROJECTS: Record<string, Pick<Project, "before" | "schemas"> & { schemaMark?: RegExp }> = {
+/** What a project's own tool does before it runs the files. */
+interface Tool extends Pick<Project, "before" | "schemas"> {
+  /** Creates a table that the migrations alter. It becomes part of the first one. */
+  readonly first?: string;
+  /** The placeholder for the schema. */
+  readonly schemaMark?: RegExp;
+}
+
+const PROJECTS: Record<string, Tool> = {
   atuin: {},
   crates_io: {},
   graphile_worker: { schemaMark: /:GRAPHILE_WORKER_SCHEMA\.?/g },
-  harbor: { before: "CREATE TABLE schema_migrations (version bigint PRIMARY KEY, dirty boolean)" },
+  harbor: { first: "CREATE TABLE schema_migrations (version bigint PRIMARY KEY, dirty boolean)" },
   linkwarden: {},
   plume: {},
   river: { schemaMark: /\/\* TEMPLATE: schema \*\//g },
@@ -24,7 +30,9 @@ const PROJECTS: Record<string, Pick<Project, "before" | "schemas"> & { schemaMar
 
 /** The up files of a folder in their order, whether each is a file or has a folder of its own. */
 function upFiles(folder: string): string[] {
-  const entries = [...Deno.readDirSync(folder)].sort((a, b) => compareNames(a.name, b.name));
+  // Diesel ignores the dashes in a date.
+  const keyOf = ({ name }: Deno.DirEntry) => name.replaceAll("-", "");
+  const entries = [...Deno.readDirSync(folder)].sort((a, b) => keyOf(a) < keyOf(b) ? -1 : 1);
   return entries.filter(({ name }) => /^\d/.test(name)).flatMap(({ name, isDirectory }) =>
     isDirectory
       ? [...Deno.readDirSync(`${folder}/${name}`)].map((file) => `${name}/${file.name}`)
@@ -32,7 +40,7 @@ function upFiles(folder: string): string[] {
   ).filter((path) => path.endsWith(".sql") && !path.endsWith("down.sql"));
 }
 
-for (const [name, { schemaMark, ...project }] of Object.entries(PROJECTS)) {
+for (const [name, { first = "", schemaMark, ...project }] of Object.entries(PROJECTS)) {
   const title = `\`migrate\` leaves the cluster alone with the migrations of ${name}`;
   const folder = findSuite(`migration_folders/${name}`);
   if (folder === undefined) {
@@ -44,6 +52,7 @@ for (const [name, { schemaMark, ...project }] of Object.entries(PROJECTS)) {
     const schema = project.schemas?.[0] ?? "public";
     const files = upFiles(folder).map((path, at) => {
       let text = Deno.readTextFileSync(`${folder}/${path}`);
+      if (at === 0) text = `${first};\n${text}`;
       if (schemaMark !== undefined) {
         text = text.replaceAll(schemaMark, (mark) => /[./]$/.test(mark) ? `${schema}.` : schema);
       }
