@@ -7,7 +7,6 @@
  *
  * @module
  */
-import { consoleLog, logEntry } from "../../_internal/log.ts";
 import { COPIED_COLUMNS } from "./_outside_objects.ts";
 import {
   createdIn,
@@ -20,7 +19,7 @@ import {
   objectNameOf,
 } from "./_postgres_names.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
-import { safeForm, type TrialRules } from "./_safe_statements.ts";
+import { safeForm, type TrialRules, type Volatility } from "./_safe_statements.ts";
 import { withTrialCatalog } from "./_trial_catalog.ts";
 import { read } from "./schema_diff.ts";
 import { qualified, quote } from "../_sql_tokens.ts";
@@ -69,8 +68,9 @@ const TABLE = `SELECT nspname::text, ${COPIED_COLUMNS} FROM pg_class c
   JOIN pg_namespace n ON n.oid = relnamespace
   WHERE c.oid = to_regclass($1) AND relkind IN ('r', 'p', 'v', 'm', 'f')`;
 
-const VOLATILE = `SELECT 1 FROM pg_proc WHERE provolatile = 'v'
-  AND proname = ANY (ARRAY(SELECT json_array_elements_text($1)::name)) LIMIT 1`;
+/** Whether one of the volatile functions with some names is not built in; NULL if there are none. */
+const VOLATILE = `SELECT bool_or(pronamespace <> 'pg_catalog'::regnamespace) FROM pg_proc
+  WHERE provolatile = 'v' AND proname = ANY (ARRAY(SELECT json_array_elements_text($1)::name))`;
 
 /** The statements that a warning has named; one command runs several trials. */
 const reported = new Set<string>();
@@ -82,7 +82,7 @@ class Scratch extends PostgresTrial implements TrialRules {
   /** The schemas that have a stand-in. */
   readonly #schemas = new Set<string>();
   readonly #temporary = new Set<string>();
-  /** What the trial has created at some time, as `schema.name`. */
+  /** The objects that the trial has created at some time, as `schema.name`. */
   readonly #created = new Set<string>();
 
   constructor(connection: DriverConnection, own: string) {
@@ -211,18 +211,22 @@ class Scratch extends PostgresTrial implements TrialRules {
     return withTrialCatalog(await this.#redirectNames(code), this.#prefix);
   }
 
-  async hasVolatile(names: readonly string[]): Promise<boolean> {
-    return names.length > 0 &&
-      (await read(this.connection, VOLATILE, JSON.stringify(names))).length > 0;
+  async volatilityOf(names: readonly string[]): Promise<Volatility> {
+    if (names.length === 0) return "none";
+    const [[isCustom]] = await read(this.connection, VOLATILE, JSON.stringify(names)) as [
+      [boolean | null],
+    ];
+    return isCustom === null ? "none" : isCustom ? "custom" : "built-in";
   }
 
   onOmitted(text: string): void {
     const statement = text.replaceAll(/\s+/g, " ").slice(0, 100);
     if (reported.has(statement) || reported.size >= MAX_REPORTED) return;
     reported.add(statement);
-    const message = "a trial left out a statement that is not safe in the live database; " +
-      "if it changes tables, give a shadow database";
-    consoleLog()(logEntry("warn", message, { statement }));
+    console.warn(
+      `The replay left out a statement that is not safe in the live database: ${statement}\n` +
+        "If it changes tables, add --shadow-database.",
+    );
   }
 
   override async script(script: string): Promise<void> {

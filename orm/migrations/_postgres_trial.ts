@@ -1,4 +1,4 @@
-/** What the trials of PostgreSQL's migrations share, wherever they run. */
+/** The common part of the trials of PostgreSQL's migrations, wherever they run. */
 import { introspect } from "./_postgres_catalog.ts";
 import { keyOf } from "./schema_diff.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";

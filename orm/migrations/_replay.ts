@@ -56,12 +56,12 @@ const MISSING_DATA = new Set(["42P01", "42703"]);
 /** The SQLSTATEs of a statement that does not fit the schema, on any server. */
 const MISFITS = new Set([...MISSING_DATA, "42701", "42P07", "42710", "42830", "42P16", "2BP01"]);
 
-/** What a replay takes from the live database. */
+/** The facts that a replay takes from the live database. */
 interface Surroundings {
   readonly live: DriverConnection;
   /** The schemas of the search path, the connection's own first. */
   readonly path: readonly string[];
-  /** What the migrations create. Such a table is never copied, since a trial must notice that it is missing. */
+  /** The objects that the migrations create. Such a table is never copied, since a trial must notice that it is missing. */
   readonly created: readonly ObjectName[];
 }
 
@@ -176,7 +176,7 @@ class Replay extends PostgresTrial {
     if (!MISSING.has(error.sqlState ?? "")) return false;
     const { live, path, created } = this.#surroundings;
     // A table of the connection's own schema that migrations alter is theirs to create.
-    const written = ALTERED_TABLE.exec(code)?.groups!.name;
+    const written = ALTERED_TABLE.exec(code)?.groups?.name;
     const altered = written === undefined ? [] : [objectNameOf(written)];
     const own = [...created, ...altered.filter(({ schema }) => (schema ?? path[0]) === path[0])];
 

@@ -5,9 +5,10 @@
  *
  * @module
  */
+import { editStatements } from "./_edit_statements.ts";
 import { runStatement } from "./_run_statement.ts";
-import { isProgressOf, progressOf, type StateTable } from "./_state_table.ts";
-import { replaceStatements, type Step } from "./_step.ts";
+import { isProgressOf, progressMarks, type StateTable } from "./_state_table.ts";
+import type { Step } from "./_step.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION } from "./schema_diff.ts";
 import { type ScriptStatement, statementsIn } from "../_statements.ts";
@@ -31,7 +32,7 @@ export interface StepRun {
   readonly table: StateTable;
   readonly migration: Migration;
   readonly step: Step;
-  /** What the table says of an earlier attempt. */
+  /** The table's record of an earlier attempt. */
   readonly progress: string | null;
   /** Runs a part of the step's text, within a transaction. */
   apply(text: string): Promise<void>;
@@ -44,12 +45,9 @@ export function hasParts(text: string, dialect: Dialect): boolean {
 }
 
 /** The texts between a script's statements of transaction control, with their comments. */
-function partsOf(text: string, statements: readonly ScriptStatement[]): string[] {
-  const controls = statements.flatMap((one, at) =>
-    transactionControlOf(one.text) === undefined ? [] : [[at, SEPARATOR] as const]
-  );
-  return replaceStatements(text, statements.map((one) => one.text), new Map(controls))
-    .split(SEPARATOR);
+function partsOf(text: string, dialect: Dialect): string[] {
+  const separate = (statement: string) => transactionControlOf(statement) && SEPARATOR;
+  return editStatements(text, dialect.name, separate).split(SEPARATOR);
 }
 
 /** Runs all parts of a step in the present transaction, for a dry run. */
@@ -62,7 +60,7 @@ export async function rehearseParts({ dialect, step, progress, apply }: StepRun)
       `Migration ${step.name} runs without a transaction: it cannot be tried`,
     );
   }
-  for (const part of partsOf(step.text, statements)) await apply(part);
+  for (const part of partsOf(step.text, dialect)) await apply(part);
 }
 
 /** The number of statements that an earlier attempt has run. */
@@ -86,13 +84,14 @@ export async function runInParts(run: StepRun): Promise<void> {
   const { dialect, connection, table, migration, step } = run;
   const statements = statementsIn(step.text, dialect.name);
   const controls = statements.map(({ text }) => transactionControlOf(text));
-  const parts = partsOf(step.text, statements);
+  const parts = partsOf(step.text, dialect);
   const start = startOf(run, statements);
+  const marks = progressMarks(step.isUp, statements);
   const begin = () => connection.script(schemaDialectOf(dialect).begin);
   const record = async (count: number) => {
-    if (count === statements.length && !step.isUp) return await table.remove(step.name);
     const isDone = count === statements.length;
-    await table.save(migration, isDone ? null : progressOf(step.isUp, statements.slice(0, count)));
+    if (isDone && !step.isUp) return await table.remove(step.name);
+    await table.save(migration, isDone ? null : marks[count]!);
   };
 
   let isOpen = start === 0 ? !NO_TRANSACTION.test(step.text) : controls[start - 1]?.chains === true;

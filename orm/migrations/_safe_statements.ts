@@ -52,24 +52,34 @@ const ACTS =
 const BLOCK =
   /^DO\s+(?:LANGUAGE\s+'?plpgsql'?\s+)?(?<tag>\$\w*\$|')(?<body>[^]*)\k<tag>\s*(?:LANGUAGE\s+'?plpgsql'?\s*)?;?\s*$/i;
 
-/** What a trial does with the parts of a statement. */
+/** The volatile functions that some code calls. A custom one may do anything, even create tables. */
+export type Volatility = "none" | "built-in" | "custom";
+
+/** The ways in which a trial treats the parts of a statement. */
 export interface TrialRules {
   /** Rewrites a safe statement so that it reaches only the trial's objects. */
   redirect(statement: string): Promise<string | undefined>;
   /** Rewrites code that only reads so that it sees the trial's objects. */
   redirectReads(code: string): Promise<string>;
-  /** Whether any function of these names is volatile. */
-  hasVolatile(names: readonly string[]): Promise<boolean>;
+  /** Looks up the functions of these names. */
+  volatilityOf(names: readonly string[]): Promise<Volatility>;
   /** Gets what was left out although it may change a table. */
   onOmitted(statement: string): void;
 }
 
+function volatilityIn(code: string, rules: TrialRules): Promise<Volatility> {
+  const calls = code.matchAll(new RegExp(String.raw`(${NAME})\s*\(`, "gu"));
+  return rules.volatilityOf(Array.from(calls, ([, name]) => nameOf(name!)));
+}
+
 async function safeDefinition(statement: string, rules: TrialRules): Promise<string | undefined> {
   const code = masked(statement);
-  if (MAY_SHAPE.test(code) && (!SAFE.test(code) || DROPS_FUNCTIONS.test(code))) {
-    rules.onOmitted(statement);
+  if (!SAFE.test(code) || DROPS_FUNCTIONS.test(code) || CHANGES_OWNER.test(code)) {
+    const mayShape = MAY_SHAPE.test(code) ||
+      (/^(?:SELECT|PERFORM)\b/i.test(code) && await volatilityIn(code, rules) === "custom");
+    if (mayShape) rules.onOmitted(statement);
+    return undefined;
   }
-  if (!SAFE.test(code) || DROPS_FUNCTIONS.test(code) || CHANGES_OWNER.test(code)) return undefined;
   if (!FILLS_TABLE.test(code)) return await rules.redirect(statement);
 
   const end = /\s*(?:\bWITH\s+(?:NO\s+)?DATA\s*)?;?\s*$/i.exec(code)!.index;
@@ -78,9 +88,7 @@ async function safeDefinition(statement: string, rules: TrialRules): Promise<str
 
 async function onlyReads(text: string, rules: TrialRules): Promise<boolean> {
   const code = masked(text);
-  const calls = code.matchAll(new RegExp(String.raw`(${NAME})\s*\(`, "gu"));
-  return !ACTS.test(code) &&
-    !await rules.hasVolatile(Array.from(calls, ([, name]) => nameOf(name!)));
+  return !ACTS.test(code) && await volatilityIn(code, rules) === "none";
 }
 
 /** Keeps a block's conditions and definitions, and makes its other statements do nothing. */

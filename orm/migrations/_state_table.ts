@@ -20,14 +20,13 @@ export function isSame({ up }: { readonly up: string }, checksum: string): boole
     .some((text) => checksumOf(text) === checksum);
 }
 
-function digestOf(statements: readonly ScriptStatement[]): string {
-  const texts = statements.map(({ text, data = "" }) => (text + data).replaceAll("\r\n", "\n"));
-  return checksumOf(JSON.stringify(texts));
-}
-
-/** The progress of a migration of which these statements have run. */
-export function progressOf(isUp: boolean, done: readonly ScriptStatement[]): string {
-  return `${isUp ? "up" : "down"} ${done.length} ${digestOf(done)}`;
+/** The progress of a script before its first statement, and after each. */
+export function progressMarks(isUp: boolean, statements: readonly ScriptStatement[]): string[] {
+  const digests = [checksumOf("")];
+  for (const { text, data = "" } of statements) {
+    digests.push(checksumOf(digests.at(-1) + (text + data).replaceAll("\r\n", "\n")));
+  }
+  return digests.map((digest, count) => `${isUp ? "up" : "down"} ${count} ${digest}`);
 }
 
 /** Whether a script starts with the statements that have run; `undefined` if they have no checksum. */
@@ -35,8 +34,9 @@ export function isProgressOf(
   progress: string,
   statements: readonly ScriptStatement[],
 ): boolean | undefined {
-  const [, count, digest] = progress.split(" ");
-  return digest === undefined ? undefined : digest === digestOf(statements.slice(0, Number(count)));
+  const [direction, count, digest] = progress.split(" ");
+  if (digest === undefined) return undefined;
+  return progress === progressMarks(direction === "up", statements)[Number(count)];
 }
 
 /** The table of applied migrations, in the words of one database. */

@@ -57,7 +57,7 @@ databaseTest(
     assertEquals(await outcome(db, failing), [5, "pending"]);
 
     const sound = history(
-      `BEGIN; ${SCALE} COMMIT;`,
+      `/* -- */ BEGIN; ${SCALE} /* COMMIT; */ COMMIT; -- done`,
       "BEGIN; UPDATE m SET cents = cents / 100; END;",
     );
     await migrateUp(db, sound, { dryRun: true });

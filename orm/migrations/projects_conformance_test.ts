@@ -1,9 +1,10 @@
 /** The migration folders of public projects, which `deno task suites migration_folders` fetches. */
 import { findSuite } from "../../_internal/testing/suites.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { postgresTest } from "../postgres/_test_cluster.ts";
 import { assertUntouched, type Project } from "./_test_untouched.ts";
 
-/** What a project's own tool does before it runs the files. */
+/** The preparations of a project's own tool. */
 interface Tool extends Pick<Project, "before" | "schemas"> {
   /** Creates a table that the migrations alter. It becomes part of the first one. */
   readonly first?: string;
@@ -59,6 +60,11 @@ for (const [name, { first = "", schemaMark, ...project }] of Object.entries(PROJ
       const head = /\bINDEX\s+CONCURRENTLY\b/i.test(text) ? "-- no transaction\n" : "";
       return [`${String(at + 1).padStart(4, "0")}_step`, head + text];
     });
+    await assertUntouched({ ...project, files: Object.fromEntries(files) });
+    if (!IS_SOAK) return;
+
+    // The engine lacks this extension, so the trials run in the server.
+    files[0]![1] = `CREATE EXTENSION pg_surgery;\n${files[0]![1]}`;
     await assertUntouched({ ...project, files: Object.fromEntries(files) });
   }, { needsPrivate: true });
 }

@@ -1,6 +1,6 @@
 /** Keeps a trial of SQLite's migrations away from the files that they name. */
 import type { DatabaseSync } from "node:sqlite";
-import { replaceStatements, statementsOf } from "./_step.ts";
+import { editStatements } from "./_edit_statements.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { quote, tokensOf, unquote } from "../_sql_tokens.ts";
 
@@ -36,24 +36,18 @@ export function sqliteTrialScript(
   openReadOnly: (path: string) => DatabaseSync,
 ): string {
   if (!NEEDS_CARE.test(text)) return text;
-  const statements = statementsOf(text, "sqlite");
-  const replacements = new Map<number, string>();
-  for (const [at, statement] of statements.entries()) {
-    // A migration starts in a transaction, which a trial does not have.
-    const control = transactionControlOf(statement);
-    if (control?.verb === "BEGIN") replacements.set(at, "SAVEPOINT _trial;");
-    else if (control?.verb === "ROLLBACK") replacements.set(at, "SAVEPOINT _trial; ROLLBACK;");
-    else if (control !== undefined) replacements.set(at, "SAVEPOINT _trial; COMMIT;");
-    else if (/^VACUUM\b/i.test(statement)) replacements.set(at, "");
-    else if (/^ATTACH\b/i.test(statement)) {
-      const tokens = tokensOf(statement).filter((token) => token !== ";");
-      const [path, schema] = [tokens.at(-3)!, tokens.at(-1)!].map((token) =>
-        token[0] === "'" ? token.slice(1, -1).replaceAll("''", "'") : unquote(token)
-      ) as [string, string];
-      const attach = `ATTACH ':memory:' AS ${quote(schema)}`;
-      const copy = emptyCopy(openReadOnly, path, quote(schema));
-      replacements.set(at, [attach, ...copy, ""].join(";\n"));
-    }
-  }
-  return replaceStatements(text, statements, replacements);
+  return editStatements(text, "sqlite", (statement) => {
+    // A migration starts in a transaction, and a trial does not. A savepoint is valid either way.
+    const verb = transactionControlOf(statement)?.verb;
+    if (verb !== undefined) return `SAVEPOINT _trial;${verb === "BEGIN" ? "" : `${verb};`}`;
+    if (/^VACUUM\b/i.test(statement)) return "";
+    if (!/^ATTACH\b/i.test(statement)) return undefined;
+
+    const tokens = tokensOf(statement).filter((token) => token !== ";");
+    const [path, schema] = [tokens.at(-3)!, tokens.at(-1)!].map((token) =>
+      token[0] === "'" ? token.slice(1, -1).replaceAll("''", "'") : unquote(token)
+    ) as [string, string];
+    const copy = emptyCopy(openReadOnly, path, quote(schema));
+    return [`ATTACH ':memory:' AS ${quote(schema)}`, ...copy, ""].join(";\n");
+  });
 }
