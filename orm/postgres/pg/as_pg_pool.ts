@@ -1,54 +1,64 @@
+import { EventEmitter } from "node:events";
+import { statementsIn } from "../../_statements.ts";
 import { DatabaseError } from "../../errors.ts";
 import { PostgresPool } from "../pool.ts";
-import type { PoolLease } from "../pool_lease.ts";
-import { runQuery, toPgError } from "./_query.ts";
-import { PgCursor } from "./pg_cursor.ts";
-import type { PgClient, PgModule, PgPool, PgQuery, PgResult } from "./types.ts";
+import { AdapterContext } from "./_adapter_context.ts";
+import { Checkouts } from "./_checkouts.ts";
+import { queryOf, refuseCallback, refuseWaitless, runQuery } from "./_query.ts";
+import type { PgModule, PgPool } from "./types.ts";
 
 /** A statement that opens a transaction, with no other statement behind it. */
 const ONLY_BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b[^;]*(?:;\s*)?$/i;
+const BEGINS = /^(?:BEGIN|START)\b/i;
+const BEGINS_OR_ENDS =
+  /^(?:BEGIN|START|COMMIT|END|ABORT|PREPARE\s+TRANSACTION|ROLLBACK(?![^]*\bTO\b))\b/i;
+const SETS_SESSION = /^(?:SET|LISTEN)\b/i;
+/** Spares most queries the cost of being split into statements. */
+const MAY_OUTLAST = /(?:^|[;\n]|\*\/)\s*(?:BEGIN|START|SET|LISTEN)\b/i;
 
 function refuse(message: string): never {
   throw new DatabaseError("bad_query", message);
 }
 
-/** A callback that is ignored would leave its caller waiting for ever. */
-function refuseCallback(args: readonly unknown[]): void {
-  if (args.some((arg) => typeof arg === "function")) {
-    refuse("Cannot use a callback with asPgPool(): await the promise");
+/** Objects to what a pool's query would leave in its session, since the pool cleans that. */
+function checkSelfContained(text: string, context: AdapterContext): void {
+  if (!MAY_OUTLAST.test(text)) return;
+  // The statements that follow would run on other connections, and each commit by itself.
+  if (ONLY_BEGINS.test(text)) {
+    refuse(
+      "Cannot begin a transaction on a pool: call connect(), or give Drizzle asPgPool(pool, pg)",
+    );
+  }
+
+  const statements = statementsIn(text, "postgres").map((statement) => statement.text);
+  if (BEGINS.test(statements.findLast((statement) => BEGINS_OR_ENDS.test(statement)) ?? "")) {
+    context.warn("a transaction across pool.query()", "it was rolled back; call connect()");
+  } else if (SETS_SESSION.test(statements.at(-1) ?? "")) {
+    context.warn("SET or LISTEN in pool.query()", "it ends with the query; call connect()");
   }
 }
 
-/** Reads the arguments of `query()`. */
-function queryOf(args: readonly unknown[]): PgQuery {
-  refuseCallback(args);
-  const [first, second] = args;
-  const query: PgQuery = typeof first === "string" ? { text: first } : Object(first);
-  if ("submit" in query) refuse("Cannot run a plug-in of pg: use PgCursor, or the pool's own COPY");
+/** The members of `pg.Pool`, for an object that emits its events. */
+function membersOf(pool: PostgresPool, events: EventEmitter, context: AdapterContext): object {
+  const checkouts = new Checkouts(pool, events, context);
+  const state = { ending: false, ended: false };
 
-  // Template libraries give `text` and `values` through getters.
-  const { text, name, rowMode, types } = query;
-  const values = second ?? query.values ?? [];
-  if (typeof text !== "string" || !Array.isArray(values)) {
-    refuse("A query is a string and an array of values: query(text, values)");
+  async function run(args: readonly unknown[]): Promise<unknown> {
+    const query = queryOf(args, context);
+    checkSelfContained(query.text, context);
+    context.checkDefaults();
+    // Without a client of its own, a query may share a connection with others.
+    const needsClient = events.eventNames().length > 0 || query.query_timeout !== undefined;
+    if (!needsClient) return await runQuery(pool, query, context);
+
+    const client = await checkouts.take();
+    try {
+      return await client.query(query);
+    } finally {
+      client.release();
+    }
   }
-  return { text, values, name, rowMode, types };
-}
 
-function clientOf(lease: PoolLease, pg: PgModule | undefined): PgClient {
-  const query = (...args: unknown[]) =>
-    args[0] instanceof PgCursor ? args[0].start(lease, pg) : runQuery(lease, queryOf(args), pg);
-  return {
-    query: query as PgClient["query"],
-    release(destroy) {
-      if (destroy) lease.connection.destroy();
-      // The pool closes a connection that it cannot clean, so this never rejects.
-      lease.release();
-    },
-  };
-}
-
-function adapterOf(pool: PostgresPool, pg: PgModule | undefined): Omit<PgPool, "options"> {
   return {
     get totalCount() {
       return pool.statistics.open + pool.statistics.opening;
@@ -59,36 +69,48 @@ function adapterOf(pool: PostgresPool, pg: PgModule | undefined): Omit<PgPool, "
     get waitingCount() {
       return pool.statistics.waiting;
     },
+    // A connection that is past its lifetime is closed as soon as it is free.
+    expiredCount: 0,
+    get ending() {
+      return state.ending;
+    },
+    get ended() {
+      return state.ended;
+    },
 
-    query<Row>(...args: unknown[]): Promise<PgResult<Row>> {
-      const query = queryOf(args);
-      // The statements that follow would run on other connections, and each commit by itself.
-      if (ONLY_BEGINS.test(query.text)) {
-        refuse(
-          "Cannot begin a transaction on a pool: call connect(), or give Drizzle asPgPool(pool, pg)",
-        );
-      }
-      return runQuery(pool, query, pg);
+    query(...args: unknown[]) {
+      refuseWaitless(args);
+      return run(args);
     },
 
     connect(...args: unknown[]) {
       refuseCallback(args);
-      return pool.acquire().then(
-        (lease) => clientOf(lease, pg),
-        (error) => Promise.reject(toPgError(error, pg)),
-      );
+      context.checkDefaults();
+      return checkouts.take();
     },
 
     end(...args: unknown[]) {
       refuseCallback(args);
-      return pool.close();
+      state.ending = true;
+      return pool.close().then(() => void (state.ended = true));
     },
   };
 }
 
+/** Wraps a pool's `options`, so that a change says that it has no effect. */
+function inertOptions(options: object, context: AdapterContext): object {
+  return new Proxy(options, {
+    set(target, name, value) {
+      context.warn(`options.${String(name)}`, "use the options of the PostgresPool");
+      return Reflect.set(target, name, value);
+    },
+  });
+}
+
 /**
  * Gives a pool the promise API of `pg.Pool`, for libraries such as Kysely and Better Auth. Values and
- * the server's errors have the forms that `pg` gives them. Callbacks and events are not supported.
+ * the server's errors have the forms that `pg` gives them. Callbacks are refused, and whatever else
+ * differs from `pg` writes a warning.
  *
  * @throws {DatabaseError} With code `bad_query` if `pool` is not a {@linkcode PostgresPool}.
  *
@@ -110,19 +132,23 @@ function adapterOf(pool: PostgresPool, pg: PgModule | undefined): Omit<PgPool, "
 export function asPgPool(pool: PostgresPool): PgPool;
 /**
  * Given the `pg` package, returns an instance of its `Pool`, which Drizzle needs for transactions. All
- * connections are still those of `pool`. Values are read by `pg.types`, and the server's errors are
+ * connections are still those of `pool`. Values are read by `pg.types`, dates and timeouts follow
+ * `pg.defaults`, and the server's errors are
  * instances of `pg.DatabaseError`.
  */
 export function asPgPool<Pool extends object>(pool: PostgresPool, pg: PgModule<Pool>): Pool;
 export function asPgPool(pool: PostgresPool, pg?: PgModule): object {
   if (!(pool instanceof PostgresPool)) refuse("Cannot use asPgPool(): it takes a PostgresPool");
-  const adapter = adapterOf(pool, pg);
-  if (pg === undefined) return Object.assign(adapter, { options: {} });
-
-  if (typeof pg?.Pool !== "function") {
+  if (pg !== undefined && typeof pg?.Pool !== "function") {
     refuse("Cannot use asPgPool(): its second argument is the default export of pg");
   }
+
   // Kysely would cancel a query through `Client`, which connects to pg's default server.
-  const instance = Object.assign(new pg.Pool(), { Client: undefined });
-  return Object.defineProperties(instance, Object.getOwnPropertyDescriptors(adapter));
+  const adapter: EventEmitter & { options?: object } = pg === undefined
+    ? new EventEmitter()
+    : Object.assign(new pg.Pool() as EventEmitter, { Client: undefined });
+  const context = new AdapterContext(pg);
+  adapter.options = inertOptions(adapter.options ?? {}, context);
+  const members = Object.getOwnPropertyDescriptors(membersOf(pool, adapter, context));
+  return Object.defineProperties(adapter, members);
 }

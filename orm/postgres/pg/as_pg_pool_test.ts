@@ -133,8 +133,8 @@ Deno.test("`asPgPool()` refuses what it would get wrong", async () => {
   assertThrows(() => adapter.query("SELECT 1", () => {}), DatabaseError, "callback");
   assertThrows(() => adapter.connect(() => {}), DatabaseError, "callback");
   assertThrows(() => adapter.query({ text: "SELECT 1", submit() {} }), DatabaseError, "plug-in");
-  assertThrows(() => adapter.query("SELECT $1", "a"), DatabaseError, "array of values");
-  assertThrows(() => adapter.query("start transaction;"), DatabaseError, "connect()");
+  await assertRejects(() => adapter.query("SELECT $1", "a"), DatabaseError, "array of values");
+  await assertRejects(() => adapter.query("start transaction;"), DatabaseError, "connect()");
   assertThrows(() => asPgPool({}), DatabaseError, "PostgresPool");
   assertThrows(() => asPgPool(pool, pg.Pool), DatabaseError, "default export");
 });

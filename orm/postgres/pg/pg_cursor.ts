@@ -1,8 +1,7 @@
 import { DatabaseError } from "../../errors.ts";
 import type { PoolLease } from "../pool_lease.ts";
-import { parameterText } from "./_parameters.ts";
-import { RAW_ROWS, rowParser, toPgError } from "./_query.ts";
-import type { PgModule, PgRowReader } from "./types.ts";
+import { parameterTexts, RAW_ROWS, rowParser, toPgError } from "./_query.ts";
+import type { PgModule, PgRowReader, PgTypes } from "./types.ts";
 
 /**
  * The replacement of `pg-cursor` for {@linkcode asPgPool}. Kysely's `stream()` needs it as the
@@ -12,7 +11,8 @@ import type { PgModule, PgRowReader } from "./types.ts";
  */
 export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row> {
   readonly #text: string;
-  readonly #values: (string | null)[];
+  readonly #given: readonly unknown[];
+  #values: (string | null)[];
   #rows: AsyncGenerator<Row, void, void> | undefined;
   /** The count of the first `read()`, which is how many rows are fetched at a time. */
   #batchRows: number | undefined;
@@ -21,7 +21,8 @@ export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row>
   /** Makes a cursor, to be passed to a client's `query()`. */
   constructor(text: string, values: readonly unknown[] = []) {
     this.#text = text;
-    this.#values = Array.from(values, (value) => parameterText(value));
+    this.#given = values;
+    this.#values = parameterTexts(values, undefined);
   }
 
   /**
@@ -29,8 +30,9 @@ export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row>
    *
    * @internal
    */
-  start(lease: PoolLease, pg: PgModule | undefined): this {
-    this.#rows = this.#fetch(lease, pg);
+  start(lease: PoolLease, pg: PgModule | undefined, types: PgTypes): this {
+    if (pg?.defaults?.parseInputDatesAsUTC) this.#values = parameterTexts(this.#given, pg);
+    this.#rows = this.#fetch(lease, pg, types);
     return this;
   }
 
@@ -65,11 +67,15 @@ export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row>
     return rows;
   }
 
-  async *#fetch(lease: PoolLease, pg: PgModule | undefined): AsyncGenerator<Row, void, void> {
+  async *#fetch(
+    lease: PoolLease,
+    pg: PgModule | undefined,
+    types: PgTypes,
+  ): AsyncGenerator<Row, void, void> {
     const text = this.#text;
     try {
       const { fields } = await lease.connection.describe(text);
-      const parse = rowParser<Row>(fields, { text }, pg);
+      const parse = rowParser<Row>(fields, { text, types }, pg);
       const options = { ...RAW_ROWS, batchRows: this.#batchRows! };
       for await (const batch of lease.cursor(text, this.#values, options)) yield* batch.map(parse);
     } catch (error) {

@@ -14,6 +14,8 @@ export interface PgModule<Pool extends object = object> {
   DatabaseError: new (message: string, length: number, name: "error") => Error;
   /** The parsers, including those from `setTypeParser()`. */
   types: PgTypes;
+  /** The settings that the adapter follows. */
+  defaults?: { parseInputDatesAsUTC?: boolean | undefined; query_timeout?: number | undefined };
 }
 
 /** A statement with its options. */
@@ -28,6 +30,10 @@ export interface PgQuery {
   rowMode?: "array" | undefined;
   /** The parsers for this statement. */
   types?: PgTypes | undefined;
+  /** Sends it as one statement even without values. */
+  queryMode?: "extended" | undefined;
+  /** How long to wait for the result, in milliseconds. The statement is not cancelled. */
+  query_timeout?: number | undefined;
 }
 
 /** The result of a statement, typed as Kysely expects it. */
@@ -36,6 +42,8 @@ export interface PgResult<Row> {
   command: "SELECT" | "INSERT" | "UPDATE" | "DELETE" | "MERGE";
   /** The number of rows read or changed. It is `null` for a command that counts no rows. */
   rowCount: number;
+  /** 0 for an `INSERT`, else `null`. */
+  oid?: number;
   /** The rows. */
   rows: Row[];
   /** The columns. */
@@ -45,6 +53,7 @@ export interface PgResult<Row> {
     columnID: number;
     dataTypeID: number;
     dataTypeModifier: number;
+    format?: string;
   }[];
 }
 
@@ -67,6 +76,23 @@ export interface PgClient {
   query<Row>(cursor: PgRowReader<Row>): PgRowReader<Row>;
   /** Returns the connection to the pool, or closes it if given an error or `true`. */
   release(destroy?: boolean | Error): void;
+  /** Quotes a name. */
+  escapeIdentifier(name: string): string;
+  /** Quotes a string. */
+  escapeLiteral(text: string): string;
+  /** Returns the parser of a type's text. */
+  getTypeParser(oid: number): (text: string) => unknown;
+  /** Sets the parser of a type's text for this client. */
+  setTypeParser(oid: number, parse: (text: string) => unknown): void;
+  /** Listens for `NOTIFY`, until the release. */
+  on(
+    event: "notification",
+    listener: (message: { processId: number; channel: string; payload: string }) => void,
+  ): this;
+  /** Listens for the loss of the connection. */
+  on(event: "error", listener: (error: Error) => void): this;
+  /** Listens for the end of the connection. */
+  on(event: "end", listener: () => void): this;
 }
 
 /** A `PostgresPool` with the promise API of `pg.Pool`. */
@@ -79,6 +105,16 @@ export interface PgPool {
   readonly idleCount: number;
   /** The number of callers that wait for a connection. */
   readonly waitingCount: number;
+  /** Always 0, since a connection past its lifetime is closed as soon as it is free. */
+  readonly expiredCount: number;
+  /** Whether `end()` was called. */
+  readonly ending: boolean;
+  /** Whether `end()` has finished. */
+  readonly ended: boolean;
+  /** Listens for a client's life. A session that the pool resets is removed, and connects anew. */
+  on(event: "connect" | "acquire" | "remove", listener: (client: PgClient) => void): this;
+  /** Listens for the release of a client, or for the loss of an idle one. */
+  on(event: "release" | "error", listener: (error: Error, client: PgClient) => void): this;
   /** Runs a statement on any connection. */
   query<Row = Record<string, unknown>>(
     query: string | PgQuery,
