@@ -12,6 +12,8 @@ const SCOPE = Object.create(null);
 const PRELUDE = `"use strict";
   const { Array, Infinity, Math, NaN, Number, Object, Symbol, Uint8Array, undefined } = globalThis;`;
 
+let isForbidden = false;
+
 /**
  * Like `new Function(...parameters, body)` in strict mode, and no more of a sandbox. In `body`, `void 0` is faster than
  * `undefined`. Each call first binds the global names, so let `body` return the function that is called often.
@@ -33,4 +35,33 @@ export function compileFunction<T>(parameters: string[], body: string): (...args
   // `node:vm` ignores the prohibition.
   new Function();
   return vm.compileFunction(PRELUDE + body, parameters, { contextExtensions: [SCOPE] }) as () => T;
+}
+
+/**
+ * Whether {@linkcode compileFunction} works now. Do not keep a `true`: workerd allows code generation
+ * while a worker starts, and forbids it in requests.
+ */
+export function canGenerateCode(): boolean {
+  if (isForbidden) return false;
+  try {
+    compileFunction([], "return true");
+  } catch {
+    // An EvalError, or workerd's error that `node:vm` is not implemented.
+    isForbidden = true;
+  }
+  return !isForbidden;
+}
+
+/** Like {@linkcode compileFunction}, but returns `undefined` where code generation is forbidden. */
+export function tryCompileFunction<T>(
+  parameters: string[],
+  body: string,
+): ((...args: unknown[]) => T) | undefined {
+  if (isForbidden) return undefined;
+  try {
+    return compileFunction<T>(parameters, body);
+  } catch (error) {
+    if (canGenerateCode()) throw error;
+    return undefined;
+  }
 }

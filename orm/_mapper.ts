@@ -1,4 +1,4 @@
-import { compileFunction } from "../_internal/generated_code.ts";
+import { tryCompileFunction } from "../_internal/generated_code.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { safeInteger } from "./_encode.ts";
 import { Column } from "./column.ts";
@@ -7,8 +7,9 @@ import { DatabaseError } from "./errors.ts";
 import { dialectText, join, Sql, type SqlChunk } from "./sql.ts";
 import { primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
+type Decode = (kind: ValueKind, cell: unknown, index: number) => unknown;
 type MapperFactory = (
-  decode: (kind: ValueKind, cell: unknown, index: number) => unknown,
+  decode: Decode,
   narrow: (cell: unknown) => unknown,
 ) => (rows: DriverValue[][]) => unknown[];
 
@@ -190,22 +191,44 @@ function generate(
   const source = `const n = rows.length, out = new Array(n);
     for (let i = 0; i < n; i++) { const r = rows[i]; out[i] = ${literal(parts)}; }
     return out;`;
-  let make = MAPPERS.get(source);
-  if (make === undefined) {
-    const body = `return (rows) => { ${source} };`;
-    make = compileFunction(["decode", "narrow"], body) as MapperFactory;
-    if (MAPPERS.size >= MAX_MAPPERS) MAPPERS.clear();
-    MAPPERS.set(source, make);
-  }
-  return make((kind, cell, index) => {
+  const decode: Decode = (kind, cell, index) => {
     try {
-      const stored = dialect.decode(kind, cell);
-      const { codec } = expressions[index]!;
-      return codec === undefined ? stored : codec.read(stored);
+      const expression = expressions[index]!;
+      const stored = dialect.decode(kind, cell, scaleOf(expression));
+      return expression.codec === undefined ? stored : expression.codec.read(stored);
     } catch (error) {
       throw withColumn(error, expressions[index]);
     }
-  }, narrow);
+  };
+
+  let make = MAPPERS.get(source);
+  if (make === undefined) {
+    const body = `return (rows) => { ${source} };`;
+    make = tryCompileFunction(["decode", "narrow"], body) as MapperFactory | undefined;
+    if (make === undefined) return (rows) => rows.map((row) => buildObject(parts, row, decode));
+    if (MAPPERS.size >= MAX_MAPPERS) MAPPERS.clear();
+    MAPPERS.set(source, make);
+  }
+  return make(decode, narrow);
+}
+
+/** Builds a row, or an object within it, where code generation is forbidden. */
+function buildObject(parts: readonly (Leaf | Group)[], row: DriverValue[], decode: Decode): object {
+  const read = (part: Leaf | Group): unknown => {
+    if ("leaves" in part) {
+      const { witnesses, leaves } = part;
+      const isMissing = witnesses.length > 0 && witnesses.every((index) => row[index] === null);
+      return isMissing ? null : buildObject(leaves, row, decode);
+    }
+    const { kind, index } = part;
+    const cell = row[index];
+    return kind === undefined || cell === null ? narrow(cell) : decode(kind, cell, index);
+  };
+  return Object.fromEntries(parts.map((part) => [part.key, read(part)]));
+}
+
+function scaleOf(expression: Sql): number | undefined {
+  return expression instanceof Column ? expression.definition.scale : undefined;
 }
 
 /** The error of a value that cannot be read, with the column that holds it. */

@@ -188,8 +188,11 @@ export interface Dialect {
   encode(kind: ValueKind, value: unknown): DriverValue;
   /** Brings a list of values into one parameter, for {@linkcode membership}. */
   encodeList(kind: ValueKind, values: readonly unknown[]): DriverValue;
-  /** Brings a value that the driver gave into the form that a program sees; `null` never comes here. */
-  decode(kind: ValueKind, value: unknown): unknown;
+  /**
+   * Brings a value that the driver gave into the form that a program sees; `null` never comes here.
+   * `scale` is that of its column, for a decimal.
+   */
+  decode(kind: ValueKind, value: unknown, scale?: number): unknown;
   /**
    * Whether the driver gives values of this kind as a program sees them; `wide` as in a query,
    * `declared` for a column rather than an expression.

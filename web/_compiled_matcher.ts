@@ -11,7 +11,7 @@
  * A path with a percent sign where it could matter goes to the tree walk, which decodes. So does one
  * that gets as far as a parameter that spans segments, or a wildcard behind text.
  */
-import { compileFunction } from "../_internal/generated_code.ts";
+import { canGenerateCode, compileFunction } from "../_internal/generated_code.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { oneOf } from "../_internal/options.ts";
 import {
@@ -60,11 +60,7 @@ export class CompiledMatcher<T> implements Matcher<T> {
 
   /** Whether this process may generate code. */
   static isAllowed(): boolean {
-    try {
-      return compileFunction([], "return true")() === true;
-    } catch {
-      return false;
-    }
+    return canGenerateCode();
   }
 
   /** Compiles each tree; `fallback` is what walks them. */

@@ -5,6 +5,7 @@ import { join } from "@std/path";
 import { cpSync } from "node:fs";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { Engine, EngineServer } from "../../orm/engine/mod.ts";
 import { HttpRpcClient, RpcServer } from "../../rpc/mod.ts";
 import { App, serve } from "../../web/mod.ts";
 import { findNode, run } from "../_programs.ts";
@@ -19,8 +20,8 @@ interface Report {
   failures: string[];
 }
 
-/** `peer` is a server for the clients' cases. */
-type Runtime = (folder: string, peer: URL) => Promise<Report>;
+/** `peer` is a server for the clients' cases, and `postgres` one for those of the ORM. */
+type Runtime = (folder: string, peer: URL, postgres: URL) => Promise<Report>;
 
 const STAND_IN_CASES = "web/testdata/stand_in_cases.ts";
 /** Node.js 20 lacks it. A polyfill would hide a use of it in the package. */
@@ -33,10 +34,10 @@ const TIMEOUT_MS = 240_000;
 const NOT_IN_BRIEF = ["Node.js 22", "Bun"];
 
 function asProgram(findCommand: () => Promise<string[]>): Runtime {
-  return async (folder, peer) =>
-    JSON.parse(
-      await run(folder, [...await findCommand(), "cases/main.mjs", peer.href, "../stand_ins.mjs"]),
-    );
+  return async (folder, peer, postgres) => {
+    const args = ["cases/main.mjs", peer.href, postgres.href, "../stand_ins.mjs"];
+    return JSON.parse(await run(folder, [...await findCommand(), ...args]));
+  };
 }
 
 /** Has the cases of `serve()`'s requests import the package, for the runtimes that can listen. */
@@ -49,10 +50,10 @@ async function writeStandInCases(folder: string): Promise<void> {
   await run(folder, [await findTool("esbuild"), "stand_ins.ts", ...flags]);
 }
 
-/** The bundler fails on any import of a `node:` module. */
-async function bundle(folder: string, name: string): Promise<string> {
+/** The bundler fails on any import of a `node:` module, unless `more` flags allow it. */
+async function bundle(folder: string, name: string, ...more: string[]): Promise<string> {
   const flags = ["--bundle", "--minify", "--format=esm", "--platform=browser", `--outfile=${name}`];
-  await run(folder, [await findTool("esbuild"), `cases/${name}`, ...flags]);
+  await run(folder, [await findTool("esbuild"), `cases/${name}`, ...flags, ...more]);
   return name;
 }
 
@@ -70,9 +71,17 @@ async function checkWorker(url: string): Promise<void> {
 }
 
 async function onWorkerd(folder: string, peer: URL): Promise<Report> {
-  return await withWorkerd(folder, await bundle(folder, "worker.mjs"), peer, async (url) => {
+  const worker = await bundle(folder, "worker.mjs");
+  return await withWorkerd(folder, worker, { http: peer }, async (url) => {
     await checkWorker(url);
     return await (await fetch(`${url}/cases?peer=${peer}`)).json();
+  });
+}
+
+async function onWorkerdWithNode(folder: string, peer: URL, postgres: URL): Promise<Report> {
+  const worker = await bundle(folder, "worker_with_node.mjs", "--external:node:*");
+  return await withWorkerd(folder, worker, { http: peer, postgres }, async (url) => {
+    return await (await fetch(`${url}/?peer=${peer}`)).json();
   });
 }
 
@@ -84,12 +93,19 @@ async function inChromium(folder: string, peer: URL): Promise<Report> {
 }
 
 const RUNTIMES: Readonly<Record<string, Runtime>> = {
-  "Deno": asProgram(() => Promise.resolve([Deno.execPath(), "run", "--allow-net", "--allow-read"])),
+  "Deno": asProgram(() =>
+    Promise.resolve([Deno.execPath(), "run", "--allow-net", "--allow-read", "--allow-env"])
+  ),
   "Node.js 20": asProgram(async () => [await findNode("20")]),
   "Node.js 22": asProgram(async () => [await findNode("22")]),
   "Node.js 24": asProgram(async () => [await findNode("24")]),
+  "Node.js 24 without code generation": asProgram(async () => [
+    await findNode("24"),
+    "--disallow-code-generation-from-strings",
+  ]),
   "Bun": asProgram(async () => [await findTool("bun")]),
   "workerd": onWorkerd,
+  "workerd with nodejs_compat": onWorkerdWithNode,
   "Chromium": inChromium,
 };
 
@@ -125,6 +141,9 @@ export async function checkCores(folder: string, isBrief: boolean): Promise<void
   await writeStandInCases(folder);
   await using rpc = new RpcServer({ services: { Peer: PEER_SERVICE } });
   await using peer = serve({ port: 0 }, peerApp(folder, rpc));
+  await using engine = await Engine.open();
+  await using server = await EngineServer.start({ engine, port: 0, password: "secret" });
+  const postgres = new URL(`postgres://postgres:secret@127.0.0.1:${server.port}/postgres`);
 
   const failures: string[] = [];
   for (const [name, runtime] of Object.entries(RUNTIMES)) {
@@ -134,7 +153,7 @@ export async function checkCores(folder: string, isBrief: boolean): Promise<void
       continue;
     }
 
-    const report = await deadline(runtime(folder, new URL(peer.url)), TIMEOUT_MS);
+    const report = await deadline(runtime(folder, new URL(peer.url), postgres), TIMEOUT_MS);
     for (const line of report.skipped) console.log(`skipped on ${name}: ${line}`);
     for (const line of report.failures) failures.push(`${name}: ${line}`);
     if (report.failures.length === 0) {

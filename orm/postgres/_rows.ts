@@ -1,4 +1,4 @@
-import { compileFunction } from "../../_internal/generated_code.ts";
+import { tryCompileFunction } from "../../_internal/generated_code.ts";
 import { type Bytes, malformed, type MessageReader, readText } from "./_bytes.ts";
 import type { Reader } from "./_plain_readers.ts";
 
@@ -111,9 +111,33 @@ export function compileRow(columns: readonly RowColumn[], asArray: boolean): Row
   };`;
   let factory = FACTORIES.get(source);
   if (factory === undefined) {
-    factory = compileFunction(["readers", "text", "bad"], source) as RowFactory;
+    factory = tryCompileFunction<RowReader>(["readers", "text", "bad"], source);
+    if (factory === undefined) return plainRow(columns, asArray);
     if (FACTORIES.size >= MAX_FACTORIES) FACTORIES.clear();
     FACTORIES.set(source, factory);
   }
   return factory(columns.map((column) => column.reader), readText, malformed);
+}
+
+/** Reads a row in a loop, where code generation is forbidden. */
+function plainRow(columns: readonly RowColumn[], asArray: boolean): RowReader {
+  const wrong = () => malformed("a row does not fit its message");
+  return (bytes, view, start, end) => {
+    let at = start;
+    const cells = columns.map(({ reader, binary }) => {
+      if (at + 4 > end) wrong();
+      const length = view.getInt32(at);
+      at += 4;
+      if (length === -1) return null;
+      if (length < 0 || length > end - at) wrong();
+
+      const from = at;
+      at += length;
+      if (binary) return reader.binary!(bytes, from, at);
+      if (reader.textBytes !== undefined) return reader.textBytes(bytes, from, at);
+      return reader.text(readText(bytes, from, at));
+    });
+    if (at !== end) wrong();
+    return asArray ? cells : Object.fromEntries(columns.map(({ name }, at) => [name, cells[at]]));
+  };
 }

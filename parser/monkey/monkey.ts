@@ -1,3 +1,4 @@
+import { canGenerateCode } from "../../_internal/generated_code.ts";
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { POLICY } from "../internal.ts";
@@ -150,7 +151,7 @@ export class Monkey {
       runtime.invoke = (fn, args, depth) => this.#jit.invoke(fn, args, depth);
       if (engine === "wasm") this.#jit.wasm = this.#wasm;
     } else runtime.invoke = runtime.invokeVm;
-    if (engine === "auto") {
+    if (engine === "auto" && canGenerateCode()) {
       this.#jit.wasm = this.#wasm;
       this.#vm.hotAfter = options.hotAfter ?? 500;
       this.#vm.tier = (fn, stack, base, depth) => this.#jit.tier(fn, stack, base, depth);

@@ -4,7 +4,7 @@
  * not make code at run time.
  */
 import type { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
-import { compileFunction } from "../../_internal/generated_code.ts";
+import { tryCompileFunction } from "../../_internal/generated_code.ts";
 import { setMember } from "../../_internal/records.ts";
 import { aliasesOf, hasConversion, respelled } from "./_message_values.ts";
 import type { EnumType, FieldKind, FieldType, MessageType, ProtoMessage } from "./types.ts";
@@ -18,24 +18,11 @@ type Decoder = (reader: ProtobufReader, group: number, into?: ProtoMessage) => P
 /** What generated code may use besides its arguments. */
 type Tools = Record<string, unknown>;
 
-let mayGenerate: boolean | undefined;
-
-function canGenerate(): boolean {
-  if (mayGenerate === undefined) {
-    try {
-      mayGenerate = compileFunction([], "return true")() === true;
-    } catch {
-      mayGenerate = false;
-    }
-  }
-  return mayGenerate;
-}
-
-function build<T>(tools: Tools, source: string): T {
+function build<T>(tools: Tools, source: string): T | undefined {
   // Other globals than those that `compileFunction()` binds would be looked up on each use.
   tools = { ...tools, BigInt, String, Plain: Object };
   const names = Object.keys(tools);
-  return compileFunction<T>(names, source)(...Object.values(tools));
+  return tryCompileFunction<T>(names, source)?.(...Object.values(tools));
 }
 
 /** Whether a type is of the common kind. */
@@ -121,7 +108,7 @@ export function generateEncoder(
     unknown: symbol;
   },
 ): Encoder | undefined {
-  if (!canGenerate() || !isPlain(type)) return undefined;
+  if (!isPlain(type)) return undefined;
   const tools: Tools = { toList, tooDeep: general.tooDeep, unknown: general.unknown };
   const before: string[] = [];
   const body: string[] = ["let v, s;"];
@@ -204,7 +191,7 @@ export function generateDecoder(
   const hasClosed = type.fields.some((field) =>
     isClosed(field.enum) || isClosed(field.map?.value.enum)
   );
-  if (!canGenerate() || !isPlain(type) || hasClosed) return undefined;
+  if (!isPlain(type) || hasClosed) return undefined;
   const tools: Tools = { setMember, readMessage };
   const before: string[] = [];
   const cases: string[] = [];

@@ -25,9 +25,11 @@ async function resultOf(run, peer) {
   }
 }
 
-export async function runCases(peer) {
+/** `database` has further cases and their server's URL, on the runtimes that have sockets. */
+export async function runCases(peer, database = { cases: [] }) {
+  const more = database.cases.map((each) => ({ ...each, run: () => each.run(database.url) }));
   const report = { passed: 0, skipped: [], failures: [] };
-  for (const { name, run, is, needs } of CASES) {
+  for (const { name, run, is, needs } of [...CASES, ...more]) {
     if (needs !== undefined && !HOST_HAS[needs]()) {
       report.skipped.push(`${name}, which needs ${needs}`);
       continue;
