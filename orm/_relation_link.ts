@@ -35,6 +35,7 @@ export interface RelatedRows {
   orderBy?: readonly (Sql | Order)[];
   limit?: number;
   offset?: number;
+  withDeleted?: boolean | undefined;
 }
 
 /** A value that is equal for equal keys. */
@@ -74,10 +75,9 @@ export class RelationLink {
     this.#keyFields = Object.fromEntries(keys.map((key, at) => [PARENT_KEY + at, key]));
   }
 
-  #select(session: Executor, fields: Fields, where: Sql | undefined): Query {
-    const query = new Select(session, { fields: { ...fields, ...this.#keyFields } }).from(
-      this.#table,
-    ).where(where);
+  #select(session: Executor, fields: Fields, where: Sql | undefined, deleted = false): Query {
+    const query = new Select(session, { fields: { ...fields, ...this.#keyFields }, deleted })
+      .from(this.#table).where(where);
     return (this.#through
       ? query.innerJoin(this.#through.table, this.#through.on)
       : query) as Query;
@@ -109,9 +109,11 @@ export class RelationLink {
   async count(
     session: Executor,
     parents: readonly Row[],
-    where: Sql | undefined,
+    { where, withDeleted }: RelatedRows,
   ): Promise<number[]> {
-    const counting = this.#select(session, { rows: count() }, where).groupBy(...this.#keys);
+    const counting = this.#select(session, { rows: count() }, where, withDeleted).groupBy(
+      ...this.#keys,
+    );
     const groups = await this.#group(parents, (ofParents) => counting.where(ofParents));
     return groups.map(([row]) => (row?.rows ?? 0) as number);
   }
@@ -123,16 +125,15 @@ export class RelationLink {
     fields: Fields,
     wanted: RelatedRows,
   ): Promise<Row[][]> {
-    const { where, orderBy = [], limit, offset = 0 } = wanted;
+    const { where, orderBy = [], limit, offset = 0, withDeleted } = wanted;
     return this.#group(parents, (ofParents) => {
       const condition = and(ofParents, where);
       if (limit === undefined && offset === 0) {
-        return this.#select(session, fields, condition).orderBy(...orderBy);
+        return this.#select(session, fields, condition, withDeleted).orderBy(...orderBy);
       }
       const position = over(rowNumber(), { partitionBy: this.#keys, orderBy });
-      const ranked = this.#select(session, { ...fields, [ROW_NUMBER]: position }, condition).as(
-        "ranked",
-      );
+      const numbered = { ...fields, [ROW_NUMBER]: position };
+      const ranked = this.#select(session, numbered, condition, withDeleted).as("ranked");
       const { [ROW_NUMBER]: place, ...outer } = Object.fromEntries(ranked[TABLE].columns);
       return new Select(session, { fields: outer }).from(ranked)
         .where(

@@ -178,6 +178,8 @@ export interface ChangeState {
   readonly version: number | undefined;
   /** Whether rows are deleted permanently. */
   readonly hard: boolean;
+  /** Whether soft-deleted rows are included. */
+  readonly withDeleted?: boolean;
   /** The fields to return. */
   readonly fields: SelectionFields | undefined;
   /** Other tables that the conditions and the new values read. */
@@ -350,7 +352,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     const { softDelete, version } = info.options;
     const soft = softDelete !== undefined && !state.hard;
     const conditions: (Sql | undefined)[] = [state.where];
-    if (soft) conditions.push(sql`${softDelete} IS NULL`);
+    if (soft && !state.withDeleted) conditions.push(sql`${softDelete} IS NULL`);
     if (state.version !== undefined) {
       if (version === undefined) {
         throw new DatabaseError("bad_query", `Table ${info.name} has no version column`);
@@ -359,7 +361,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     }
     const sources = state.sources.map((source) => {
       const { softDelete: deleted } = source.options;
-      if (deleted !== undefined) conditions.push(sql`${deleted} IS NULL`);
+      if (deleted !== undefined && !state.withDeleted) conditions.push(sql`${deleted} IS NULL`);
       return sourceSql(source);
     });
     const set: Record<string, unknown> = { ...state.set };

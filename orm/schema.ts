@@ -24,6 +24,7 @@ const FIND_RULES = {
   columns: "strings",
   count: "object",
   computed: "object",
+  withDeleted: "boolean",
 } as const;
 
 /** The property that links two tables, or the properties of a composite key in order. */
@@ -191,6 +192,8 @@ export interface FindOptions<T extends TableMap, R, K> {
   count?: { readonly [P in RelationNames<R, K>]?: true | Sql } & Closed;
   /** Further properties of each row, which the database computes. */
   computed?: { readonly [name: string]: Sql };
+  /** Includes soft-deleted rows: here, in counts, and in relations that do not say otherwise. */
+  withDeleted?: boolean | undefined;
 }
 
 /** Which page of the rows to read, and what with them. */
@@ -430,7 +433,10 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
 
   #select(session: Executor, name: string, wanted: AnyOptions): Select<unknown, Scope, boolean> {
     const fields = this.#fields(name, wanted);
-    const query = new Select(session, { fields }).from(this.#table(name)).where(wanted.where);
+    const deleted = wanted.withDeleted === true;
+    const query = new Select(session, { fields, deleted }).from(this.#table(name)).where(
+      wanted.where,
+    );
     return wanted.orderBy ? query.orderBy(...wanted.orderBy) : query;
   }
 
@@ -595,8 +601,9 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
         throw new DatabaseError("bad_query", `Relations may nest ${MAX_DEPTH} levels`);
       }
       const { to, kind, link, required } = this.#relation(name, key);
-      const inner = wanted === true ? {} : wanted as AnyOptions;
-      const fields = this.#fields(to, inner) ?? fieldsOf(this.#info(to));
+      const given = wanted === true ? {} : wanted as AnyOptions;
+      const fields = this.#fields(to, given) ?? fieldsOf(this.#info(to));
+      const inner = { ...given, withDeleted: given.withDeleted ?? options.withDeleted };
       const groups = await link.read(session, rows, fields, inner);
       if (required && groups.some((group) => group.length === 0)) {
         throw new DatabaseError("bad_value", `A row of ${name} lacks its required ${key}`);
@@ -608,7 +615,8 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     }
     for (const [key, wanted] of asked(options.count)) {
       const where = wanted === true ? undefined : conditionOf(wanted, "A count");
-      const counts = await this.#relation(name, key).link.count(session, rows, where);
+      const counted = { ...where && { where }, withDeleted: options.withDeleted };
+      const counts = await this.#relation(name, key).link.count(session, rows, counted);
       rows.forEach((row, at) => row._count = { ...row._count as object, [key]: counts[at] });
     }
     for (const { key } of this.#helperKeys(name, options)) {

@@ -47,6 +47,15 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
     return this.withSource(source);
   }
 
+  /**
+   * Includes soft-deleted rows, also those of `from()`. To restore a row, set its `softDelete` column
+   * to `null`.
+   */
+  withDeleted(): Update<T, Row> {
+    refuseExtra("withDeleted", arguments, 0);
+    return this.next({ withDeleted: true });
+  }
+
   /** Updates only the rows that meet this condition and those given before. */
   override where(condition: Sql): this {
     refuseExtra("where", arguments, 1);
