@@ -85,10 +85,15 @@ function fitOne(content: unknown, { precision, scale = 0, length }: ColumnDefini
   return precision === undefined ? content : fitDecimal(content, precision, scale);
 }
 
+/** Whether there is a value for a column, which may be named like a member of `Object.prototype`. */
+export function isSet(set: Readonly<Record<string, unknown>>, key: string): boolean {
+  return Object.hasOwn(set, key) && set[key] !== undefined;
+}
+
 /** Adds the values of `onUpdateWith()` for the columns that `set` leaves out. */
 export function addOnUpdate(info: TableInfo, set: Record<string, unknown>): void {
   for (const [key, { definition }] of info.columns) {
-    if (definition.makeOnUpdate && set[key] === undefined) {
+    if (definition.makeOnUpdate && !isSet(set, key)) {
       set[key] = computed(definition, definition.makeOnUpdate);
     }
   }

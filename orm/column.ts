@@ -1,5 +1,6 @@
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
+import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { readColumnArguments } from "./_column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./_missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
@@ -64,6 +65,8 @@ export interface ColumnDefinition {
   readonly databaseType?: string;
   /** The conversion to a type of the program's. */
   readonly codec?: Codec;
+  /** The validator of a JSON value, for `insertSchema()` and `updateSchema()`. */
+  readonly validator?: StandardSchema;
 }
 
 /**
@@ -161,6 +164,29 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
       throw new DatabaseError("bad_query", "mapped() is called once, before any default");
     }
     return this.#with({ codec: { read: codec.read.bind(codec), write: codec.write.bind(codec) } });
+  }
+
+  /**
+   * Gives a `json()` column a synchronous [Standard Schema](https://standardschema.dev), such as one
+   * of zod, and the type of its output. `insertSchema()` and `updateSchema()` run it; inserts and
+   * selects do not.
+   *
+   * @throws {DatabaseError} With code `bad_query` unless it is called on `json()`, before `array()`
+   * and `mapped()`.
+   */
+  validatedBy<U>(
+    validator: StandardSchema<unknown, U>,
+  ): ColumnBuilder<U | (null extends T ? null : never), M> {
+    if (typeof validator?.["~standard"]?.validate !== "function") {
+      throw new DatabaseError("bad_query", "validatedBy() takes a Standard Schema");
+    }
+    if (this.definition.kind !== "json" || this.definition.codec !== undefined) {
+      throw new DatabaseError(
+        "bad_query",
+        "validatedBy() is called on json(), before array() and mapped()",
+      );
+    }
+    return this.#with({ validator });
   }
 
   /**
@@ -538,7 +564,8 @@ export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null
 }
 
 /**
- * Anything that JSON can hold, of the type that the program says. It is not checked.
+ * Anything that JSON can hold, of the type that the program says. Nothing checks that type unless
+ * the column has a validator: see {@linkcode ColumnBuilder.validatedBy}.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  */

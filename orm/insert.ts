@@ -6,6 +6,7 @@ import {
   columnOf,
   computed,
   fit,
+  isSet,
   nextVersion,
 } from "./_assignments.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
@@ -260,6 +261,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const tailText = tail.prepare(dialect).text;
     // Definitions have many shapes, so the loop over the values does not read them.
     const encoders = columns.map((column) => encoderOf(dialect, column));
+    const isInherited = keys.map((key) => key in Object.prototype);
     const result: CompiledQuery[] = [];
     for (let start = 0; start < rows.length; start += most) {
       const end = Math.min(rows.length, start + most);
@@ -269,6 +271,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         const row = rows[index]!;
         for (let column = 0; column < keys.length; column++) {
           let content = row[keys[column]!];
+          if (isInherited[column] && !Object.hasOwn(row, keys[column]!)) content = undefined;
           if (content === undefined) {
             const { definition } = columns[column]!;
             if (definition.makeDefault) content = definition.makeDefault();
@@ -357,7 +360,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   #doUpdate(set: Record<string, unknown>, where: Sql | undefined): Sql {
     const info = this.#info;
     const { softDelete, version } = info.options;
-    if (softDelete !== undefined && set[softDelete.key] === undefined) {
+    if (softDelete !== undefined && !isSet(set, softDelete.key)) {
       where = and(where, sql`${identifier(info.name, softDelete.name)} IS NULL`);
     }
     addOnUpdate(info, set);
@@ -534,7 +537,7 @@ function withDefaults(
   info: TableInfo,
   row: Readonly<Record<string, unknown>>,
 ): Record<string, unknown> {
-  const result: Record<string, unknown> = {};
+  const result: Record<string, unknown> = Object.create(null);
   for (const key of Object.keys(row)) {
     columnOf(info, key);
     // A member that is undefined is one that was left out; null is a value.

@@ -128,6 +128,7 @@ export * from "./view.ts";
 
 // The types that the signatures above refer to.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "../_internal/standard_schema.ts";
 export type { Log, LogEntry as BaseLogEntry } from "../_internal/log.ts";
 export type {
   AuthenticationMethod,

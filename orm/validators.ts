@@ -1,5 +1,5 @@
 import { checkOptions } from "../_internal/options.ts";
-import type { JsonSchemaSource } from "../_internal/standard_schema.ts";
+import type { JsonSchemaSource, StandardSchema } from "../_internal/standard_schema.ts";
 import { columnOf, fit } from "./_assignments.ts";
 import { check, elementOf } from "./_encode.ts";
 import { guarding } from "./_options.ts";
@@ -15,7 +15,7 @@ import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./ta
 export interface RowIssue {
   /** The reason. */
   readonly message: string;
-  /** The property, unless it concerns the row as a whole. */
+  /** The property, and the place within its JSON, unless it concerns the row as a whole. */
   readonly path?: readonly string[];
 }
 
@@ -25,14 +25,14 @@ export type RowResult<Row> = { readonly value: Row; readonly issues?: undefined 
 };
 
 /** A synchronous validator of rows, in the shape of Standard Schema 1. */
-export interface RowSchema<Row> {
+export interface RowSchema<Row, Input = unknown> {
   /** The properties that the standard prescribes. */
   readonly "~standard": {
     readonly version: 1;
     readonly vendor: "groundwork";
     readonly validate: (input: unknown) => RowResult<Row>;
     readonly jsonSchema?: JsonSchemaSource;
-    readonly types?: { readonly input: unknown; readonly output: Row };
+    readonly types?: { readonly input: Input; readonly output: Row };
   };
 }
 
@@ -48,6 +48,69 @@ export interface RowSchemaOptions<K extends string> {
 export type ValidRow<Row, K extends string> = {
   [P in keyof Row as Exclude<P, K>]: Exclude<Row[P], Sql>;
 };
+
+/**
+ * A value, or its form in JSON.
+ *
+ * @internal
+ */
+type Sent<Value> = Value extends Date | Uint8Array ? Value | string
+  : Value extends bigint ? Value | string | number
+  : Value extends readonly (infer Item extends Date | Uint8Array | bigint)[] ? Sent<Item>[]
+  : Value;
+
+/**
+ * The validator of a row, which takes the values' forms in JSON too.
+ *
+ * @internal
+ */
+type SchemaOf<Row> = RowSchema<Row, { [P in keyof Row]: Sent<Row[P]> }>;
+
+/** A double keeps every decimal of up to so many digits. */
+const EXACT_DIGITS = 15;
+
+/** Refuses a number of which the column would keep digits that JSON's parser may have changed. */
+function checkExact(content: unknown, decimal: string): void {
+  if (typeof content !== "number" || Number.isSafeInteger(content)) return;
+  const digits = decimal.replace(/(?<=\.\d*?)0+$/, "").replace(/\D/g, "").replace(/^0+/, "");
+  if (digits.length <= EXACT_DIGITS) return;
+  throw new DatabaseError("bad_value", `Must be a string to have more than ${EXACT_DIGITS} digits`);
+}
+
+/** The issues that a JSON column's validator has found, with paths that start within the column. */
+class InvalidJson extends Error {
+  readonly issues: readonly RowIssue[];
+
+  constructor(issues: readonly RowIssue[]) {
+    super("Is not valid");
+    this.issues = issues;
+  }
+}
+
+function validJson(validator: StandardSchema, content: unknown, path: string[] = []): unknown {
+  const result = validator["~standard"].validate(content);
+  if (result instanceof Promise) {
+    // Its verdict is not awaited, and must not end the process.
+    result.catch(() => {});
+    throw new DatabaseError("bad_query", "The validator of a JSON column must be synchronous");
+  }
+  if (result.issues === undefined) return result.value;
+
+  throw new InvalidJson(
+    result.issues.slice(0, MAX_REPORTED).map(({ message, path: inner = [] }) => {
+      const steps = inner.map((step) => String(typeof step === "object" ? step.key : step));
+      return { message, path: [...path, ...steps] };
+    }),
+  );
+}
+
+/** Runs a column's validator, if it has one, on its value or on each element of its list. */
+function validated({ validator, kind }: ColumnDefinition, content: unknown): unknown {
+  if (validator === undefined) return content;
+  if (kind === "json") return validJson(validator, content);
+  if (!Array.isArray(content)) return content;
+  return content.map((item, index) => validJson(validator, item, [String(index)]));
+}
 
 /** Converts the forms that values take in JSON; anything else is left for the check to refuse. */
 function revive(kind: ValueKind, content: unknown): unknown {
@@ -84,8 +147,12 @@ function validValue(definition: ColumnDefinition, content: unknown): unknown {
     return null;
   }
   const revived = codec === undefined ? revive(kind, content) : content;
-  const stored = fit(revived, definition);
+  const stored = validated(definition, fit(revived, definition));
   checkPortable(kind, check(kind, stored), definition.databaseType);
+  if (codec === undefined && (elementOf(kind) ?? kind) === "numeric") {
+    const decimals = [stored].flat() as string[];
+    [content].flat().forEach((item, index) => checkExact(item, decimals[index]!));
+  }
   if (values !== undefined && ![stored].flat().every((one) => values.includes(one as string))) {
     throw new DatabaseError("bad_value", `Must be one of ${values.join(", ")}`);
   }
@@ -98,7 +165,7 @@ function isRequired(definition: ColumnDefinition): boolean {
   return notNull && !numbersItself && definition.default === undefined && makeDefault === undefined;
 }
 
-const MAX_UNKNOWN_REPORTED = 20;
+const MAX_REPORTED = 20;
 
 function validateRow(
   columns: ReadonlyMap<string, ColumnDefinition>,
@@ -110,7 +177,7 @@ function validateRow(
   }
   const given = new Map(Object.entries(input).filter(([, content]) => content !== undefined));
   const issues: RowIssue[] = [...given.keys()].filter((key) => !columns.has(key))
-    .slice(0, MAX_UNKNOWN_REPORTED).map((key) => ({ message: "Cannot be set", path: [key] }));
+    .slice(0, MAX_REPORTED).map((key) => ({ message: "Cannot be set", path: [key] }));
   if (!isInsert && given.size === 0) issues.push({ message: "Must set at least one property" });
   for (const [key, definition] of columns) {
     try {
@@ -119,6 +186,11 @@ function validateRow(
         issues.push({ message: "Is required", path: [key] });
       }
     } catch (error) {
+      if (error instanceof DatabaseError && error.code === "bad_query") throw error;
+      if (error instanceof InvalidJson) {
+        issues.push(...error.issues.map((issue) => ({ ...issue, path: [key, ...issue.path!] })));
+        continue;
+      }
       issues.push({
         message: error instanceof DatabaseError ? error.message : "Is not valid",
         path: [key],
@@ -131,6 +203,7 @@ function validateRow(
 /** The JSON Schemas of the kinds that are more than any string. */
 const JSON_FORMS: Partial<Record<ValueKind, { type: string; [keyword: string]: string }>> = {
   integer: { type: "integer" },
+  bigint: { type: "string", pattern: "^-?[0-9]{1,19}$" },
   real: { type: "number" },
   boolean: { type: "boolean" },
   uuid: { type: "string", format: "uuid" },
@@ -138,26 +211,67 @@ const JSON_FORMS: Partial<Record<ValueKind, { type: string; [keyword: string]: s
   blob: { type: "string", contentEncoding: "base64" },
 };
 
-function jsonSchemaOf(definition: ColumnDefinition): object {
-  const { kind, notNull, values, length, codec } = definition;
-  if (kind === "json" || kind === "dynamic" || codec !== undefined) return {};
+/** The pattern of the decimals that a column keeps as they are. */
+function decimalPattern({ precision, scale = 0 }: ColumnDefinition): string {
+  if (precision === undefined) return "^-?[0-9]+(\\.[0-9]+)?$";
+  const whole = precision > scale ? `[0-9]{1,${precision - scale}}` : "0";
+  return `^-?${whole}${scale > 0 ? `(\\.[0-9]{1,${scale}})?` : ""}$`;
+}
+
+/** Describes a validator as a part of another schema, at the JSON Pointer `place`. */
+function embedded(validator: StandardSchema, side: "input" | "output", place: string): object {
+  let described: object | undefined;
+  try {
+    described = validator["~standard"].jsonSchema?.[side]({ target: "draft-2020-12" });
+  } catch {
+    // JSON Schema cannot say what a transformation returns.
+  }
+  const { $schema: _, ...schema } = JSON.parse(
+    JSON.stringify(described ?? {}),
+    (key, content) =>
+      key === "$ref" && /^#(?:\/|$)/.test(content) ? place + content.slice(1) : content,
+  );
+  return schema;
+}
+
+function jsonSchemaOf(
+  definition: ColumnDefinition,
+  side: "input" | "output",
+  place: string,
+): object {
+  const { kind, notNull, values, length, codec, validator } = definition;
+  if (kind === "dynamic" || codec !== undefined) return {};
+  if (kind === "json") {
+    if (validator === undefined) return {};
+    if (notNull) return embedded(validator, side, place);
+    return { anyOf: [embedded(validator, side, `${place}/anyOf/0`), { type: "null" }] };
+  }
+
   const element = elementOf(kind);
   const form = element === undefined
     ? {
       ...JSON_FORMS[kind] ?? { type: "string" },
       ...MOMENTS.includes(kind) && { format: "date-time" },
+      ...kind === "numeric" && { pattern: decimalPattern(definition) },
       ...values && { enum: notNull ? values : [...values, null] },
       ...length && { maxLength: length },
     }
-    : { type: "array", items: jsonSchemaOf({ ...definition, kind: element, notNull: true }) };
+    : {
+      type: "array",
+      items: jsonSchemaOf({ ...definition, kind: element, notNull: true }, side, `${place}/items`),
+    };
   return notNull ? form : { ...form, type: [form.type, "null"] };
+}
+
+function pointerTo(key: string): string {
+  return `#/properties/${encodeURIComponent(key.replaceAll("~", "~0").replaceAll("/", "~1"))}`;
 }
 
 function rowSchema(
   table: TableBase,
   options: RowSchemaOptions<string>,
   isInsert: boolean,
-): RowSchema<never> {
+): RowSchema<never, never> {
   const { omit = [], managed } = checkOptions(
     "a row schema",
     options,
@@ -178,13 +292,15 @@ function rowSchema(
       .map(({ key, definition }) => [key, definition]),
   );
   const validate = (input: unknown) => validateRow(columns, isInsert, input);
-  const source = () => ({
+  const source = (side: "input" | "output") => ({
     type: "object",
-    properties: Object.fromEntries([...columns].map(([key, one]) => [key, jsonSchemaOf(one)])),
+    properties: Object.fromEntries(
+      [...columns].map(([key, one]) => [key, jsonSchemaOf(one, side, pointerTo(key))]),
+    ),
     required: [...columns].filter(([, one]) => isInsert && isRequired(one)).map(([key]) => key),
     additionalProperties: false,
   });
-  const jsonSchema = { input: source, output: source };
+  const jsonSchema = { input: () => source("input"), output: () => source("output") };
   return { "~standard": { version: 1, vendor: "groundwork", validate, jsonSchema } };
 }
 
@@ -207,7 +323,7 @@ function rowSchema(
 export function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(
   table: T,
   options: RowSchemaOptions<K> = {},
-): RowSchema<ValidRow<InferInsert<T>, NoInfer<K>>> {
+): SchemaOf<ValidRow<InferInsert<T>, NoInfer<K>>> {
   return rowSchema(table, options, true);
 }
 
@@ -227,6 +343,6 @@ export function insertSchema<T extends TableBase, K extends keyof InferInsert<T>
 export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
   table: T,
   options: RowSchemaOptions<K> = {},
-): RowSchema<ValidRow<InferUpdate<T>, NoInfer<K>>> {
+): SchemaOf<ValidRow<InferUpdate<T>, NoInfer<K>>> {
   return rowSchema(table, options, false);
 }

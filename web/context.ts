@@ -503,13 +503,17 @@ export class Context<
   /** A response without a body. */
   body(body: null, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
   /** A response with any body. */
-  body(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response;
   body(
-    body: BodyInit | null,
+    body: BodyInit | Uint8Array | null,
+    status?: StatusOrInit,
+    headers?: ResponseHeaders,
+  ): Response;
+  body(
+    body: BodyInit | Uint8Array | null,
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): Response {
-    return bound(this).#answer(body, status, undefined, headers);
+    return bound(this).#answer(body as BodyInit | null, status, undefined, headers);
   }
 
   /** The same as {@linkcode Context.body}, under Hono's name. */

@@ -198,6 +198,7 @@ export { view, type ViewBuilder } from "../view.ts";
 // The types that the signatures above refer to.
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { LogEntry as BaseLogEntry } from "../../_internal/log.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
 export type { Executor, Hook, HookEvent, HookMoment } from "../_executor.ts";
 export type { SelectionFields } from "../_mapper.ts";
 export type { Outcome } from "../_outcome.ts";
