@@ -111,7 +111,7 @@ function realTimers(): RealTimers {
 if (!loadsLazily) realTimers();
 const realPerformance = loadsLazily
   ? performance
-  : globalThis.process?.getBuiltinModule?.("node:perf_hooks").performance ?? performance;
+  : globalThis.process?.getBuiltinModule?.("node:perf_hooks")?.performance ?? performance;
 const monotonic = realPerformance.now.bind(realPerformance);
 const originMs = realPerformance.timeOrigin;
 
