@@ -1,5 +1,5 @@
 import { fitDecimal } from "./_encode.ts";
-import { inFormOf } from "./_foreign_values.ts";
+import { hasMilliseconds, inFormOf, inKind, kindOf, withNow, withoutSortKey } from "./_kinds.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { dialectText, identifier, join, Sql, sql, SqlSource, valueFor } from "./sql.ts";
@@ -25,27 +25,25 @@ export function cell(column: Column, content: unknown): Sql {
   }
   const { kind, precision, scale = 0 } = definition;
   const given = valueFor(column, content, (one) => fit(one, definition));
-  if (given.kind === "real" && (kind === "integer" || kind === "bigint")) return rounded(given);
+  if (!(content instanceof Sql || content instanceof SqlSource)) return given;
 
-  const result = given.kind === "text" ? fromText(column, given) : inFormOf(column, given);
-  if (
-    precision === undefined || kind !== "numeric" ||
-    !(content instanceof Sql || content instanceof SqlSource)
-  ) {
-    return result;
-  }
+  const result = assigned(column, hasMilliseconds(kind) ? withNow(given, "stored") : given);
+  if (precision === undefined || kind !== "numeric") return result;
   const part = (index: 0 | 1) =>
     dialectText((dialect) => dialect.fitting?.(precision, scale)[index] ?? "").chunks;
   return new Sql([...part(0), ...result.chunks, ...part(1)], kind);
 }
 
-function onSqlite(part: string): Sql {
-  return dialectText(({ name }) => name === "sqlite" ? part : "");
-}
+/** PostgreSQL converts what is assigned to a column of another type, and SQLite would keep it. */
+function assigned(column: Column, given: Sql): Sql {
+  const { kind } = column.definition;
+  if (given.kind === "text") return fromText(column, given);
 
-/** PostgreSQL rounds a fraction that is assigned to a column of integers, and SQLite would keep it. */
-function rounded(fraction: Sql): Sql {
-  return sql`${onSqlite("round(")}${fraction}${onSqlite(")")}`;
+  const from = kindOf(given);
+  const isFraction = from === "real" || from === "numeric";
+  const isRounded = isFraction && ["integer", "bigint", "numeric"].includes(kind);
+  if (isRounded || (kind === "text" && from !== undefined)) return inKind(given, kind);
+  return inFormOf(column, withoutSortKey(given));
 }
 
 /** SQLite stores any text in any column, where no select could read it: it is converted, or fails. */

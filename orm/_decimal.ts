@@ -1,5 +1,5 @@
 /** Separates a key from the decimal itself, where both travel as one text. */
-const SEPARATOR = "\u0001";
+export const SEPARATOR = "\u0001";
 /** Exponents are shifted by this, to have no sign. */
 const EXPONENT_SHIFT = 5_000_000_000;
 /** As many digits as PostgreSQL's numeric has on either side of the point, together. */
@@ -61,6 +61,29 @@ export function roundDecimal(written: string, scale: number): string {
   const at = text.length - scale;
   const sign = written.startsWith("-") && units !== 0n ? "-" : "";
   return `${sign}${text.slice(0, at)}${scale === 0 ? "" : `.${text.slice(at)}`}`;
+}
+
+/** Like {@linkcode roundDecimal}, but negative digits round to tens, hundreds and so on. */
+export function roundToDigits(written: string, digits: number): string {
+  if (digits >= 0) return roundDecimal(written, digits);
+  return writeDecimal(`${roundDecimal(writeDecimal(`${written}e${digits}`)!, 0)}e${-digits}`)!;
+}
+
+/** A double keeps every decimal of up to so many digits. */
+export const DOUBLE_DIGITS = 15;
+
+/**
+ * Rounds a stored decimal to its column's scale. SQLite's own arithmetic leaves doubles of 16 or 17
+ * digits, of which the last are noise: 10.654999999999999 stands for 10.655.
+ */
+export function withScale(written: string, scale: number): string {
+  const [whole = "", fraction = ""] = written.replace(/^-?0?/, "").split(".");
+  if (fraction.length === scale) return written;
+
+  const digits = (whole + fraction).replace(/^0+/, "").length;
+  const reliable = fraction.length - (digits - DOUBLE_DIGITS);
+  const isDouble = digits > DOUBLE_DIGITS && digits <= DOUBLE_DIGITS + 2 && reliable > scale;
+  return roundDecimal(isDouble ? roundDecimal(written, reliable) : written, scale);
 }
 
 /**

@@ -22,7 +22,7 @@ export class CheckedTemplate {
     if (dialect.foreignKey === undefined) return;
     for (let at = 0; at < chunks.length; at++) {
       const stored = storedOf(chunks[at]!);
-      if (stored === undefined || dialect.foreignKey(stored.kind) === undefined) continue;
+      if (stored === undefined || !dialect.foreignKey(stored.kind, stored.scale)) continue;
       let next = chunks[at + 1];
       if (typeof next === "object" && next.type === "dialect") next = next.render(dialect);
       if (next !== " IS NULL" && next !== " IS NOT NULL") (this.#columns ??= []).push(stored);
@@ -44,20 +44,8 @@ export class CheckedTemplate {
     return new Sql(this.#chunks.flatMap((chunk) => {
       const stored = storedOf(chunk);
       if (stored === undefined || !foreign.includes(stored)) return [chunk];
-      const [before, after] = dialect.foreignKey!(stored.kind)!;
+      const [before, after] = dialect.foreignKey!(stored.kind, stored.scale)!;
       return [before, chunk, after];
     })).prepare(dialect);
   }
-}
-
-const MOMENT = /^(?:timestamp|datetime|milliseconds|seconds|instant)$/;
-
-/** An expression in the form in which a column of times keeps them, where it may have another. */
-export function inFormOf({ kind }: Sql, expression: Sql): Sql {
-  if (kind === undefined || expression.kind === kind || !MOMENT.test(kind)) return expression;
-  const part = (index: 0 | 1): SqlChunk => ({
-    type: "dialect",
-    render: (dialect) => dialect.foreignKey?.(kind)?.[index] ?? "",
-  });
-  return new Sql([part(0), ...expression.chunks, part(1)], kind);
 }

@@ -24,3 +24,9 @@ export function markSum<T extends Sql>(expression: T): T {
 export function containsSum({ chunks }: Sql): boolean {
   return chunks.some((chunk) => typeof chunk === "object" && MARKED.has(chunk));
 }
+
+/** Whether a number has a fraction, and so cannot take the kind of the integers that it meets. */
+export function isFractionFor(left: Sql, right: unknown): right is number {
+  return isInteger(left) && left.codec === undefined && Number.isFinite(right) &&
+    !Number.isInteger(right);
+}

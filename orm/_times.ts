@@ -112,6 +112,19 @@ export function readDay(content: unknown): string | undefined {
   return /^(.*)T00:00:00\.000Z$/.exec(readMoment(content)?.toISOString() ?? "")?.[1];
 }
 
+/** The form of `now()`, which releases up to 0.3 stored as it is in columns of days and times. */
+const STAMP = /^(?<day>\d{4}-\d\d-\d\d)T(?<time>\d\d:\d\d:\d\d\.\d{3})Z$/;
+
+/** The value of a column of days in SQLite. */
+export function readStoredDay(content: unknown): string | undefined {
+  return readDay(STAMP.exec(String(content))?.groups!.day ?? content);
+}
+
+/** The time of day of a stamp of `now()`; `undefined` for anything else. */
+export function readTime(content: unknown): string | undefined {
+  return writeTime(STAMP.exec(String(content))?.groups!.time ?? "");
+}
+
 /**
  * Reads a moment in any of the forms that programs write into SQLite: text of SQLite's own functions
  * (in UTC, without saying so) or ISO 8601, Julian days, seconds, milliseconds. A number's size tells its

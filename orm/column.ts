@@ -283,12 +283,15 @@ const STORED = new WeakMap<TableName, Map<string, StoredColumn>>();
 function storedColumn(
   table: TableName,
   name: string,
-  { kind, primaryKey }: ColumnDefinition,
+  { kind, primaryKey, scale, generated, default: preset }: ColumnDefinition,
 ): StoredColumn | undefined {
   // SQLite lets nothing but integers into such a key.
   if (primaryKey && (kind === "integer" || kind === "bigint")) return undefined;
   const columns = STORED.get(table) ?? new Map<string, StoredColumn>();
-  if (!columns.has(name)) STORED.set(table, columns.set(name, { table, name, kind }));
+  if (!columns.has(name)) {
+    const isComputed = generated !== undefined || preset instanceof Sql;
+    STORED.set(table, columns.set(name, { table, name, kind, scale, isComputed }));
+  }
   return columns.get(name);
 }
 

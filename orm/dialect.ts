@@ -207,9 +207,9 @@ export interface Dialect {
    * The condition that a value is in another form than this kind's own, which would not compare, where
    * the database lets it in; `undefined` for kinds of which all forms compare.
    */
-  foreign?(kind: ValueKind, value: string): string | undefined;
+  foreign?(kind: ValueKind, value: string, scale?: number): string | undefined;
   /** What brings a value in any of the forms that can be read into the form that compares. */
-  foreignKey?(kind: ValueKind): Wrapping | undefined;
+  foreignKey?(kind: ValueKind, scale?: number): Wrapping | undefined;
   /** Returns the checks for such values. A database and its transactions pass the same object. */
   storedValueChecks?(database: object): StoredValueChecks;
   /** Converts text that is assigned to a column of numbers or booleans, where the database does not. */
@@ -222,6 +222,8 @@ export interface Dialect {
   membership(kind: ValueKind, negated: boolean, placeholder: string): string;
   /** What makes values of this kind compare, sort and group by what they mean; `undefined` for nothing. */
   comparable(kind: ValueKind): Wrapping | undefined;
+  /** What makes values of this kind sort, where {@linkcode comparable} only tells whether they are equal. */
+  sortable?(kind: ValueKind): Wrapping | undefined;
   /** Rewrites the texts of a template with decimals, where these do not compare by themselves. */
   decimalTemplate?(strings: readonly string[], isDecimal: readonly boolean[]): string[];
   /** What makes an aggregate of an expression of this kind. */
@@ -252,6 +254,8 @@ export interface Dialect {
   readonly conflictNeedsColumns: boolean;
   /** The expression of the present moment, as a timestamp is stored. */
   readonly now: string;
+  /** The same for a column of milliseconds, where the clock is finer: to store, and to compare with. */
+  readonly nowInMilliseconds?: Readonly<Record<"stored" | "compared", string>>;
   /** The query that gives a row if there is a table of the name that is its parameter. */
   readonly hasTable: string;
   /** The same with a schema as the second parameter. */

@@ -1,7 +1,20 @@
 import { checkOptions } from "../_internal/options.ts";
 import { conditionOf, isNothing, negated, nothing, refuseExtra } from "./_conditions.ts";
-import { inFormOf } from "./_foreign_values.ts";
-import { containsSum, isInteger, markSum } from "./_integer_sums.ts";
+import { isFractionFor, markSum } from "./_integer_sums.ts";
+import {
+  comparedWith,
+  conversionOf,
+  EXTREMES,
+  hasMilliseconds,
+  inKind,
+  kindOf,
+  NOW,
+  oneOf,
+  typed,
+  withNow,
+  withoutSortKey,
+} from "./_kinds.ts";
+import { EQUALITY_KEY, isKeyed, type Key, keyed, keyForEquality, SORT_KEY } from "./_keys.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { Column } from "./column.ts";
 import type { Dialect, JsonDialect, ValueKind } from "./dialect.ts";
@@ -15,6 +28,7 @@ import {
   raw,
   Sql,
   sql,
+  type SqlChunk,
   SqlSource,
   value,
   valueFor,
@@ -57,8 +71,7 @@ export class Order {
   toSql(expression: Sql = this.expression, nullable = true): Sql {
     const { direction, nulls } = this;
     const { kind } = this.expression;
-    // The key of a JSON value only tells whether two are equal.
-    const sorted = kind === "json" ? expression : comparable(expression, kind);
+    const sorted = keyed(expression, kind, SORT_KEY);
     // Databases differ in where NULL goes by themselves. Where there is none they need not be told,
     // and use an index more freely.
     const tail: DialectText | string = nulls !== undefined
@@ -83,17 +96,8 @@ export function comparable(
   expression: Sql,
   kind: ValueKind | undefined = expressionOf(expression).kind,
 ): Sql {
-  if (!isKeyed(kind)) return expression;
-  return new Sql([
-    text((dialect) => dialect.comparable(kind)?.[0] ?? ""),
-    ...expression.chunks,
-    text((dialect) => dialect.comparable(kind)?.[1] ?? ""),
-  ]);
+  return keyed(expression, kind, EQUALITY_KEY);
 }
-
-/** Whether values of this kind may be stored in a form that compares otherwise. */
-const isKeyed = (kind: ValueKind | undefined) =>
-  kind === "numeric" || kind === "interval" || kind === "json";
 
 /**
  * Sorts in ascending order.
@@ -128,23 +132,21 @@ export function orderOf(expression: Sql, direction: string): Order {
   return new Order(expression, upper);
 }
 
-/** Whether a number has a fraction, and so cannot take the kind of the integers that it meets. */
-function isFractionFor(left: Sql, right: unknown): right is number {
-  return isInteger(left) && left.codec === undefined && Number.isFinite(right) &&
-    !Number.isInteger(right);
-}
-
-function operand(left: Sql, right: unknown): Sql {
+function operand(left: Sql, right: unknown, key: Key = EQUALITY_KEY): Sql {
   if (right === null) {
     throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
   }
   if (isFractionFor(left, right)) return value(right);
 
   const { kind } = left;
-  if (kind === undefined || !isKeyed(kind)) return inFormOf(left, valueFor(left, right));
-  if (!(right instanceof SqlSource)) return comparable(valueFor(left, right), kind);
+  if (!isKeyed(kind)) {
+    const given = valueFor(left, right);
+    if (!(right instanceof Sql)) return given;
+    return comparedWith(left, hasMilliseconds(kind) ? withNow(given, "compared") : enclosed(given));
+  }
+  if (!(right instanceof SqlSource)) return keyed(valueFor(left, right), kind, key);
   // Each row of the query has to be brought into the form that compares; its column gets a name here.
-  const wrapping = (dialect: Dialect) => dialect.comparable(kind);
+  const wrapping = (dialect: Dialect) => key(dialect, kind);
   return new Sql([
     text((dialect) => {
       const around = wrapping(dialect);
@@ -157,9 +159,37 @@ function operand(left: Sql, right: unknown): Sql {
   ]);
 }
 
-function compare(left: Sql, operator: string, right: unknown): Sql<boolean> {
-  const { chunks } = comparable(left);
-  return new Sql([...chunks, operator, ...operand(left, right).chunks], "boolean");
+/** Puts a condition that is an operand into parentheses: `a = b IS NULL` would bind otherwise. */
+function enclosed(expression: Sql): Sql {
+  const { kind, chunks } = expressionOf(expression);
+  const isCondition = kind === "boolean" &&
+    chunks.some((chunk) => typeof chunk === "string" ? OPERATOR.test(chunk) : isNothing(chunk));
+  return isCondition || DIALECT_CONDITIONS.has(expression)
+    ? sql`(${expression})`.reads("boolean")
+    : expression;
+}
+
+const OPERATOR = /[<=>]|\b(?:AND|OR|NOT|IN|IS)\b/;
+/** The conditions whose operator the dialect writes. */
+const DIALECT_CONDITIONS = new WeakSet<Sql>();
+
+function dialectCondition(chunks: readonly SqlChunk[]): Sql<boolean> {
+  const condition = new Sql<boolean>(chunks, "boolean");
+  DIALECT_CONDITIONS.add(condition);
+  return condition;
+}
+
+/** The left side of a comparison. */
+function leftSide(left: Sql, key: Key, right?: unknown): Sql {
+  const meetsMilliseconds = right instanceof Sql && hasMilliseconds(right.kind);
+  const given = typed(enclosed(left));
+  return keyed(meetsMilliseconds ? withNow(given, "compared") : given, left.kind, key);
+}
+
+function compare(left: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
+  const key = sorts ? SORT_KEY : keyForEquality(expressionOf(left), [right]);
+  const { chunks } = leftSide(left, key, right);
+  return new Sql([...chunks, operator, ...operand(left, right, key).chunks], "boolean");
 }
 
 /**
@@ -223,7 +253,7 @@ export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  */
 export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("lt", arguments, 2);
-  return compare(left, " < ", right);
+  return compare(left, " < ", right, true);
 }
 /**
  * `left <= right`.
@@ -232,7 +262,7 @@ export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  */
 export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("lte", arguments, 2);
-  return compare(left, " <= ", right);
+  return compare(left, " <= ", right, true);
 }
 /**
  * `left > right`.
@@ -241,7 +271,7 @@ export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  */
 export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("gt", arguments, 2);
-  return compare(left, " > ", right);
+  return compare(left, " > ", right, true);
 }
 /**
  * `left >= right`.
@@ -250,7 +280,7 @@ export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  */
 export function gte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("gte", arguments, 2);
-  return compare(left, " >= ", right);
+  return compare(left, " >= ", right, true);
 }
 
 function combine(name: "and" | "or", conditions: readonly (Sql | undefined)[]): Sql<boolean> {
@@ -351,7 +381,6 @@ export function notInArray<T>(
 function membership(left: Sql, operator: string, empty: string, right: unknown): Sql<boolean> {
   if (!Array.isArray(right)) return compare(left, ` ${operator} `, right);
   if (right.length === 0) return new Sql([empty], "boolean");
-  const { chunks } = comparable(left);
   if (
     right.length > MAX_SEPARATE && left.kind !== "dynamic" &&
     !right.some((item) => item === null || item instanceof Sql || isFractionFor(left, item))
@@ -363,9 +392,11 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
       kind: left.kind,
       negated: operator !== "IN",
     } as const;
-    return new Sql([...chunks, list], "boolean");
+    return dialectCondition([...leftSide(left, EQUALITY_KEY).chunks, list]);
   }
-  const items = join(right.map((item) => operand(left, item)));
+  const key = keyForEquality(expressionOf(left), right);
+  const { chunks } = leftSide(left, key);
+  const items = join(right.map((item) => operand(left, item, key)));
   return new Sql([...chunks, ` ${operator} (`, ...items.chunks, ")"], "boolean");
 }
 
@@ -427,7 +458,7 @@ export function ilike(
 function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<boolean> {
   const part = (index: 0 | 1 | 2) => text((dialect) => dialect.like(insensitive)[index]);
   const chunks = [part(0), ...left.chunks, part(1), ...value(pattern, "text").chunks, part(2)];
-  return new Sql(chunks, "boolean");
+  return dialectCondition(chunks);
 }
 /**
  * Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern.
@@ -448,8 +479,8 @@ export function between<T>(
   high: NoInfer<Operand<T>>,
 ): Sql<boolean> {
   refuseExtra("between", arguments, 3);
-  return sql<boolean>`${comparable(left)} BETWEEN ${operand(left, low)} AND ${operand(left, high)}`
-    .reads("boolean");
+  const [from, to] = [low, high].map((bound) => operand(expressionOf(left), bound, SORT_KEY));
+  return sql<boolean>`${leftSide(left, SORT_KEY, low)} BETWEEN ${from} AND ${to}`.reads("boolean");
 }
 /**
  * Whether it is NULL.
@@ -458,7 +489,7 @@ export function between<T>(
  */
 export function isNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNull", arguments, 1);
-  return sql<boolean>`${expressionOf(expression)} IS NULL`.reads("boolean");
+  return sql<boolean>`${typed(enclosed(expression))} IS NULL`.reads("boolean");
 }
 /**
  * Whether it is not NULL.
@@ -467,7 +498,7 @@ export function isNull(expression: Sql): Sql<boolean> {
  */
 export function isNotNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNotNull", arguments, 1);
-  return sql<boolean>`${expressionOf(expression)} IS NOT NULL`.reads("boolean");
+  return sql<boolean>`${typed(enclosed(expression))} IS NOT NULL`.reads("boolean");
 }
 /**
  * Whether a query gives a row.
@@ -539,7 +570,9 @@ export function notExists(query: SqlSource): Sql<boolean> {
  * ```
  */
 export function count(expression?: Sql): Sql<number> {
-  return sql<number>`count(${expression ?? raw("*")})`.reads("integer");
+  return sql<number>`count(${
+    expression instanceof Sql ? typed(expression) : expression ?? raw("*")
+  })`.reads("integer");
 }
 /**
  * The number of different values.
@@ -547,7 +580,9 @@ export function count(expression?: Sql): Sql<number> {
  * @see {@linkcode count} for an example.
  */
 export function countDistinct(expression: Sql): Sql<number> {
-  return sql<number>`count(DISTINCT ${comparable(expression)})`.reads("integer");
+  return sql<number>`count(DISTINCT ${comparable(typed(expressionOf(expression)))})`.reads(
+    "integer",
+  );
 }
 function aggregate<T>(
   name: "sum" | "avg" | "min" | "max",
@@ -555,8 +590,10 @@ function aggregate<T>(
   kind: ValueKind | undefined,
 ): Sql<T> {
   const part = (index: 0 | 1) => text((dialect) => dialect.aggregate(name, expression.kind)[index]);
+  const head = part(0);
+  if (name === "min" || name === "max") EXTREMES.add(head);
   return new Sql<T>(
-    [part(0), ...expressionOf(expression).chunks, part(1)],
+    [head, ...typed(expressionOf(expression)).chunks, part(1)],
     kind,
     name === "avg" ? undefined : expression.codec,
   );
@@ -589,7 +626,10 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
 
   const head = text(({ name }) => name === "sqlite" ? "decimal_mean(" : "avg(CAST(");
   const tail = text(({ name }) => name === "sqlite" ? ")" : " AS numeric))");
-  return new Sql([head, ...expressionOf(expression).chunks, tail], "numeric");
+  const decimal = expressionOf(expression).kind === "real"
+    ? inKind(expression, "numeric")
+    : expression;
+  return new Sql([head, ...decimal.chunks, tail], "numeric");
 }
 /**
  * The least value; null for no rows.
@@ -606,119 +646,6 @@ export function min<T>(expression: Sql<T>): Sql<T | null> {
  */
 export function max<T>(expression: Sql<T>): Sql<T | null> {
   return aggregate("max", expression, expression.kind);
-}
-/** Signs and the names of what SQLite has for decimals in their place. */
-export type ArithmeticOperator = "+" | "-" | "*" | "/";
-
-/**
- * The right side of an arithmetic operator.
- *
- * @internal
- */
-type Term<T> = Operand<NonNullable<T>>;
-
-function calculate<T>(left: Sql<T>, operator: ArithmeticOperator, right: unknown): Sql<T> {
-  if (right === null || right === undefined) {
-    throw new DatabaseError("bad_query", `Cannot calculate with ${right}`);
-  }
-  const { kind } = expressionOf(left);
-  if (kind !== undefined && !["integer", "bigint", "real", "numeric"].includes(kind)) {
-    throw new DatabaseError("bad_query", `Cannot calculate with values of kind ${kind}`);
-  }
-  if (isFractionFor(left, right)) {
-    // As a decimal, which PostgreSQL rounds in the same way as SQLite if it is stored as an integer.
-    return sql<T>`(${left} ${raw(operator)} CAST(${right} AS numeric))`.reads("real");
-  }
-
-  const other = valueFor(left, right);
-  const truncates = operator === "/" && isInteger(left) && isInteger(other) &&
-    (containsSum(left) || containsSum(other));
-  const spelling = (dialect: Dialect) =>
-    truncates && dialect.name === "postgres"
-      ? ["div(", ", ", ")"] as const
-      : dialect.arithmetic?.(operator, kind) ?? ["(", ` ${operator} `, ")"] as const;
-  const part = (index: 0 | 1 | 2) => text((dialect) => spelling(dialect)[index]);
-  return new Sql<T>(
-    [part(0), ...left.chunks, part(1), ...other.chunks, part(2)],
-    kind,
-    left.codec,
-  );
-}
-/**
- * `left + right`; exact for decimals, on every database.
- *
- * @example
- * ```ts
- * import {
- *   add,
- *   caseWhen,
- *   cast,
- *   coalesce,
- *   divide,
- *   gt,
- *   integer,
- *   memory,
- *   multiply,
- *   subtract,
- *   table,
- *   value,
- * } from "@groundwork/std/orm";
- * import { assertEquals } from "@std/assert";
- *
- * const items = table("items", { price: integer().notNull(), discount: integer() });
- * await using db = memory();
- * await db.createTable(items);
- * await db.insert(items).values({ price: 200 });
- *
- * const { price, discount } = items;
- * const row = await db.select({
- *   gross: add(price, divide(multiply(price, 20), 100)),
- *   due: subtract(price, coalesce(discount, 0)),
- *   shipping: caseWhen([[gt(price, 100), value(0)]], value(5)),
- *   label: cast<string>(price, "text"),
- * }).from(items).first();
- * assertEquals(row, { gross: 240, due: 200, shipping: 0, label: "200" });
- * ```
- */
-export function add<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
-  left: Sql<T> | L,
-  right: NoInfer<Sql<NonNullable<T>>> | R,
-): Derived<T, L | R> {
-  return calculate(left, "+", right);
-}
-/**
- * `left - right`; exact for decimals, on every database.
- *
- * @see {@linkcode add} for an example.
- */
-export function subtract<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
-  left: Sql<T> | L,
-  right: NoInfer<Sql<NonNullable<T>>> | R,
-): Derived<T, L | R> {
-  return calculate(left, "-", right);
-}
-/**
- * `left * right`; exact for decimals, on every database.
- *
- * @see {@linkcode add} for an example.
- */
-export function multiply<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
-  left: Sql<T> | L,
-  right: NoInfer<Sql<NonNullable<T>>> | R,
-): Derived<T, L | R> {
-  return calculate(left, "*", right);
-}
-/**
- * `left / right`: of integers without the remainder; of decimals with as many digits as PostgreSQL gives,
- * on every database. By zero it is an error on PostgreSQL and NULL on SQLite.
- *
- * @see {@linkcode add} for an example.
- */
-export function divide<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
-  left: Sql<T> | L,
-  right: NoInfer<Sql<NonNullable<T>>> | R,
-): Derived<T, L | R> {
-  return calculate(left, "/", right);
 }
 /**
  * An aggregate over those rows only that meet a condition.
@@ -743,9 +670,12 @@ export function coalesce<T>(
   expression: Sql<T | null> | Sql<T>,
   ...others: NoInfer<Operand<T>>[]
 ): Sql<NonNullable<T>> {
-  const rest = others.map((other) => inFormOf(expression, valueFor(expression, other)));
-  const { chunks } = sql`coalesce(${join([expression as Sql, ...rest])})`;
-  return new Sql(chunks, expression.kind ?? "text", expression.codec);
+  // A plain value takes the kind of the first operand, unless that would lose its fraction.
+  const rest = others.map((other) =>
+    isFractionFor(expression, other) ? value(other) : valueFor(expression, other)
+  );
+  const result = oneOf([expression, ...rest], (results) => sql`coalesce(${join(results)})`);
+  return new Sql(result.chunks, result.kind ?? "text", result.codec);
 }
 /**
  * `CASE WHEN … THEN … ELSE … END`.
@@ -766,16 +696,18 @@ export function caseWhen<T>(
   otherwise?: Sql<T | null>,
 ): Sql<T | null> {
   if (branches.length === 0) throw new DatabaseError("bad_query", "caseWhen() needs a branch");
-  const whens = branches.map(([when, then]) => sql`WHEN ${when} THEN ${then}`);
-  const rest = otherwise === undefined ? sql`` : sql` ELSE ${otherwise}`;
-  return new Sql<T>(
-    sql`CASE ${join(whens, " ")}${rest} END`.chunks,
-    branches[0]![1].kind,
-    branches[0]![1].codec,
-  );
+  const given: unknown[] = branches.map(([, result]) => result);
+  if (otherwise !== undefined) given.push(otherwise);
+
+  return oneOf(given.map((result) => value(result)), (results) => {
+    const whens = branches.map(([when], at) => sql`WHEN ${when} THEN ${results[at]}`);
+    const rest = otherwise === undefined ? sql`` : sql` ELSE ${results.at(-1)}`;
+    return sql`CASE ${join(whens, " ")}${rest} END`;
+  });
 }
 /**
- * A value brought into a kind by the database: `CAST(… AS …)`.
+ * A value brought into a kind by the database: `CAST(… AS …)`, with PostgreSQL's result on SQLite too.
+ * Days and times of day are those of UTC. A value that the kind does not have fails with `bad_value`.
  *
  * @see {@linkcode add} for an example.
  */
@@ -783,12 +715,22 @@ export function cast<T = unknown>(
   expression: Sql | string | number | bigint,
   kind: ValueKind,
 ): Sql<T> {
-  const type = new Sql([text((dialect) => {
-    const name: string | undefined = dialect.castName(kind);
-    if (name === undefined) throw new DatabaseError("bad_query", "There is no such kind of value");
-    return name;
-  })]);
-  return sql<T>`CAST(${expression} AS ${type})`.reads(kind);
+  const given = withoutSortKey(typed(value<unknown>(expression)));
+  const part = (index: 0 | 1) => text((dialect) => castSpelling(dialect, given, kind)[index]);
+  return new Sql<T>([part(0), ...given.chunks, part(1)], kind);
+}
+
+function castSpelling(dialect: Dialect, given: Sql, to: ValueKind): readonly [string, string] {
+  const type: string | undefined = dialect.castName(to);
+  if (type === undefined) throw new DatabaseError("bad_query", "There is no such kind of value");
+  if (dialect.name === "sqlite") return conversionOf(given, to) ?? ["CAST(", ` AS ${type})`];
+
+  // PostgreSQL has these casts for integers of 32 bits only.
+  const kinds = [kindOf(given), to];
+  if (kinds.includes("boolean") && (kinds.includes("integer") || kinds.includes("bigint"))) {
+    return to === "boolean" ? ["(", " <> 0)"] : ["CAST(CAST(", ` AS integer) AS ${type})`];
+  }
+  return ["CAST(", ` AS ${type})`];
 }
 /**
  * The present moment by the database's clock: for a default, or to compare with.
@@ -796,7 +738,7 @@ export function cast<T = unknown>(
  * @see {@linkcode timestamp} for an example.
  */
 export function now<T extends Date | string | null = Date>(): Sql<T> {
-  return new Sql<T>([text((dialect) => dialect.now)], "timestamp");
+  return new Sql<T>([NOW], "timestamp");
 }
 
 /** Options of {@linkcode lower}, {@linkcode upper} and {@linkcode ilike}. */
@@ -911,6 +853,24 @@ function frameText({ unit, start, end = "current row", exclude }: WindowFrame): 
   return `${word(UNITS, unit)} BETWEEN ${bound(start)} AND ${bound(end)}${tail}`;
 }
 
+/** SQLite would measure a distance between the keys of decimals, not between their values. */
+function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
+  const { kind } = (order instanceof Order ? order.expression : order) ?? {};
+  const hasDistance = frame?.unit === "range" &&
+    [frame.start, frame.end].some((bound) => typeof bound === "object");
+  if (!hasDistance || kind !== "numeric") return [];
+
+  return [
+    new Sql([text(({ name }) => {
+      if (name !== "sqlite") return "";
+      throw new DatabaseError(
+        "bad_query",
+        'Cannot use a range with a distance over decimals on SQLite: order by cast(…, "real")',
+      );
+    })]),
+  ];
+}
+
 /**
  * Computes an aggregate or a window function over a window.
  *
@@ -967,7 +927,7 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
     parts.push(sql`PARTITION BY ${join(window.partitionBy.map((one) => comparable(one)))}`);
   }
   if (window.orderBy?.length) parts.push(sql`ORDER BY ${orderList(window.orderBy)}`);
-  if (window.frame) parts.push(raw(frameText(window.frame)));
+  if (window.frame) parts.push(raw(frameText(window.frame)), ...rangeCheck(window));
   return new Sql(
     [...expression.chunks, " OVER (", ...join(parts, " ").chunks, ")"],
     expression.kind,
@@ -1052,7 +1012,11 @@ export function lead<T>(
  * @see {@linkcode over} for an example.
  */
 export function firstValue<T>(expression: Sql<T>): Sql<T> {
-  return new Sql<T>(["first_value(", ...expression.chunks, ")"], expression.kind, expression.codec);
+  return new Sql<T>(
+    ["first_value(", ...typed(expression).chunks, ")"],
+    expression.kind,
+    expression.codec,
+  );
 }
 /**
  * The value of the frame's last row.
@@ -1060,7 +1024,11 @@ export function firstValue<T>(expression: Sql<T>): Sql<T> {
  * @see {@linkcode over} for an example.
  */
 export function lastValue<T>(expression: Sql<T>): Sql<T> {
-  return new Sql<T>(["last_value(", ...expression.chunks, ")"], expression.kind, expression.codec);
+  return new Sql<T>(
+    ["last_value(", ...typed(expression).chunks, ")"],
+    expression.kind,
+    expression.codec,
+  );
 }
 /**
  * The value of the frame's row with this number, from 1; null where there is none.
@@ -1070,7 +1038,7 @@ export function lastValue<T>(expression: Sql<T>): Sql<T> {
 export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
   const tail = `, ${whole(number, 1)})`;
   return new Sql<T | null>(
-    ["nth_value(", ...expression.chunks, tail],
+    ["nth_value(", ...typed(expression).chunks, tail],
     expression.kind,
     expression.codec,
   );
@@ -1082,9 +1050,14 @@ function shifted<T>(
   offset: number,
   otherwise: unknown,
 ): Sql<T | null> {
-  const head = [`${name}(`, ...expression.chunks, `, ${whole(offset, 0)}`];
-  const rest = otherwise === undefined ? [] : [", ", ...valueFor(expression, otherwise).chunks];
-  return new Sql<T | null>([...head, ...rest, ")"], expression.kind, expression.codec);
+  const distance = raw(String(whole(offset, 0)));
+  const given = otherwise === undefined
+    ? [expression]
+    : [expression, valueFor(expression, otherwise)];
+  return oneOf(
+    given,
+    ([first, ...rest]) => sql`${raw(name)}(${join([first!, distance, ...rest])})`,
+  );
 }
 
 function whole(number: number, least: number): number {
@@ -1255,7 +1228,7 @@ export function arrayContains<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
-  return compareLists(expressionOf(array), "@>", operand(array, elements));
+  return compareLists(comparable(array), "@>", operand(array, elements));
 }
 /**
  * Whether an array has no elements other than these (`<@`).
@@ -1266,7 +1239,7 @@ export function arrayContained<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
-  return compareLists(operand(expressionOf(array), elements), "@>", array);
+  return compareLists(operand(expressionOf(array), elements), "@>", comparable(array));
 }
 /**
  * Whether an array has one of these elements (`&&`).
@@ -1277,5 +1250,5 @@ export function arrayOverlaps<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
-  return compareLists(expressionOf(array), "&&", operand(array, elements));
+  return compareLists(comparable(array), "&&", operand(array, elements));
 }

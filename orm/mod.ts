@@ -22,6 +22,7 @@
  *
  * @module
  */
+export * from "./arithmetic.ts";
 export {
   Change,
   type ChangeResult,
@@ -32,6 +33,7 @@ export {
 } from "./change.ts";
 export * from "./column.ts";
 export * from "./database.ts";
+export * from "./dates.ts";
 export { Delete } from "./delete.ts";
 export type {
   ArrayKind,

@@ -4,6 +4,7 @@ import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
 import type { Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
+import { isKeyed } from "./_keys.ts";
 import {
   layOut,
   layOutJoin,
@@ -702,11 +703,8 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       );
     }
     parts.push(...body);
-    if (
-      compound &&
-      state.orderBy.map(kindOf).some((kind) => kind === "numeric" || kind === "interval")
-    ) {
-      // A compound is sorted by names only, and decimals and intervals need more than that.
+    if (compound && state.orderBy.map(kindOf).some(isKeyed)) {
+      // A compound is sorted by names only, and decimals, intervals, JSON and lists need more than that.
       const inner = parts.splice(state.with.length > 0 ? 1 : 0);
       parts.push(sql`SELECT * FROM (${join(inner, " ")}) AS ${identifier("compound")}`);
     }

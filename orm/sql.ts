@@ -73,6 +73,10 @@ export interface StoredColumn {
   readonly name: string;
   /** The kind of its values. */
   readonly kind: ValueKind;
+  /** The digits after the point, of a decimal that has a scale. */
+  readonly scale?: number | undefined;
+  /** Whether the database computes values for it, by a default or as a generated column. */
+  readonly isComputed?: boolean;
 }
 
 /** The conversion between stored values and a type of the program's. It never sees null. */
@@ -373,7 +377,10 @@ export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql
     }
     return content;
   }
-  return new Sql([{ type: "parameter", value: content, kind }], kind);
+  // SQLite would return these as a number and as a text.
+  const hasKind = typeof content === "boolean" || content instanceof Date;
+  const read = kind ?? (hasKind ? inferKind(content) : undefined);
+  return new Sql([{ type: "parameter", value: content, kind }], read);
 }
 
 /** A value as it is stored. */
@@ -533,7 +540,8 @@ export function encode(
   return dialect.encode(kind ?? inferKind(content), content);
 }
 
-function inferKind(content: unknown): ValueKind {
+/** The kind of a value that was given none. */
+export function inferKind(content: unknown): ValueKind {
   switch (typeof content) {
     case "string":
       return "text";

@@ -1,6 +1,7 @@
 import { checkOptions } from "../_internal/options.ts";
 import type { JsonSchemaSource, StandardSchema } from "../_internal/standard_schema.ts";
 import { columnOf, fit } from "./_assignments.ts";
+import { DOUBLE_DIGITS } from "./_decimal.ts";
 import { check, elementOf } from "./_encode.ts";
 import { guarding } from "./_options.ts";
 import { checkPortable } from "./_portable_values.ts";
@@ -66,15 +67,15 @@ type Sent<Value> = Value extends Date | Uint8Array ? Value | string
  */
 type SchemaOf<Row> = RowSchema<Row, { [P in keyof Row]: Sent<Row[P]> }>;
 
-/** A double keeps every decimal of up to so many digits. */
-const EXACT_DIGITS = 15;
-
 /** Refuses a number of which the column would keep digits that JSON's parser may have changed. */
 function checkExact(content: unknown, decimal: string): void {
   if (typeof content !== "number" || Number.isSafeInteger(content)) return;
   const digits = decimal.replace(/(?<=\.\d*?)0+$/, "").replace(/\D/g, "").replace(/^0+/, "");
-  if (digits.length <= EXACT_DIGITS) return;
-  throw new DatabaseError("bad_value", `Must be a string to have more than ${EXACT_DIGITS} digits`);
+  if (digits.length <= DOUBLE_DIGITS) return;
+  throw new DatabaseError(
+    "bad_value",
+    `Must be a string to have more than ${DOUBLE_DIGITS} digits`,
+  );
 }
 
 /** The issues that a JSON column's validator has found, with paths that start within the column. */

@@ -15,6 +15,7 @@
  *
  * @module
  */
+export { add, type ArithmeticOperator, divide, multiply, round, subtract } from "../arithmetic.ts";
 export {
   bigint,
   blob,
@@ -41,11 +42,17 @@ export {
   uuid,
   varchar,
 } from "../column.ts";
+export {
+  dateAdd,
+  type DateOptions,
+  dateSubtract,
+  dateTrunc,
+  type DateUnit,
+  type IntervalOperand,
+} from "../dates.ts";
 export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
 export {
-  add,
   and,
-  type ArithmeticOperator,
   arrayContained,
   arrayContains,
   arrayOverlaps,
@@ -62,7 +69,6 @@ export {
   cumeDist,
   denseRank,
   desc,
-  divide,
   eq,
   escapeLike,
   exists,
@@ -91,7 +97,6 @@ export {
   lte,
   max,
   min,
-  multiply,
   ne,
   not,
   notExists,
@@ -109,7 +114,6 @@ export {
   percentRank,
   rank,
   rowNumber,
-  subtract,
   sum,
   upper,
   type WindowFrame,

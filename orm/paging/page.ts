@@ -1,12 +1,12 @@
 /** Cursor pagination: the statement that reads one page, and the cursors at its ends. */
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
+import { keyed, SORT_KEY } from "../_keys.ts";
 import { narrow, type Selection } from "../_mapper.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { comparable } from "../expressions.ts";
 import { identifier, join, type Sql, sql, value } from "../sql.ts";
 import { readCursor, writeCursor } from "./_cursor.ts";
 import { after, type PagedShape, reversed, type SortKey, sortKeysOf, termOf } from "./_keys.ts";
@@ -80,7 +80,7 @@ export class Paging {
     this.#keys = keys.map((key, at) => {
       const column = identifier(ALIAS, keyNames[at]!);
       const { kind } = key.expression;
-      const outer = { ...key, expression: kind === "json" ? column : comparable(column, kind) };
+      const outer = { ...key, expression: keyed(column, kind, SORT_KEY) };
       return this.#isBackward ? reversed(outer) : outer;
     });
   }

@@ -1,4 +1,5 @@
 import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.ts";
+import { hasMilliseconds } from "../_kinds.ts";
 import { qualified, quote } from "../_sql_tokens.ts";
 import { writeInstant, writeInterval } from "../_times.ts";
 import { readArrayText } from "./array_text.ts";
@@ -46,6 +47,11 @@ const ISOLATION: Readonly<Record<string, string>> = {
   "serializable": " ISOLATION LEVEL SERIALIZABLE",
 };
 
+/** The present moment, cut off at the millisecond. A column of milliseconds would round it up. */
+const NOW_TRUNCATED = "date_trunc('milliseconds', CURRENT_TIMESTAMP)";
+/** No stamp is later than this, even of a table whose default rounds. The comment marks it as ours. */
+const NOW_ROUNDED = "CURRENT_TIMESTAMP(3) /* now() */";
+
 function refuseSchema(): never {
   throw new DatabaseError("bad_query", "Use postgresDialect.schema to read or change a schema");
 }
@@ -63,6 +69,10 @@ export const queryDialect: Dialect = {
   hasEnums: true,
   noLimit: "",
   now: "CURRENT_TIMESTAMP",
+  nowInMilliseconds: { stored: NOW_TRUNCATED, compared: NOW_ROUNDED },
+  nowAs: (kind) => hasMilliseconds(kind) ? NOW_TRUNCATED : undefined,
+  // Views and checks keep the text that they have in existing databases.
+  schemaText: (expression) => expression.replaceAll(NOW_ROUNDED, "CURRENT_TIMESTAMP"),
   conflictNeedsColumns: true,
   hasTable: "SELECT 1 FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') " +
     "AND pg_catalog.pg_table_is_visible(oid) AND relname = $1",

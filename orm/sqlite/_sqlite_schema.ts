@@ -23,6 +23,7 @@ import {
   writeColumn,
 } from "./sqlite_table.ts";
 import { translate } from "./sqlite_errors.ts";
+import { withExactDefinitions } from "./_definitions.ts";
 import { addFunctions } from "./sqlite_functions.ts";
 import { prepareArrays } from "./sqlite_rows.ts";
 import type { Dialect, DriverValue, SchemaDialect, ValueKind } from "../dialect.ts";
@@ -452,7 +453,10 @@ export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
   create: (models) => [
     ...tablesAmong(models).flatMap((
       table,
-    ) => [createTableSql(dialect, table), ...indexSql(dialect, table[TABLE]).values()]),
+    ) => [
+      createTableSql(dialect, withExactDefinitions(dialect, table)),
+      ...indexSql(dialect, table[TABLE]).values(),
+    ]),
     ...viewSql(dialect, models),
   ],
   scratch: (_connection, run) => scratch(run),

@@ -20,8 +20,8 @@ const VERSION_VALID_MS = 1;
 /** The same for numbers, which every join compares, and which a column's affinity mostly converts. */
 const NUMBERS_VALID_MS = 100;
 
-const isNumber = ({ kind }: StoredColumn) =>
-  kind === "integer" || kind === "bigint" || kind === "real";
+const isNumber = ({ kind, isComputed }: StoredColumn) =>
+  kind === "integer" || kind === "bigint" || kind === "real" || (kind === "numeric" && !isComputed);
 
 /** Runs a query and gives its first row. */
 type Read = (text: string) => Promise<DriverValue[] | undefined>;
@@ -149,13 +149,14 @@ async function holdsForeign(
   rows: string,
   read: Read,
 ): Promise<boolean> {
-  const { kind, name, table } = column;
+  const { kind, name, table, scale } = column;
   const cell = `t.${dialect.identifier(name)}`;
   const query = `SELECT quote(${cell}) FROM ${tableText(dialect, column)} AS t WHERE ${rows} AND ` +
-    dialect.foreign!(kind, cell);
+    dialect.foreign!(kind, cell, scale);
   if (await read(`${query} LIMIT 1`) === undefined) return false;
-  const normalized = dialect.foreignKey!(kind)!.join(cell);
-  const [bad] = await read(`${query} AND ${dialect.foreign!(kind, normalized)} LIMIT 1`) ?? [];
+  const normalized = dialect.foreignKey!(kind, scale)!.join(cell);
+  const [bad] = await read(`${query} AND ${dialect.foreign!(kind, normalized, scale)} LIMIT 1`) ??
+    [];
   if (bad === undefined) return true;
   throw new DatabaseError(
     "bad_value",

@@ -1,9 +1,17 @@
-import { withoutKey, writeDecimal } from "../_decimal.ts";
+import { withoutKey, withScale, writeDecimal } from "../_decimal.ts";
 import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.ts";
-import { isFar, readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
+import {
+  isFar,
+  readBoolean,
+  readInstant,
+  readMoment,
+  readStoredDay,
+  readTime,
+  writeMoment,
+} from "../_times.ts";
 import { quote } from "../_sql_tokens.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
-import { DECIMAL_OPERATORS } from "./sqlite_functions.ts";
+import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";
 import type {
   Dialect,
@@ -53,6 +61,7 @@ const FOREIGN: Partial<Record<ValueKind, (value: string) => string>> = {
   timestamp: (value) => `${value} NOT GLOB '????-??-??T??:??:??.???Z'`,
   instant: (value) => `${value} NOT GLOB '????-??-??T??:??:??.??????Z'`,
   date: (value) => `${value} NOT GLOB '????-??-??'`,
+  time: (value) => `${value} GLOB '????-??-??T??:??:??.???Z'`,
   datetime: (value) =>
     `${value} NOT GLOB '????-??-?? ??:??:??' AND ` +
     `(${value} NOT GLOB '????-??-?? ??:??:??.???' OR ${value} GLOB '*.000')`,
@@ -64,7 +73,15 @@ const FOREIGN: Partial<Record<ValueKind, (value: string) => string>> = {
   real: notNumber,
 };
 
+/** The condition that a decimal has another scale than its column, as SQL by hand may leave it. */
+function lacksScale(value: string, scale: number): string {
+  const other = scale === 0 ? "GLOB '*.*'" : `NOT GLOB '*.${"?".repeat(scale)}'`;
+  return `${value} GLOB '*[0-9]' AND (${value} ${other} OR ${value} GLOB '*[eE]*')`;
+}
+
 const NOW: Partial<Record<ValueKind, string>> = {
+  date: "date('now')",
+  time: "rtrim(rtrim(strftime('%H:%M:%f', 'now'), '0'), '.')",
   datetime: "datetime('now')",
   instant: "strftime('%Y-%m-%dT%H:%M:%f000Z', 'now')",
   milliseconds: "CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER)",
@@ -79,6 +96,7 @@ const FOREIGN_KEYS: Partial<Record<ValueKind, Wrapping>> = {
   seconds: ["moment_key(", ", 'seconds')"],
   instant: ["moment_key(", ", 'instant')"],
   date: ["moment_key(", ", 'date')"],
+  time: ["moment_key(", ", 'time')"],
   boolean: ["boolean_key(", ")"],
   integer: ["number_key(", ")"],
   bigint: ["number_key(", ")"],
@@ -88,6 +106,9 @@ const KEYS: Partial<Record<ValueKind, Wrapping>> = {
   numeric: ["decimal_key(", ")"],
   interval: ["interval_key(", ")"],
   json: ["json_key(", ")"],
+  "numeric[]": ["list_key(", ", 'numeric')"],
+  "interval[]": ["list_key(", ", 'interval')"],
+  "json[]": ["list_key(", ", 'json')"],
 };
 
 let schema: SchemaDialect | undefined;
@@ -139,19 +160,29 @@ export const sqliteDialect: Dialect = {
   castName: typeName,
   generated: (stored) => stored ? "STORED" : "VIRTUAL",
   isPlain: (kind, wide, declared) =>
-    kind === "text" || kind === "uuid" || kind === "time" ||
+    kind === "text" || kind === "uuid" ||
     (declared && !wide && (kind === "real" || kind === "integer")),
   // A column takes any value, whatever its type.
   plainType: (kind) => kind === "real" || kind === "integer" ? "number" : "string",
-  foreign: (kind, value) => FOREIGN[kind]?.(value),
-  foreignKey: (kind) => FOREIGN_KEYS[kind],
+  foreign: (kind, value, scale) =>
+    kind === "numeric" && scale !== undefined ? lacksScale(value, scale) : FOREIGN[kind]?.(value),
+  foreignKey: (kind, scale) =>
+    kind === "numeric" && scale !== undefined
+      ? ["decimal_scaled(", `, ${scale})`]
+      : FOREIGN_KEYS[kind],
   nullOrder: (direction) => direction === "ASC" ? " NULLS LAST" : " NULLS FIRST",
   comparable: (kind) => KEYS[kind],
+  sortable(kind) {
+    if (kind === "json") return ["json_sort_key(", ")"];
+    const element = elementOf(kind);
+    return element && ["list_sort_key(", `, '${element}')`];
+  },
   like: (insensitive) => insensitive ? ["", " LIKE ", " ESCAPE '\\'"] : ["text_like(", ", ", ")"],
 
   schemaText: portable,
 
   arithmetic(operator, kind) {
+    if (kind === "interval") return ["json_extract(interval_add(", `, '${operator}', `, "), '$')"];
     if (kind !== "numeric") return undefined;
     const [name] = DECIMAL_OPERATORS.find(([, sign]) => sign === operator)!;
     // unistr() leaves decimals as they are, and fails for what stands for an error.
@@ -161,6 +192,12 @@ export const sqliteDialect: Dialect = {
   fitting: (precision, scale) => ["unistr(decimal_fit(", `, ${precision}, ${scale}))`],
 
   aggregate(name, kind) {
+    if (kind === "interval" && name !== "avg") {
+      return name === "sum" ? ["interval_sum(", ")"] : [`${name}(interval_order(`, "))"];
+    }
+    if (kind === "interval" || kind?.endsWith("[]")) {
+      throw new DatabaseError("bad_query", `Cannot use ${name}() of ${kind} on SQLite`);
+    }
     if (kind !== "numeric") return [`${name}(`, ")"];
     if (name === "sum" || name === "avg") return [`decimal_${name}(`, ")"];
     return [`${name}(decimal_order(`, "))"];
@@ -189,7 +226,7 @@ export const sqliteDialect: Dialect = {
     return `${negated ? " NOT" : ""} IN (SELECT ${item} FROM json_each(${placeholder}))`;
   },
 
-  decode(kind, value): unknown {
+  decode(kind, value, scale): unknown {
     switch (kind) {
       case "integer":
         return safeInteger(wholeNumber(kind, value));
@@ -211,12 +248,18 @@ export const sqliteDialect: Dialect = {
       case "instant":
         return readInstant(value) ?? unreadable(kind, value);
       case "date":
-        return readDay(value) ?? unreadable(kind, value);
+        return readStoredDay(value) ?? unreadable(kind, value);
+      case "time":
+        return value instanceof Uint8Array
+          ? unreadable(kind, value)
+          : readTime(value) ?? String(value);
+      case "interval":
+        return value instanceof Uint8Array ? unreadable(kind, value) : readSpan(String(value));
       case "numeric": {
         const text = withoutKey(String(value));
-        if (PLAIN_DECIMAL.test(text)) return text;
-        return value instanceof Uint8Array ? unreadable(kind, value) : writeDecimal(text) ??
-          unreadable(kind, value);
+        const written = PLAIN_DECIMAL.test(text) ? text : writeDecimal(text);
+        if (written === undefined || value instanceof Uint8Array) return unreadable(kind, value);
+        return scale === undefined ? written : withScale(written, scale);
       }
       case "dynamic":
         return value;
@@ -245,12 +288,7 @@ export const sqliteDialect: Dialect = {
   json: {
     contains: ["json_includes(", ", ", ")"],
     value: (column, path) => step(column, path, "->"),
-    text: (column, path) => {
-      // Numbers, true and false are texts too; json_extract() would give 1 for true.
-      const part = step(column, path, "->");
-      return `CASE json_type(${part}) WHEN 'true' THEN 'true' WHEN 'false' THEN 'false' ` +
-        `ELSE CAST(json_extract(${part}, '$') AS TEXT) END`;
-    },
+    text: (column, path) => `json_as_text(${step(column, path, "->")})`,
     number: (column, path) => {
       const part = step(column, path, "->");
       return `CASE WHEN json_type(${part}) IN ('integer', 'real') ` +
@@ -285,6 +323,10 @@ function unreadable(kind: string, value: unknown): never {
     ? `${value.length} bytes`
     : JSON.stringify(String(value));
   throw new DatabaseError("bad_value", `Cannot read ${shown.slice(0, 60)} as ${kind}`);
+}
+
+function readSpan(stored: string): string {
+  return stored === UNREADABLE_SUM ? unreadable("interval", stored) : withoutKey(stored);
 }
 
 function wholeNumber(kind: ValueKind, value: unknown): bigint | number | string {

@@ -22,6 +22,18 @@ const RESULT_CODES: readonly (readonly [start: string, code: number])[] = [
   ["UNIQUE constraint", 2067],
 ];
 
+/** Why a function of ours has made the running statement fail. */
+let failure: string | undefined;
+
+/**
+ * Notes a failure, and returns a text that is not JSON. A function that throws would make the process
+ * hang, so the `json_extract()` around it ends the statement.
+ */
+export function failWith(message: string): string {
+  failure = message;
+  return "failed";
+}
+
 /** Turns an error of `node:sqlite` into a {@linkcode DatabaseError}. */
 export function translate(error: unknown, query: string): DatabaseError {
   if (error instanceof DatabaseError) return error;
@@ -36,6 +48,11 @@ export function translate(error: unknown, query: string): DatabaseError {
       details,
     );
   }
+  const reason = failure;
+  failure = undefined;
+  if (reason !== undefined && message.startsWith("malformed JSON")) {
+    return new DatabaseError("bad_value", reason, details);
+  }
   if (/^invalid Unicode escape/.test(message)) {
     return new DatabaseError(
       "bad_value",
@@ -45,7 +62,7 @@ export function translate(error: unknown, query: string): DatabaseError {
     );
   }
   // See conversionSql().
-  const refusal = /JSON path.*?'(Cannot convert [^]*)'$/.exec(message)?.[1];
+  const refusal = /JSON path.*?'(Cannot (?:convert|compute) [^]*)'$/.exec(message)?.[1];
   if (refusal !== undefined) {
     return new DatabaseError("bad_value", refusal.replaceAll("''", "'"), details);
   }

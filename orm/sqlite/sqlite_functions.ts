@@ -6,18 +6,26 @@ import {
   decimalOrder,
   DecimalSum,
   fitWritten,
+  withoutKey,
+  withScale,
+  writeDecimal,
 } from "../_decimal.ts";
 import {
   intervalLength,
   readBoolean,
-  readDay,
   readInstant,
   readMoment,
+  readStoredDay,
+  readTime,
   writeMoment,
 } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { convertKind } from "../migrations/convert_kind.ts";
 import { fitSize, readLabel } from "../migrations/sqlite_sizes.ts";
+import type { Interval } from "../postgres/values.ts";
+import { addIntervals, intervalOf } from "./_calendar.ts";
+import type { Stored } from "./_cast.ts";
+import { NO_INTERVAL, VALUE_FUNCTIONS } from "./_value_functions.ts";
 
 /** What a function of SQLite is given: integers come as `bigint`. */
 type Argument = null | number | bigint | string | Uint8Array;
@@ -26,7 +34,7 @@ type Argument = null | number | bigint | string | Uint8Array;
 interface Functions {
   function(
     name: string,
-    options: { deterministic: boolean; useBigIntArguments: boolean },
+    options: { deterministic: boolean; useBigIntArguments: boolean; varargs?: boolean },
     run: (...values: Argument[]) => Argument,
   ): void;
   aggregate(
@@ -62,7 +70,11 @@ export const DECIMAL_OPERATORS = [
 export function addFunctions(database: DatabaseSync): void {
   const functions = database as unknown as Functions;
   functions.function("decimal_key", OPTIONS, (x) => x === null ? null : decimalKey(String(x)));
-  functions.function("decimal_order", OPTIONS, (x) => x === null ? null : decimalOrder(String(x)));
+  functions.function(
+    "decimal_order",
+    OPTIONS,
+    (x) => x === null ? null : decimalOrder(withoutKey(String(x))),
+  );
   for (const [name, operator] of DECIMAL_OPERATORS) {
     functions.function(
       name,
@@ -82,12 +94,13 @@ export function addFunctions(database: DatabaseSync): void {
   functions.function(
     "interval_key",
     OPTIONS,
-    (x) => x === null ? null : intervalLength(String(x)) ?? null,
+    (x) => x === null ? null : intervalLength(withoutKey(String(x))) ?? null,
   );
   // What is in none of the forms stays as it is, which is how it is found and refused.
   functions.function("moment_key", OPTIONS, (x, format) => {
     if (format === "instant") return readInstant(x) ?? x;
-    if (format === "date") return readDay(x) ?? x;
+    if (format === "date") return readStoredDay(x) ?? x;
+    if (format === "time") return readTime(x) ?? x;
     const date = readMoment(x, String(format));
     return date === undefined ? x : writeMoment(date, String(format));
   });
@@ -102,6 +115,15 @@ export function addFunctions(database: DatabaseSync): void {
     const to = readLabel(String(label));
     return (to && fitSize(String(x), to, mayCut === 1n)) ?? null;
   });
+  functions.function("decimal_scaled", OPTIONS, (x, scale) => {
+    const written = x === null ? undefined : writeDecimal(String(x));
+    return written === undefined ? x : withScale(written, Number(scale));
+  });
+  for (const [name, run] of Object.entries(VALUE_FUNCTIONS)) {
+    const call = (...values: Argument[]) =>
+      values.includes(null) ? null : run(...values as [Stored, ...Stored[]]);
+    functions.function(name, { ...OPTIONS, varargs: true }, call);
+  }
   functions.function("boolean_key", OPTIONS, (x) => {
     const truth = readBoolean(x);
     return truth === undefined ? x : truth ? 1n : 0n;
@@ -144,11 +166,43 @@ export function addFunctions(database: DatabaseSync): void {
     ...sums,
     result: result((sum) => calculateDecimals(String(sum), "/", String(sum.count)) ?? null),
   });
+  functions.aggregate("interval_sum", {
+    ...OPTIONS,
+    start: (): IntervalSum => ({ total: NO_INTERVAL, count: 0, unreadable: 0 }),
+    step: (state, x) => addInterval(state as IntervalSum, x, 1),
+    inverse: (state, x) => addInterval(state as IntervalSum, x, -1),
+    result: (state) => writeSum(state as IntervalSum),
+  });
+}
+
+/** The result of `interval_sum()` if a value is infinite or damaged, which the dialect refuses to read. */
+export const UNREADABLE_SUM = "a sum of values that are not finite intervals";
+
+interface IntervalSum {
+  total: Interval;
+  /** How many values were added, and how many of them were not finite intervals. */
+  count: number;
+  unreadable: number;
+}
+
+function addInterval(sum: IntervalSum, content: Argument, factor: 1 | -1): IntervalSum {
+  if (content === null) return sum;
+  sum.count += factor;
+  try {
+    sum.total = addIntervals(sum.total, intervalOf(content), factor);
+  } catch {
+    sum.unreadable += factor;
+  }
+  return sum;
+}
+
+function writeSum({ total, count, unreadable }: IntervalSum): string | null {
+  return count === 0 ? null : unreadable > 0 ? UNREADABLE_SUM : String(total);
 }
 
 function addTo(state: unknown, content: Argument, factor: 1n | -1n): DecimalSum {
   const sum = state as DecimalSum;
-  if (content !== null) sum.add(String(content), factor);
+  if (content !== null) sum.add(withoutKey(String(content)), factor);
   return sum;
 }
 

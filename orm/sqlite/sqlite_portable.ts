@@ -1,6 +1,7 @@
 import { tokensOf } from "../_sql_tokens.ts";
 import { writeDecimal } from "../_decimal.ts";
 import { DatabaseError } from "../errors.ts";
+import { NATIVE_VALUES } from "./_native_values.ts";
 
 /** Digits for their complements to nine, by way of a letter: SQLite has no translate(). */
 function complement(text: string): string {
@@ -56,6 +57,7 @@ function globOf(pattern: string): string {
 
 /** The functions of ours that SQLite's own can stand for. */
 const PORTABLE: Readonly<Record<string, (args: readonly string[]) => string | undefined>> = {
+  ...NATIVE_VALUES,
   decimal_key: ([argument]) => `(${portableKey(argument!)})`,
   text_like([text, pattern]) {
     const constant = /^'((?:[^']|'')*)'$/.exec(pattern!)?.[1];
@@ -66,17 +68,57 @@ const PORTABLE: Readonly<Record<string, (args: readonly string[]) => string | un
 const WITH_ZERO =
   /decimal_key\(("(?:[^"]|"")+")\)\s*(<=|>=|<>|!=|=|<|>)\s*decimal_key\('?0(?:\.0*)?'?\)/g;
 
-/** Functions of ours for which there is nothing else. */
-const OWN = /^(?:decimal_(?:add|subtract|multiply|divide|fit))$/;
+/** Our functions that a table cannot have, unless SQLite's own stand for them, and what they do. */
+const OWN: Readonly<Record<string, string>> = {
+  decimal_add: "calculate with decimals",
+  decimal_subtract: "calculate with decimals",
+  decimal_multiply: "calculate with decimals",
+  decimal_divide: "calculate with decimals",
+  decimal_fit: "calculate with decimals",
+  decimal_round: "calculate with decimals",
+  cast_value: "use this cast()",
+  moment_add: "add to a date in a time zone, or add anything but constant milliseconds,",
+  moment_trunc: "use dateTrunc() with a time zone",
+  moment_bound: "compare times of different precision",
+  interval_add: "calculate with intervals",
+  interval_days: "calculate with intervals",
+  json_sort_key: "compare JSON",
+  list_key: "compare arrays of decimals, intervals or JSON",
+  list_sort_key: "order arrays",
+};
+/** The names for which an expression is rewritten. */
+const NAMES = /* @__PURE__ */ new RegExp(
+  `decimal_|text_like|(?:unicode_lower|unicode_upper|without_key|json_as_text|${
+    Object.keys(OWN).join("|")
+  }) ?\\(`,
+);
+
+function refuse(what: string): never {
+  throw new DatabaseError(
+    "bad_query",
+    `Cannot ${what} in a schema of SQLite: other programs could not open it`,
+  );
+}
+
+/** Writes a call with SQLite's own functions. A view keeps ours where there are none. */
+function portableCall(name: string, args: readonly string[], isView: boolean): string {
+  if (name === "unicode_lower" || name === "unicode_upper") refuse("use { unicode: true }");
+  if (name === "without_key" && !isView) return args[0]!;
+
+  const native = Object.hasOwn(PORTABLE, name) ? PORTABLE[name]!(args) : undefined;
+  if (native === undefined && Object.hasOwn(OWN, name) && !isView) refuse(OWN[name]!);
+  return native ?? `${name}(${args.join(", ")})`;
+}
 
 /**
- * An expression of a schema without the functions that only our driver has.
+ * An expression of a schema without the functions that only our driver has. A view may keep them,
+ * since other programs can open and write the file all the same.
  *
- * @throws {DatabaseError} With code `bad_query` for arithmetic with decimals, and for letter case
- * beyond A to Z.
+ * @throws {DatabaseError} With code `bad_query` for what SQLite's own functions cannot compute.
  */
 export function portable(expression: string): string {
-  if (!/decimal_|text_like|unicode_(?:lower|upper)\(/.test(expression)) return expression;
+  if (!NAMES.test(expression)) return expression;
+  const isView = /^\s*(?:SELECT|WITH)\b/i.test(expression);
   // A double has the sign of its decimal: the most frequent check needs no more.
   const tokens = tokensOf(expression.replaceAll(WITH_ZERO, "CAST($1 AS REAL) $2 0"));
   const read = (from: number, isArgument: boolean): { parts: string[]; end: number } => {
@@ -91,21 +133,12 @@ export function portable(expression: string): string {
       }
       let text = token;
       if (tokens[at + 1] === "(") {
-        if (OWN.test(token)) {
-          throw new DatabaseError(
-            "bad_query",
-            "Cannot calculate with decimals in a schema of SQLite: other programs could not open it",
-          );
-        }
-        if (token === "unicode_lower" || token === "unicode_upper") {
-          throw new DatabaseError(
-            "bad_query",
-            "Cannot use { unicode: true } in a schema of SQLite: other programs could not open it",
-          );
-        }
         const inner = read(at + 2, true);
-        const make = Object.hasOwn(PORTABLE, token) ? PORTABLE[token] : undefined;
-        text = make?.(inner.parts) ?? `${token}(${inner.parts.join(", ")})`;
+        // It unpacks the result of a function of ours, and so goes with that function.
+        const wrapped = token === "json_extract" && Object.hasOwn(OWN, tokens[at + 2] ?? "");
+        text = wrapped && !inner.parts[0]!.startsWith(`${tokens[at + 2]}(`)
+          ? inner.parts[0]!
+          : portableCall(token, inner.parts, isView);
         at = inner.end;
       } else if (token === "(") {
         const inner = read(at + 1, true);

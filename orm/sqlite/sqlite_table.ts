@@ -9,6 +9,7 @@ import {
   kindsVersion,
 } from "../migrations/sqlite_kinds.ts";
 import { isLimited, isSameSize, type Size } from "../migrations/sqlite_sizes.ts";
+import { quotedExpression } from "./_decimal_definition.ts";
 import { portable } from "./sqlite_portable.ts";
 
 /** Something that a column's definition or a table's says: a part of its text, and what it means. */
@@ -27,6 +28,8 @@ export interface Clause {
   readonly written: string;
   /** The same for clauses that mean the same. */
   readonly meaning: string;
+  /** For an exact generated column, the meaning of the plain one that it need not replace. */
+  readonly plainMeaning?: string | undefined;
 }
 
 /** A column as a CREATE TABLE defines it. */
@@ -118,10 +121,14 @@ function meaningOf(expression: string): string {
 const PRESENT =
   /^(?:current_timestamp|datetime \( 'now' \)|strftime \( '%Y-%m-%dT%H:%M:%fZ' , 'now' \))$/;
 
+/** The present day and time of day, in whose place releases up to 0.3 wrote the present moment. */
+const PRESENT_PART =
+  /^(?:date \( 'now' \)|rtrim \( rtrim \( strftime \( '%H:%M:%f' , 'now' \) , '0' \) , '\.' \))$/;
+
 function defaultMeaning(text: string): string {
   // SQLite takes a default in double quotes as a text.
   const meaning = meaningOf(text.replace(/^"([^']*)"$/, "'$1'")).replace(/^([+-]) (?=[\d.])/, "$1");
-  if (PRESENT.test(meaning)) return "now";
+  if (PRESENT.test(meaning) || PRESENT_PART.test(meaning)) return "now";
   return { false: "0", true: "1" }[meaning] ?? meaning.replace(/^'(-?\d+(?:\.\d+)?)'$/, "$1");
 }
 
@@ -206,7 +213,9 @@ function readClause(reader: Reader, column: string): Clause {
     const expression = reader.parentheses();
     reader.skip("VIRTUAL");
     const stored = reader.skip("STORED");
-    return done("generated", `${meaningOf(expression)}${stored ? " stored" : ""}`);
+    const meaning = (text: string) => `${meaningOf(text)}${stored ? " stored" : ""}`;
+    const quoted = quotedExpression(expression);
+    return { ...done("generated", meaning(expression)), plainMeaning: quoted && meaning(quoted) };
   }
   // Something of a later SQLite: it is kept as it is.
   reader.at++;
@@ -300,6 +309,12 @@ export function changesSize(source: ParsedColumn, target: ParsedColumn): boolean
   return source.size === undefined ? isLimited(target.size) : !isSameSize(source.size, target.size);
 }
 
+function isSameExpression(source: Clause | undefined, target: Clause | undefined): boolean {
+  if (source === undefined || target === undefined) return source === target;
+  return source.meaning === target.meaning || source.meaning === target.plainMeaning ||
+    source.plainMeaning === target.meaning;
+}
+
 /** Whether a column is what a model says, but for what a model cannot say. */
 export function isSameColumn(source: ParsedColumn, target: ParsedColumn, inKey: boolean): boolean {
   const collation = find(target, "collate");
@@ -309,7 +324,7 @@ export function isSameColumn(source: ParsedColumn, target: ParsedColumn, inKey: 
     (inKey ||
       (find(source, "not null") === undefined) === (find(target, "not null") === undefined)) &&
     find(source, "default")?.meaning === find(target, "default")?.meaning &&
-    find(source, "generated")?.meaning === find(target, "generated")?.meaning &&
+    isSameExpression(find(source, "generated"), find(target, "generated")) &&
     (collation === undefined || collation.meaning === find(source, "collate")?.meaning);
 }
 

@@ -1,0 +1,279 @@
+import { containsSum, isFractionFor, isInteger } from "./_integer_sums.ts";
+import {
+  adapted,
+  DECIMAL_FRACTIONS,
+  isDated,
+  kindOf,
+  spelled,
+  typed,
+  widerKind,
+  withoutSortKey,
+} from "./_kinds.ts";
+import type { Dialect, ValueKind } from "./dialect.ts";
+import { DatabaseError } from "./errors.ts";
+import { cast, type Operand } from "./expressions.ts";
+import { type Derived, dialectText, expressionOf, raw, Sql, sql, value, valueFor } from "./sql.ts";
+
+/** Signs and the names of what SQLite has for decimals in their place. */
+export type ArithmeticOperator = "+" | "-" | "*" | "/";
+
+/**
+ * The right side of an arithmetic operator.
+ *
+ * @internal
+ */
+type Term<T> = Operand<NonNullable<T>>;
+
+/**
+ * A whole number, which a decimal can be calculated with.
+ *
+ * @internal
+ */
+type Whole = Sql<number | null> | Sql<bigint | null>;
+
+/**
+ * An exact decimal.
+ *
+ * @internal
+ */
+type Decimal = Sql<string | null>;
+
+const NUMBERS: readonly ValueKind[] = ["integer", "bigint", "real", "numeric"];
+const DECIMAL: Sql = /* @__PURE__ */ new Sql([], "numeric");
+/** PostgreSQL's limit for the scale of a column. */
+const MAX_ROUNDED_DIGITS = 1_000;
+
+/** A plain `value()` of a text stands for a decimal. */
+function asNumber(expression: Sql): Sql {
+  const isText = expression.kind === undefined && kindOf(expression) === "text";
+  return isText ? adapted(DECIMAL, expression) : expression;
+}
+
+function checkKind(kind: ValueKind | undefined, operator: ArithmeticOperator): void {
+  if (kind === undefined || NUMBERS.includes(kind)) return;
+  if (kind === "interval" && (operator === "+" || operator === "-")) return;
+  const advice = isDated(kind) ? ": use dateAdd() or dateSubtract()" : "";
+  throw new DatabaseError("bad_query", `Cannot calculate with values of kind ${kind}${advice}`);
+}
+
+function rightSide(left: Sql, right: unknown): Sql {
+  if (left.kind === "interval") return adapted(left, value(right, "interval"));
+  if (left.kind === "numeric" && right instanceof Sql) return adapted(left, right);
+  if (right instanceof Sql) return asNumber(valueFor(left, right));
+  const isDecimal = typeof right === "string" && isInteger(left) && left.codec === undefined;
+  return valueFor(isDecimal ? DECIMAL : left, right);
+}
+
+function resultKind(left: Sql, right: Sql): ValueKind | undefined {
+  const [first, second] = [kindOf(left), kindOf(right)];
+  if (first === undefined) return second === "numeric" ? second : undefined;
+  return second === undefined ? left.kind : widerKind(first, second);
+}
+
+function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
+  if (right === null || right === undefined) {
+    throw new DatabaseError("bad_query", `Cannot calculate with ${right}`);
+  }
+  const left = asNumber(expressionOf(given));
+  checkKind(left.kind, operator);
+  if (isFractionFor(left, right)) {
+    // As a decimal, which PostgreSQL rounds in the same way as SQLite if it is stored as an integer.
+    const result = sql`(${typed(left)} ${raw(operator)} CAST(${right} AS numeric))`.reads<T>(
+      "real",
+    );
+    DECIMAL_FRACTIONS.add(result);
+    return result;
+  }
+
+  const other = rightSide(left, right);
+  const kind = resultKind(left, other);
+  const truncates = operator === "/" && isInteger(left) && isInteger(other) &&
+    (containsSum(left) || containsSum(other));
+  const spelling = (dialect: Dialect) =>
+    truncates && dialect.name === "postgres"
+      ? ["div(", ", ", ")"] as const
+      : dialect.arithmetic?.(operator, kind) ?? ["(", ` ${operator} `, ")"] as const;
+  const part = (index: 0 | 1 | 2) => dialectText((dialect) => spelling(dialect)[index]).chunks;
+
+  // PostgreSQL gives an untyped parameter the type of the other side.
+  const operands = [typed(left), other.kind === left.kind ? other : typed(other)];
+  const [first, second] = kind === "real" ? operands.map(withoutSortKey) : operands;
+  const result = new Sql<T>(
+    [...part(0), ...first!.chunks, ...part(1), ...second!.chunks, ...part(2)],
+    kind,
+    kind === left.kind ? left.codec : undefined,
+  );
+  const isDouble = (side: Sql) => kindOf(side) === "real" && !DECIMAL_FRACTIONS.has(side);
+  if (kind === "real" && !isDouble(left) && !(right instanceof Sql && isDouble(other))) {
+    DECIMAL_FRACTIONS.add(result);
+  }
+  return result;
+}
+
+/**
+ * `left + right`, of numbers or of intervals; exact for decimals, on every database.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   add,
+ *   caseWhen,
+ *   cast,
+ *   coalesce,
+ *   divide,
+ *   gt,
+ *   integer,
+ *   memory,
+ *   multiply,
+ *   subtract,
+ *   table,
+ *   value,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const items = table("items", { price: integer().notNull(), discount: integer() });
+ * await using db = memory();
+ * await db.createTable(items);
+ * await db.insert(items).values({ price: 200 });
+ *
+ * const { price, discount } = items;
+ * const row = await db.select({
+ *   gross: add(price, divide(multiply(price, 20), 100)),
+ *   due: subtract(price, coalesce(discount, 0)),
+ *   shipping: caseWhen([[gt(price, 100), value(0)]], value(5)),
+ *   label: cast<string>(price, "text"),
+ * }).from(items).first();
+ * assertEquals(row, { gross: 240, due: 200, shipping: 0, label: "200" });
+ * ```
+ */
+export function add<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
+  left: Sql<T> | L,
+  right: NoInfer<Sql<NonNullable<T>>> | R,
+): Derived<T, L | R>;
+/** `left + right` of a decimal and an integer, which is a decimal. */
+export function add<L extends Decimal, R extends Whole | number | bigint>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+/** `left + right` of an integer and a decimal, which is a decimal. */
+export function add<L extends Whole, R extends Decimal | string>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+export function add(left: Sql, right: unknown): Sql {
+  return calculate(left, "+", right);
+}
+
+/**
+ * `left - right`; exact for decimals, on every database.
+ *
+ * @see {@linkcode add} for an example.
+ */
+export function subtract<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
+  left: Sql<T> | L,
+  right: NoInfer<Sql<NonNullable<T>>> | R,
+): Derived<T, L | R>;
+/** `left - right` of a decimal and an integer, which is a decimal. */
+export function subtract<L extends Decimal, R extends Whole | number | bigint>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+/** `left - right` of an integer and a decimal, which is a decimal. */
+export function subtract<L extends Whole, R extends Decimal | string>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+export function subtract(left: Sql, right: unknown): Sql {
+  return calculate(left, "-", right);
+}
+
+/**
+ * `left * right`; exact for decimals, on every database.
+ *
+ * @see {@linkcode add} for an example.
+ */
+export function multiply<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
+  left: Sql<T> | L,
+  right: NoInfer<Sql<NonNullable<T>>> | R,
+): Derived<T, L | R>;
+/** `left * right` of a decimal and an integer, which is a decimal. */
+export function multiply<L extends Decimal, R extends Whole | number | bigint>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+/** `left * right` of an integer and a decimal, which is a decimal. */
+export function multiply<L extends Whole, R extends Decimal | string>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+export function multiply(left: Sql, right: unknown): Sql {
+  return calculate(left, "*", right);
+}
+
+/**
+ * `left / right`: of integers without the remainder; of decimals with as many digits as PostgreSQL gives,
+ * on every database. By zero it is an error on PostgreSQL and NULL on SQLite.
+ *
+ * @see {@linkcode add} for an example.
+ */
+export function divide<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
+  left: Sql<T> | L,
+  right: NoInfer<Sql<NonNullable<T>>> | R,
+): Derived<T, L | R>;
+/** `left / right` of a decimal and an integer, which is a decimal. */
+export function divide<L extends Decimal, R extends Whole | number | bigint>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+/** `left / right` of an integer and a decimal, which is a decimal. */
+export function divide<L extends Whole, R extends Decimal | string>(
+  left: L,
+  right: R,
+): Derived<string, L | R>;
+export function divide(left: Sql, right: unknown): Sql {
+  return calculate(left, "/", right);
+}
+
+/**
+ * Rounds a number half away from zero, to so many digits after the point, and returns the same type.
+ * Negative digits round to tens, hundreds and so on. A double counts as the decimal of its first 15
+ * digits.
+ *
+ * @throws {DatabaseError} With code `bad_query` for another type, or digits beyond ±1,000.
+ *
+ * @example
+ * ```ts
+ * import { memory, multiply, numeric, round, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const items = table("items", { price: numeric(12, 2).notNull() });
+ * await using db = memory();
+ * await db.createTable(items);
+ * await db.insert(items).values({ price: "10.10" });
+ *
+ * const gross = round(multiply(items.price, "1.055"), 2);
+ * assertEquals(await db.select({ gross }).from(items).first(), { gross: "10.66" });
+ * ```
+ */
+export function round<T, E extends Sql<T> = Sql<T>>(
+  expression: Sql<T> | E,
+  digits = 0,
+): Derived<T, E> {
+  if (!Number.isInteger(digits) || Math.abs(digits) > MAX_ROUNDED_DIGITS) {
+    throw new DatabaseError("bad_query", "round() takes a whole number of digits, up to 1,000");
+  }
+  const given = asNumber(expressionOf(expression));
+  const kind = kindOf(given) ?? "real";
+  if (!NUMBERS.includes(kind)) {
+    throw new DatabaseError("bad_query", `Cannot round values of kind ${kind}`);
+  }
+
+  const spellings = {
+    sqlite: ["json_extract(decimal_round(", `, ${digits}), '$')`],
+    postgres: ["round(", `, ${digits})`],
+  };
+  const decimal = kind === "numeric" ? typed(given) : cast(typed(given).reads(kind), "numeric");
+  const rounded = spelled(spellings, [decimal], "numeric");
+  const { chunks } = kind === "numeric" ? rounded : cast(rounded, kind);
+  return new Sql<T>(chunks, kind, given.codec);
+}

@@ -1,0 +1,224 @@
+/**
+ * Rewrites the expressions of a table's definition so that its decimals, which SQLite stores as text,
+ * compare and calculate as PostgreSQL's do. What was right as it stood keeps its text, since any other
+ * would need a migration.
+ *
+ * @module
+ */
+import { DOUBLE_DIGITS } from "../_decimal.ts";
+import { tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
+import type { ColumnDefinition } from "../column.ts";
+import { DatabaseError } from "../errors.ts";
+import { type Term, TermReader } from "./_decimal_terms.ts";
+import { asDouble, asText, compared, rounded } from "./_exact_decimals.ts";
+
+/** A table's columns by their names in lower case. */
+export type Columns = ReadonlyMap<string, ColumnDefinition>;
+
+/** Some SQL, and the index of the token after what it replaces. */
+interface Rewritten {
+  readonly text: string;
+  readonly end: number;
+}
+
+const COMPARISON = /^(?:[<>]=?|==?|<>|!=)$/;
+const ARITHMETIC = /^[-+*/%]$/;
+/** The tokens before and after a whole operand of a comparison. */
+const BEFORE = /^(?:|[(,]|AND|OR|NOT|CASE|WHEN|THEN|ELSE)$/i;
+const AFTER = /^(?:|[),]|AND|OR|WHEN|THEN|ELSE|END|AS|IS)$/i;
+const OWN_CALL = /\b(?:decimal_\w+|cast_value)\(/;
+/** The start of a generated column that quotes the expression which it computes exactly. */
+const QUOTING = /^CASE typeof ?\( ?\((?<quoted>.*?)\) ?\) WHEN 'null' THEN NULL ELSE /is;
+
+/** The expression that an exact generated column was made from. */
+export function quotedExpression(definition: string): string | undefined {
+  return QUOTING.exec(definition)?.groups!.quoted;
+}
+
+function refuse(expression: string): never {
+  throw new DatabaseError(
+    "bad_query",
+    `Cannot calculate with decimals in a schema of SQLite: ${expression.slice(0, 200)}. ` +
+      "It can add, subtract, multiply and round columns with a scale, and round their quotient. " +
+      "For the arithmetic of doubles, write CAST(column AS REAL).",
+  );
+}
+
+/** Whether a double holds a plain term exactly enough to compare it. */
+function fitsDouble({ constant, column }: Term): boolean {
+  if (constant !== undefined) return constant.replace(/\D/g, "").length <= DOUBLE_DIGITS;
+  return (column?.precision ?? Infinity) <= DOUBLE_DIGITS;
+}
+
+class Rewriter {
+  readonly #tokens: readonly string[];
+  readonly #reader: TermReader;
+  #hasNewComparison = false;
+  #hasChanged = false;
+
+  constructor(expression: string, columns: Columns) {
+    // A table's definition can only name its own columns.
+    this.#tokens = tokensOf(expression)
+      .filter((token, at, all) => token !== "." && all[at + 1] !== ".");
+    this.#reader = new TermReader(this.#tokens, columns, (start, end) => this.#range(start, end));
+  }
+
+  /** The expression as a whole, for the column that stores it; `undefined` if it can stay. */
+  rewrite(target: ColumnDefinition | undefined): string | undefined {
+    const { length } = this.#tokens;
+    const root = target && this.#reader.read(0);
+    const fitted = root?.end === length ? this.#fitted(root, target!) : undefined;
+    const text = fitted ?? this.#range(0, length);
+    if (fitted === undefined && !this.#hasChanged) return undefined;
+
+    // Tables that have the plain expression need no migration, since reading rounds their values.
+    const original = this.#text(0, length);
+    const quotes = target !== undefined && !this.#hasNewComparison && !OWN_CALL.test(original);
+    return quotes ? `CASE typeof((${original})) WHEN 'null' THEN NULL ELSE ${text} END` : text;
+  }
+
+  #text(start: number, end: number): string {
+    return writeTokens(this.#tokens.slice(start, end));
+  }
+
+  #is(pattern: RegExp, at: number): boolean {
+    return pattern.test(this.#tokens[at] ?? "");
+  }
+
+  /** A calculation in the form of the column that stores it. */
+  #fitted(term: Term, { kind, precision, scale }: ColumnDefinition): string | undefined {
+    const { exact } = term;
+    if (!term.isCalculated || term.type !== "decimal" || exact === undefined) return undefined;
+    if (kind === "numeric" && scale !== undefined) return asText(rounded(exact, scale), precision);
+    if (kind === "numeric") {
+      return exact.hasOtherScale ? refuse(this.#text(0, term.end)) : asText(exact);
+    }
+    const isWhole = term.hasDecimal && (kind === "integer" || kind === "bigint");
+    return isWhole ? rounded(exact, 0).units : undefined;
+  }
+
+  #range(start: number, end: number): string {
+    const pieces: string[] = [];
+    for (let at = start; at < end;) {
+      const rewritten = this.#comparison(at) ?? this.#calculation(at) ?? this.#leftOver(at);
+      const { text, end: next } = rewritten ?? { text: this.#tokens[at]!, end: at + 1 };
+      if (rewritten !== undefined && text !== this.#text(at, next)) this.#hasChanged = true;
+      pieces.push(text);
+      at = next;
+    }
+    return writeTokens(pieces);
+  }
+
+  /** Rewrites `a < b`, `a BETWEEN b AND c` or `a IN (b, c)`. */
+  #comparison(start: number): Rewritten | undefined {
+    const left = this.#is(BEFORE, start - 1) ? this.#reader.read(start) : undefined;
+    if (left === undefined) return undefined;
+    const isNegated = this.#is(/^NOT$/i, left.end);
+    const at = left.end + Number(isNegated);
+    const word = this.#tokens[at]?.toUpperCase() ?? "";
+    const isList = word === "IN" && this.#tokens[at + 1] === "(";
+    if (!isList && word !== "BETWEEN" && !COMPARISON.test(word)) return undefined;
+
+    const rights: [start: number, term: Term][] = [];
+    let next = at + Number(isList);
+    do {
+      const right = this.#reader.read(next + 1);
+      if (right === undefined) return undefined;
+      rights.push([next + 1, right]);
+      next = right.end;
+    } while (isList ? this.#tokens[next] === "," : word === "BETWEEN" && rights.length < 2);
+    if (!this.#is(isList ? /^\)$/ : AFTER, next)) return undefined;
+
+    const end = next + Number(isList);
+    const terms = [left, ...rights.map(([, term]) => term)];
+    if (!terms.some(({ hasDecimal }) => hasDecimal)) return undefined;
+    if (terms.some(({ type }) => type === "real")) return undefined;
+    // The keys of eq() and the like compare what needs no arithmetic.
+    const isKeyed = this.#is(/^decimal_key$/, start);
+    if (isKeyed && !terms.some(({ isCalculated }) => isCalculated)) return undefined;
+
+    const conditions = rights.map(([from, right], index) => {
+      const operator = isList ? "=" : word === "BETWEEN" ? [">=", "<="][index]! : word;
+      return this.#condition([start, left], operator, [from, right]);
+    });
+    if (conditions[0] === this.#text(start, end)) return { text: conditions[0], end };
+    this.#hasNewComparison = true;
+    return {
+      text: `(${isNegated ? "NOT " : ""}(${conditions.join(isList ? " OR " : " AND ")}))`,
+      end,
+    };
+  }
+
+  #condition(
+    [start, left]: [number, Term],
+    operator: string,
+    [from, right]: [number, Term],
+  ): string {
+    const texts = [this.#text(start, left.end), this.#text(from, right.end)];
+    const terms = [left, right];
+    const join = (wrap: (text: string) => string) => texts.map(wrap).join(` ${operator} `);
+    if (terms.some(({ isCalculated }) => isCalculated)) {
+      return left.exact && right.exact
+        ? compared(left.exact, operator, right.exact)
+        : refuse(join(String));
+    }
+
+    // A minus sign sorts before the digits, and a column of integers makes the other a number.
+    const asksSign = left.column && right.constant === "0" && ["<", ">="].includes(operator);
+    const hasInteger = terms.every(({ column }) => column) &&
+      terms.some(({ type }) => type === "integer");
+    if (asksSign || hasInteger) return join(String);
+    if (terms.every(fitsDouble)) return join((text) => `CAST(${text} AS REAL)`);
+
+    const sides = [this.#range(start, left.end), this.#range(from, right.end)];
+    return sides.map((text, at) => `decimal_key(${terms[at]!.constant ?? `CAST(${text} AS TEXT)`})`)
+      .join(` ${operator} `);
+  }
+
+  /** Rewrites arithmetic: SQLite's operators give a double, and our functions a text. */
+  #calculation(start: number): Rewritten | undefined {
+    const isOwn = this.#is(/^(?:unistr|json_extract)$/, start);
+    const stands = this.#is(BEFORE, start - 1) || this.#is(COMPARISON, start - 1);
+    const term = isOwn ? this.#reader.atom(start) : stands ? this.#reader.read(start) : undefined;
+    if (term === undefined || !term.hasDecimal || !term.isCalculated) return undefined;
+
+    const { exact, end } = term;
+    const text = this.#text(start, end);
+    if (isOwn) return { text: exact && !exact.hasOtherScale ? asText(exact) : refuse(text), end };
+    if (OWN_CALL.test(text) || this.#is(/^(?:%|\|\|)$/, end)) return undefined;
+    // PostgreSQL calculates with doubles too, once one is among the operands.
+    if (term.type === "real") return { text, end };
+    return { text: exact ? asDouble(exact) : refuse(text), end };
+  }
+
+  /** Handles a decimal beside an operator whose other side is not understood. */
+  #leftOver(at: number): Rewritten | undefined {
+    if (this.#reader.columnAt(at)?.kind !== "numeric") return undefined;
+    const name = this.#tokens[at]!;
+    if (this.#is(ARITHMETIC, at - 1) || this.#is(ARITHMETIC, at + 1)) {
+      refuse(`${unquote(name)} in ${this.#text(0, this.#tokens.length)}`);
+    }
+
+    const isCompared = (side: 1 | -1) =>
+      this.#is(COMPARISON, at + side) && this.#reader.columnAt(at + 2 * side)?.kind !== "real" &&
+      !this.#is(/^'/, at + 2 * side);
+    if (!isCompared(1) && !isCompared(-1) && !this.#is(/^BETWEEN$/i, at + 1)) return undefined;
+    this.#hasNewComparison = true;
+    return { text: `CAST(${name} AS REAL)`, end: at + 1 };
+  }
+}
+
+/**
+ * Makes the decimals of a check, or of the expression whose value `target` stores, exact.
+ *
+ * @throws {DatabaseError} With code `bad_query` for arithmetic that SQLite cannot do exactly.
+ */
+export function withExactDecimals(
+  expression: string,
+  columns: Columns,
+  target?: ColumnDefinition,
+): string {
+  // The definition comes from `introspect`, and is exact already.
+  if (quotedExpression(expression) !== undefined) return expression;
+  return new Rewriter(expression, columns).rewrite(target) ?? expression;
+}
