@@ -1,4 +1,5 @@
 /** Keys: the forms in which SQLite compares and sorts the values that it stores as text. */
+import { withPlainList } from "./_kinds.ts";
 import type { Dialect, ValueKind, Wrapping } from "./dialect.ts";
 import { dialectText, Sql, SqlSource } from "./sql.ts";
 
@@ -22,7 +23,7 @@ export function isKeyed(kind: ValueKind | undefined): kind is ValueKind {
 export function keyed(expression: Sql, kind: ValueKind | undefined, key: Key): Sql {
   if (!isKeyed(kind)) return expression;
   const part = (index: 0 | 1) => dialectText((to) => key(to, kind)?.[index] ?? "").chunks;
-  return new Sql([...part(0), ...expression.chunks, ...part(1)]);
+  return new Sql([...part(0), ...withPlainList(expression).chunks, ...part(1)]);
 }
 
 /**

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { MOMENTS } from "./_times.ts";
+import { isDated, MOMENTS } from "./_times.ts";
 import type { ValueKind } from "./dialect.ts";
 import {
   type DialectText,
@@ -60,10 +60,11 @@ export function kindOf(expression: Sql): ValueKind | undefined {
   return expression.kind ?? (hasKind ? inferKind(content) : undefined);
 }
 
-/** Tells PostgreSQL the type of a parameter, where nothing beside it would. */
-export function typed(expression: Sql): Sql {
+/** Tells PostgreSQL the type of a parameter, where nothing beside it would. A text may stand for an enum. */
+export function typed(expression: Sql, includesText = false): Sql {
   const { kind, chunks, codec } = expression;
-  if (kind === undefined || kind === "text" || !isParameter(expression)) return expression;
+  if (kind === undefined || (kind === "text" && !includesText)) return expression;
+  if (!isParameter(expression)) return expression;
   // The placeholder of an untyped parameter has its cast.
   if (untypedParameter(expression) !== undefined) return expression;
 
@@ -79,12 +80,21 @@ export function adapted(target: Sql, expression: Sql): Sql {
   return valueFor(target, parameter === undefined ? expression : parameter.value);
 }
 
-/** The starts of `min()` and `max()`, whose decimals and intervals follow their sort key on SQLite. */
+/** The starts of `min()` and `max()`, whose decimals, intervals and lists follow their sort key on SQLite. */
 export const EXTREMES: WeakSet<object> = new WeakSet();
+
+/** Removes the sort key from `min()` or `max()` of lists. SQLite's own functions read lists. */
+export function withPlainList(expression: Sql): Sql {
+  const { kind, chunks } = expression;
+  const hasKey = kind?.endsWith("[]") && chunks.some((chunk) => EXTREMES.has(chunk as object));
+  return hasKey ? onSqlite("without_key(", expression, ")") : expression;
+}
 
 /** Removes the sort key that a value may have from `min()` or `max()`, here or in a subquery. */
 export function withoutSortKey(expression: Sql): Sql {
-  if (expression.kind !== "numeric" && expression.kind !== "interval") return expression;
+  if (expression.kind !== "numeric" && expression.kind !== "interval") {
+    return withPlainList(expression);
+  }
   const mayHaveKey = (chunk: SqlChunk) =>
     typeof chunk === "object" &&
     (EXTREMES.has(chunk) ||
@@ -100,11 +110,6 @@ export const DECIMAL_FRACTIONS: WeakSet<Sql> = new WeakSet();
 const isInteger = (kind: ValueKind | undefined) => kind === "integer" || kind === "bigint";
 const isNumber = (kind: ValueKind | undefined) =>
   isInteger(kind) || kind === "real" || kind === "numeric";
-
-/** Whether values of a kind are days or moments. */
-export function isDated(kind: ValueKind | undefined): kind is ValueKind {
-  return kind === "date" || MOMENTS.includes(kind!);
-}
 
 /** The kinds that SQLite stores as the text that PostgreSQL prints. */
 const PRINTED: readonly ValueKind[] = [

@@ -10,6 +10,11 @@ export const MOMENTS: readonly ValueKind[] = [
   "instant",
 ];
 
+/** Whether values of a kind are days or moments. */
+export function isDated(kind: ValueKind | undefined): kind is ValueKind {
+  return kind === "date" || MOMENTS.includes(kind!);
+}
+
 /** Dates before Christ, past the year 9999 and without end: PostgreSQL has them, and text does not sort them. */
 const FAR = /^(?:-?infinity|\d{4,7}-\d\d-\d\d(?:[T ].*)?(?: BC)?)$/;
 

@@ -2,13 +2,13 @@ import { containsSum, isFractionFor, isInteger } from "./_integer_sums.ts";
 import {
   adapted,
   DECIMAL_FRACTIONS,
-  isDated,
   kindOf,
   spelled,
   typed,
   widerKind,
   withoutSortKey,
 } from "./_kinds.ts";
+import { isDated } from "./_times.ts";
 import type { Dialect, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { cast, type Operand } from "./expressions.ts";

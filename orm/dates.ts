@@ -1,8 +1,9 @@
 import { checkOptions, oneOf } from "../_internal/options.ts";
 import { findTimeZone } from "../_internal/time_zone.ts";
 import { check } from "./_encode.ts";
-import { adapted, isDated, spelled, typed, withNow } from "./_kinds.ts";
+import { adapted, spelled, typed, withNow } from "./_kinds.ts";
 import { BAD_QUERY } from "./_options.ts";
+import { isDated } from "./_times.ts";
 import { subtract } from "./arithmetic.ts";
 import type { ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";

@@ -141,21 +141,30 @@ function operand(left: Sql, right: unknown, key: Key = EQUALITY_KEY): Sql {
   const { kind } = left;
   if (!isKeyed(kind)) {
     const given = valueFor(left, right);
+    if (right instanceof SqlSource && given.kind !== kind) {
+      const row = comparedWith(left, raw("v").reads(given.kind!));
+      return eachRow(
+        right,
+        (dialect) => dialect.name === "sqlite" ? row.prepare(dialect).text : undefined,
+      );
+    }
     if (!(right instanceof Sql)) return given;
     return comparedWith(left, hasMilliseconds(kind) ? withNow(given, "compared") : enclosed(given));
   }
   if (!(right instanceof SqlSource)) return keyed(valueFor(left, right), kind, key);
-  // Each row of the query has to be brought into the form that compares; its column gets a name here.
-  const wrapping = (dialect: Dialect) => key(dialect, kind);
+  return eachRow(right, (dialect) => key(dialect, kind)?.join("v"));
+}
+
+/** A query of one column, with each row in the form that compares. `form` calls the column `v`. */
+function eachRow(query: SqlSource, form: (dialect: Dialect) => string | undefined): Sql {
   return new Sql([
     text((dialect) => {
-      const around = wrapping(dialect);
-      if (around === undefined) return "(";
-      const empty = "SELECT NULL AS v WHERE 1 = 0";
-      return `(SELECT ${around[0]}v${around[1]} FROM (${empty} UNION ALL SELECT * FROM (`;
+      const field = form(dialect);
+      if (field === undefined) return "(";
+      return `(SELECT ${field} FROM (SELECT NULL AS v WHERE 1 = 0 UNION ALL SELECT * FROM (`;
     }),
-    ...right.toSql().chunks,
-    text((dialect) => wrapping(dialect) === undefined ? ")" : ")))"),
+    ...query.toSql().chunks,
+    text((dialect) => form(dialect) === undefined ? ")" : ")))"),
   ]);
 }
 
@@ -382,7 +391,7 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
   if (!Array.isArray(right)) return compare(left, ` ${operator} `, right);
   if (right.length === 0) return new Sql([empty], "boolean");
   if (
-    right.length > MAX_SEPARATE && left.kind !== "dynamic" &&
+    right.length > MAX_SEPARATE && left.kind !== "dynamic" && !left.kind?.endsWith("[]") &&
     !right.some((item) => item === null || item instanceof Sql || isFractionFor(left, item))
   ) {
     const list = {
@@ -1013,7 +1022,7 @@ export function lead<T>(
  */
 export function firstValue<T>(expression: Sql<T>): Sql<T> {
   return new Sql<T>(
-    ["first_value(", ...typed(expression).chunks, ")"],
+    ["first_value(", ...typed(expression, true).chunks, ")"],
     expression.kind,
     expression.codec,
   );
@@ -1025,7 +1034,7 @@ export function firstValue<T>(expression: Sql<T>): Sql<T> {
  */
 export function lastValue<T>(expression: Sql<T>): Sql<T> {
   return new Sql<T>(
-    ["last_value(", ...typed(expression).chunks, ")"],
+    ["last_value(", ...typed(expression, true).chunks, ")"],
     expression.kind,
     expression.codec,
   );
@@ -1038,7 +1047,7 @@ export function lastValue<T>(expression: Sql<T>): Sql<T> {
 export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
   const tail = `, ${whole(number, 1)})`;
   return new Sql<T | null>(
-    ["nth_value(", ...typed(expression).chunks, tail],
+    ["nth_value(", ...typed(expression, true).chunks, tail],
     expression.kind,
     expression.codec,
   );
@@ -1056,7 +1065,7 @@ function shifted<T>(
     : [expression, valueFor(expression, otherwise)];
   return oneOf(
     given,
-    ([first, ...rest]) => sql`${raw(name)}(${join([first!, distance, ...rest])})`,
+    ([first, ...rest]) => sql`${raw(name)}(${join([typed(first!, true), distance, ...rest])})`,
   );
 }
 
@@ -1179,7 +1188,7 @@ export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null>
 export function jsonContains(column: Sql, part: unknown): Sql<boolean> {
   const piece = (index: 0 | 1 | 2) => text((dialect) => dialect.json.contains[index]);
   const right = value(part, "json").chunks;
-  return new Sql([piece(0), ...column.chunks, piece(1), ...right, piece(2)], "boolean");
+  return new Sql([piece(0), ...typed(column).chunks, piece(1), ...right, piece(2)], "boolean");
 }
 
 /** Compares two lists: by PostgreSQL's operator, or on SQLite by the elements of their JSON. */
@@ -1228,7 +1237,7 @@ export function arrayContains<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
-  return compareLists(comparable(array), "@>", operand(array, elements));
+  return compareLists(leftSide(array, EQUALITY_KEY), "@>", operand(array, elements));
 }
 /**
  * Whether an array has no elements other than these (`<@`).
@@ -1239,7 +1248,7 @@ export function arrayContained<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
-  return compareLists(operand(expressionOf(array), elements), "@>", comparable(array));
+  return compareLists(operand(expressionOf(array), elements), "@>", leftSide(array, EQUALITY_KEY));
 }
 /**
  * Whether an array has one of these elements (`&&`).
@@ -1250,5 +1259,5 @@ export function arrayOverlaps<T extends unknown[] | null>(
   array: Sql<T>,
   elements: NoInfer<Operand<T>>,
 ): Sql<boolean> {
-  return compareLists(comparable(array), "&&", operand(array, elements));
+  return compareLists(leftSide(array, EQUALITY_KEY), "&&", operand(array, elements));
 }

@@ -2,9 +2,11 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
-import type { Executor } from "./_executor.ts";
+import { combinedRows, distinctRows, hasSeveralSpellings } from "./_equal_rows.ts";
+import { DETACHED, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { isKeyed } from "./_keys.ts";
+import { withPlainList } from "./_kinds.ts";
 import {
   layOut,
   layOutJoin,
@@ -558,7 +560,10 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** The statement, as a piece of another. */
   override toSql(): Sql {
-    return this.#toSql(true);
+    const selection = this.#select();
+    const { expressions } = selection;
+    const kind = expressions.length === 1 ? expressions[0]!.kind : undefined;
+    return new Sql(this.#toSql(true, selection).chunks, kind);
   }
 
   /** Fields are matched by name if both sides have the same names, and otherwise by position. */
@@ -636,10 +641,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return outer.#toSql(true, selection, compared);
   }
 
+  /** Whether SQLite has to compare whole rows by their keys. A view must do without our functions. */
+  #comparesKeys({ expressions }: Selection): boolean {
+    const { distinct, compounds, orderBy } = this.#state;
+    if (!distinct && compounds.every(({ operator }) => operator === "UNION ALL")) return false;
+    if (this.#executor === DETACHED || this.#executor.dialect.name !== "sqlite") return false;
+
+    const sorted = orderBy.map((order) => order instanceof Order ? order.expression : order);
+    return expressions.some(hasSeveralSpellings) &&
+      sorted.every((one) => expressions.includes(one));
+  }
+
   #toSql(named: boolean, selection: Selection = this.#select(), compared = false): Sql {
     const state = this.#state;
     if (state.distinctOn.length > 0) return this.#firstOfEach(selection, compared);
-    const compound = state.compounds.length > 0;
+    const comparesKeys = !compared && this.#comparesKeys(selection);
+    const compound = state.compounds.length > 0 || comparesKeys;
     // PostgreSQL sees two expressions where one and the same value has two numbers.
     const grouped = state.groupBy.length > 0 || (state.distinct && state.orderBy.length > 0);
     const share = grouped ? sharing() : same;
@@ -651,7 +668,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     const list = named || compound
       ? join(
         expressions.map((expression, index) =>
-          sql`${expression} AS ${identifier(selection.names[index]!)}`
+          sql`${withPlainList(expression)} AS ${identifier(selection.names[index]!)}`
         ),
       )
       : state.distinct
@@ -687,7 +704,13 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       body.push(sql`GROUP BY ${share(join(state.groupBy.map((one) => comparable(one))))}`);
     }
     if (state.having !== undefined) body.push(sql`HAVING ${share(state.having)}`);
+    if (comparesKeys && state.distinct) body = [distinctRows(join(body, " "), selection)];
     for (const [index, { operator, query }] of state.compounds.entries()) {
+      if (comparesKeys && operator !== "UNION ALL") {
+        const other = aligned(query, selection.names, false);
+        body = [combinedRows(join(body, " "), operator, other, selection)];
+        continue;
+      }
       // INTERSECT binds closer than the others in PostgreSQL, and as close as they in SQLite.
       if (operator === "INTERSECT" && index > 0) {
         body = [sql`SELECT * FROM (${join(body, " ")}) AS ${identifier("compound")}`];

@@ -1,5 +1,6 @@
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION, MISSING_IN_TAG } from "./_missing_members.ts";
+import { isDated } from "./_times.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -365,7 +366,8 @@ export function identifier(...names: string[]): Sql {
  */
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
-    return new Sql<T>(["(", ...content.toSql().chunks, ")"], kind);
+    const query = content.toSql();
+    return new Sql<T>(["(", ...query.chunks, ")"], kindOfQuery(query.kind, kind));
   }
   if (content instanceof Sql) {
     const open = content.chunks.length === 1 ? content.chunks[0] : undefined;
@@ -381,6 +383,15 @@ export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql
   const hasKind = typeof content === "boolean" || content instanceof Date;
   const read = kind ?? (hasKind ? inferKind(content) : undefined);
   return new Sql([{ type: "parameter", value: content, kind }], read);
+}
+
+/** The kind of a query as a value. Its own counts where SQLite's stored form depends on it. */
+function kindOfQuery(
+  own: ValueKind | undefined,
+  given: ValueKind | undefined,
+): ValueKind | undefined {
+  if (given === undefined) return own === "numeric" || own === "interval" ? own : undefined;
+  return isDated(own) && isDated(given) ? own : given;
 }
 
 /** A value as it is stored. */

@@ -10,7 +10,7 @@ import { tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Term, TermReader } from "./_decimal_terms.ts";
-import { asDouble, asText, compared, rounded } from "./_exact_decimals.ts";
+import { asDouble, asText, compared, limited, rounded } from "./_exact_decimals.ts";
 
 /** A table's columns by their names in lower case. */
 export type Columns = ReadonlyMap<string, ColumnDefinition>;
@@ -26,7 +26,7 @@ const ARITHMETIC = /^[-+*/%]$/;
 /** The tokens before and after a whole operand of a comparison. */
 const BEFORE = /^(?:|[(,]|AND|OR|NOT|CASE|WHEN|THEN|ELSE)$/i;
 const AFTER = /^(?:|[),]|AND|OR|WHEN|THEN|ELSE|END|AS|IS)$/i;
-const OWN_CALL = /\b(?:decimal_\w+|cast_value)\(/;
+const OWN_CALL = /\b(?:decimal_(?!key)\w+|cast_value)\(/;
 /** The start of a generated column that quotes the expression which it computes exactly. */
 const QUOTING = /^CASE typeof ?\( ?\((?<quoted>.*?)\) ?\) WHEN 'null' THEN NULL ELSE /is;
 
@@ -68,8 +68,10 @@ class Rewriter {
     const { length } = this.#tokens;
     const root = target && this.#reader.read(0);
     const fitted = root?.end === length ? this.#fitted(root, target!) : undefined;
-    const text = fitted ?? this.#range(0, length);
-    if (fitted === undefined && !this.#hasChanged) return undefined;
+    let text = fitted ?? this.#range(0, length);
+    if (fitted === undefined && target?.precision !== undefined && this.#mayExceed(target)) {
+      text = limited(text, target.precision, target.scale ?? 0);
+    } else if (fitted === undefined && !this.#hasChanged) return undefined;
 
     // Tables that have the plain expression need no migration, since reading rounds their values.
     const original = this.#text(0, length);
@@ -83,6 +85,19 @@ class Rewriter {
 
   #is(pattern: RegExp, at: number): boolean {
     return pattern.test(this.#tokens[at] ?? "");
+  }
+
+  /** Whether a column or a constant among the tokens may have more digits than `target` holds. */
+  #mayExceed({ precision = Infinity, scale = 0 }: ColumnDefinition): boolean {
+    return this.#tokens.some((token, at) => {
+      const column = this.#reader.columnAt(at);
+      const digits = column === undefined
+        ? /^'?-?(\d+)(?:\.\d+)?'?$/.exec(token)?.[1]!.length ?? 0
+        : (column.precision ?? Infinity) - (column.scale ?? 0);
+      const isNumber = column === undefined ||
+        /^(?:numeric|integer|bigint|real|json)$/.test(column.kind);
+      return isNumber && digits > precision - scale;
+    });
   }
 
   /** A calculation in the form of the column that stores it. */
@@ -100,7 +115,7 @@ class Rewriter {
   #range(start: number, end: number): string {
     const pieces: string[] = [];
     for (let at = start; at < end;) {
-      const rewritten = this.#comparison(at) ?? this.#calculation(at) ?? this.#leftOver(at);
+      const rewritten = this.#comparison(at, end) ?? this.#calculation(at) ?? this.#leftOver(at);
       const { text, end: next } = rewritten ?? { text: this.#tokens[at]!, end: at + 1 };
       if (rewritten !== undefined && text !== this.#text(at, next)) this.#hasChanged = true;
       pieces.push(text);
@@ -110,9 +125,9 @@ class Rewriter {
   }
 
   /** Rewrites `a < b`, `a BETWEEN b AND c` or `a IN (b, c)`. */
-  #comparison(start: number): Rewritten | undefined {
+  #comparison(start: number, limit: number): Rewritten | undefined {
     const left = this.#is(BEFORE, start - 1) ? this.#reader.read(start) : undefined;
-    if (left === undefined) return undefined;
+    if (left === undefined || left.end >= limit) return undefined;
     const isNegated = this.#is(/^NOT$/i, left.end);
     const at = left.end + Number(isNegated);
     const word = this.#tokens[at]?.toUpperCase() ?? "";
@@ -170,7 +185,10 @@ class Rewriter {
     if (asksSign || hasInteger) return join(String);
     if (terms.every(fitsDouble)) return join((text) => `CAST(${text} AS REAL)`);
 
-    const sides = [this.#range(start, left.end), this.#range(from, right.end)];
+    // A CASE has conditions of its own.
+    const sides = [[start, left.end], [from, right.end]].map(([first, end]) =>
+      end! - first! === 1 ? this.#tokens[first!] : this.#range(first!, end!)
+    );
     return sides.map((text, at) => `decimal_key(${terms[at]!.constant ?? `CAST(${text} AS TEXT)`})`)
       .join(` ${operator} `);
   }

@@ -1,7 +1,10 @@
 /** Prepares a model's checks, defaults and generated columns for SQLite's CREATE TABLE. */
-import { inFormOf, isDated, NOW } from "../_kinds.ts";
+import { inFormOf, NOW } from "../_kinds.ts";
+import { tokensOf } from "../_sql_tokens.ts";
+import { isDated } from "../_times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";
 import type { Dialect } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
 import { inline } from "../migrations/schema_sql.ts";
 import { raw, Sql } from "../sql.ts";
 import { TABLE, type TableBase } from "../table.ts";
@@ -14,6 +17,14 @@ function asStored(definition: ColumnDefinition): ColumnDefinition {
   return kind === "numeric" && affinityOf(databaseType) !== "text" ? { kind: "real" } : definition;
 }
 
+function withoutQuery(expression: string): string {
+  if (!tokensOf(expression).some((token) => /^SELECT$/i.test(token))) return expression;
+  throw new DatabaseError(
+    "bad_query",
+    "Cannot use a query, arrayContains(), arrayContained() or arrayOverlaps() in a schema of SQLite",
+  );
+}
+
 /** The same table, with expressions that give PostgreSQL's results. */
 export function withExactDefinitions(dialect: Dialect, table: TableBase): TableBase {
   const info = table[TABLE];
@@ -24,7 +35,7 @@ export function withExactDefinitions(dialect: Dialect, table: TableBase): TableB
     ]),
   );
   const rewrite = (expression: Sql, target?: ColumnDefinition): Sql => {
-    const schemaText = (text: string) => withExactDecimals(text, stored, target);
+    const schemaText = (text: string) => withExactDecimals(withoutQuery(text), stored, target);
     return raw(inline({ ...dialect, schemaText }, expression));
   };
 
@@ -46,6 +57,10 @@ export function withExactDefinitions(dialect: Dialect, table: TableBase): TableB
   });
   const checks = Object.entries(info.options.checks ?? {})
     .map(([name, condition]) => [name, rewrite(condition)]);
+
+  for (const { where } of info.options.indexes ?? []) {
+    if (where !== undefined) withoutQuery(inline(dialect, where));
+  }
 
   const options = { ...info.options, checks: Object.fromEntries(checks) };
   return { [TABLE]: { ...info, columns: new Map(columns), options } };

@@ -103,6 +103,12 @@ export function asText({ units, scale }: Exact, precision = DOUBLE_DIGITS): stri
   return guarded(units, text, Math.min(precision, DOUBLE_DIGITS));
 }
 
+/** A decimal as it is, unless it has too many digits for a column. */
+export function limited(text: string, precision: number, scale: number): string {
+  const isLong = `round(abs(CAST(${text} AS REAL)), ${scale}) >= 1e${precision - scale}`;
+  return `CASE WHEN ${isLong} THEN ${FAILURE} ELSE ${text} END`;
+}
+
 /** The condition that compares two values. */
 export function compared(left: Exact, operator: string, right: Exact): string {
   return aligned([left, right], (units) => units.join(` ${operator} `))?.units ??

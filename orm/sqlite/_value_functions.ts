@@ -109,5 +109,9 @@ export const VALUE_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
   json_as_text: lenient((part) => jsonText(String(part))),
   json_sort_key: lenient((value) => jsonSortKey(parseTagged(String(value)))),
   list_key: lenient((list, kind) => JSON.stringify(elementKeys(String(list), String(kind)))),
+  list_order: lenient((list, kind) => {
+    const text = withoutKey(String(list));
+    return listSortKey(text, String(kind)) + SEPARATOR + text;
+  }),
   list_sort_key: lenient((list, kind) => listSortKey(String(list), String(kind))),
 };

@@ -195,7 +195,11 @@ export const sqliteDialect: Dialect = {
     if (kind === "interval" && name !== "avg") {
       return name === "sum" ? ["interval_sum(", ")"] : [`${name}(interval_order(`, "))"];
     }
-    if (kind === "interval" || kind?.endsWith("[]")) {
+    const element = kind && elementOf(kind);
+    if (element !== undefined && (name === "min" || name === "max")) {
+      return [`${name}(list_order(`, `, '${element}'))`];
+    }
+    if (kind === "interval" || element !== undefined) {
       throw new DatabaseError("bad_query", `Cannot use ${name}() of ${kind} on SQLite`);
     }
     if (kind !== "numeric") return [`${name}(`, ")"];
@@ -269,7 +273,9 @@ export const sqliteDialect: Dialect = {
         return value instanceof Uint8Array ? value : unreadable(kind, value);
       default: {
         const element = elementOf(kind);
-        if (element !== undefined) return readList(element, value);
+        if (element !== undefined) {
+          return readList(element, typeof value === "string" ? withoutKey(value) : value);
+        }
         // Text, and what is kept as text.
         return value instanceof Uint8Array ? unreadable(kind, value) : String(value);
       }
