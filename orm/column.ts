@@ -362,7 +362,7 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
  * An exact decimal, read as text: with every digit that was stored, or, where precision and scale are
  * said, rounded to so many digits after the point (half away from zero) and refused with code
  * `bad_value` if it has more than `precision` in all. Comparisons, orders, groups and aggregates go by
- * the value on every database; SQLite's unique constraints, `distinct()` and set operations go by the
+ * the value on every database; SQLite's unique constraints go by the
  * digits, and there `1.0` is not `1.00`.
  *
  * @throws {DatabaseError} With code `bad_query` unless `1 <= precision <= 1000` and
