@@ -14,7 +14,8 @@ import { inflated } from "./_inflate.ts";
 import { isMounted } from "./_mount.ts";
 import { LIST, PATH_RULES } from "./_options.ts";
 import { MATCHER } from "./_compiled_matcher.ts";
-import { methodLabel, requestIds } from "./_request_labels.ts";
+import { spanNameOf } from "./_http_spans.ts";
+import { requestIds } from "./_request_labels.ts";
 import { Signer } from "./_signer.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
 import type { Context, Middleware, RouteHandler } from "./context.ts";
@@ -84,7 +85,7 @@ const MAX_INFLATED_BYTES = 104_857_600;
 function nameServerSpan(c: Context): void {
   // Under `request()` there is no server, and the active span is the caller's.
   const span = "completed" in c.info && !isMounted(c) ? activeSpan() : undefined;
-  span?.updateName(`${methodLabel(c.method)} ${c.pattern}`);
+  span?.updateName(spanNameOf(c.method, c.pattern));
   span?.setAttributes({ "http.route": c.pattern });
 }
 
@@ -107,6 +108,14 @@ function featuresOf(
  * a method that a path has no route for with 405 and `Allow`, a path that is not valid
  * percent-encoding with 400. What a handler throws becomes its status if it is an
  * {@linkcode HttpError}, else a 500 whose trace goes to the log only.
+ *
+ * Paths are normalized before routing: dot segments are resolved, and `//private/x` becomes
+ * `/private/x`. `/a` and `/a/` differ, unless the option `trailingSlash` says otherwise.
+ *
+ * Middleware also runs around 404 responses. The variables that it provides are typed in the result
+ * of `use()`, and in a route that lists it; that holds for your own `Middleware<{ user: User }>`
+ * too. `some()` and `except()` may skip a middleware, so they add no types. Types do not follow the
+ * pattern in `use("/admin/*", login)`, so prefer a group.
  *
  * @example Usage
  * ```ts
@@ -147,7 +156,24 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     if (options.cookieKeys !== undefined) this.#signer = new Signer("App", options.cookieKeys);
   }
 
-  /** Adds middleware around the routes that are registered from now on; see {@linkcode RouteGroup}. */
+  /**
+   * Adds middleware around the routes that are registered from now on; see {@linkcode RouteGroup}.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App();
+   * app.use("/api/*", (c, next) => {
+   *   c.header("x-version", "2");
+   *   return next();
+   * });
+   * app.get("/api/users", (c) => c.json([]));
+   *
+   * assertEquals((await app.request("/api/users")).headers.get("x-version"), "2");
+   * ```
+   */
   override use<List extends Middleware<Variables>[]>(
     this: UnlessGeneric<Variables>,
     ...middleware: List | Middleware<Variables>[]
@@ -235,17 +261,55 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     return super.routes;
   }
 
-  /** Sets the handler for requests that match no route. */
+  /**
+   * Sets the handler for requests that match no route.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().notFound((c) => c.json({ missing: c.path }, 404));
+   * assertEquals(await (await app.request("/a")).json(), { missing: "/a" });
+   * ```
+   */
   override notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
     return super.notFound(handler);
   }
 
-  /** Sets the handler for errors that nothing below handled. */
+  /**
+   * Sets the handler for errors that nothing below handled.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().onError((error, c) => c.json({ error: String(error) }, 500));
+   * app.get("/", () => {
+   *   throw new Error("Disk full");
+   * });
+   *
+   * assertEquals(await (await app.request("/")).json(), { error: "Error: Disk full" });
+   * ```
+   */
   override onError(handler: ErrorHandler<Variables>): this {
     return super.onError(handler);
   }
 
-  /** Makes a request without a server; see {@linkcode CoreApp.request}. */
+  /**
+   * Makes a request without a server; see {@linkcode CoreApp.request}.
+   *
+   * @example
+   * ```ts
+   * import { App } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().post("/echo", async (c) => c.text(await c.req.text()));
+   * const response = await app.request("/echo", { method: "POST", body: "Hello" });
+   * assertEquals(await response.text(), "Hello");
+   * ```
+   */
   override request(...args: Parameters<CoreApp["request"]>): Promise<Response> {
     return super.request(...args);
   }

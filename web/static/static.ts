@@ -120,6 +120,11 @@ export interface StaticHandler {
  * name are 404, and malformed percent escapes 400. The look-up is not atomic: somebody who can
  * write into the folder and wins a race between the check and the opening can still get out.
  *
+ * Ranges and conditional requests work as in nginx. Files with a content hash in their name, such
+ * as `app.3f2a9c1b.js`, may be cached for a year, and all others get `no-cache`, unless
+ * `cacheControl` says otherwise. `groundwork files serve --data FOLDER` serves a folder without a
+ * program.
+ *
  * @example
  * ```ts
  * import { staticFiles } from "@groundwork/std/web";
@@ -168,10 +173,13 @@ export function staticFiles(options: StaticFilesOptions): StaticHandler {
 /** Whether a browser asks for a page, rather than a page for a part of it. */
 function isNavigation({ method, headers }: Request, path: string): boolean {
   if (method !== "GET" && method !== "HEAD") return false;
-  if (path.slice(path.lastIndexOf("/")).includes(".")) return false;
   const destination = headers.get("sec-fetch-dest");
   if (destination !== null) return /^(?:document|i?frame)$/.test(destination);
-  return /text\/html|\*\/\*/i.test(headers.get("accept") ?? "*/*");
+
+  const accept = headers.get("accept") ?? "*/*";
+  if (/text\/html/i.test(accept)) return true;
+  // A client that takes anything is most likely after a file if the name has an extension.
+  return accept.includes("*/*") && !path.slice(path.lastIndexOf("/")).includes(".");
 }
 
 /** A folder whose files are looked up by the paths of requests. */
