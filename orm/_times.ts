@@ -10,6 +10,11 @@ export const MOMENTS: readonly ValueKind[] = [
   "instant",
 ];
 
+/** Whether values of a kind are days or moments. */
+export function isDated(kind: ValueKind | undefined): kind is ValueKind {
+  return kind === "date" || MOMENTS.includes(kind!);
+}
+
 /** Dates before Christ, past the year 9999 and without end: PostgreSQL has them, and text does not sort them. */
 const FAR = /^(?:-?infinity|\d{4,7}-\d\d-\d\d(?:[T ].*)?(?: BC)?)$/;
 
@@ -110,6 +115,19 @@ export function readInstant(content: unknown): string | undefined {
 /** The day of a moment at midnight in UTC, which is how other programs store days. */
 export function readDay(content: unknown): string | undefined {
   return /^(.*)T00:00:00\.000Z$/.exec(readMoment(content)?.toISOString() ?? "")?.[1];
+}
+
+/** The form of `now()`, which releases up to 0.3 stored as it is in columns of days and times. */
+const STAMP = /^(?<day>\d{4}-\d\d-\d\d)T(?<time>\d\d:\d\d:\d\d\.\d{3})Z$/;
+
+/** The value of a column of days in SQLite. */
+export function readStoredDay(content: unknown): string | undefined {
+  return readDay(STAMP.exec(String(content))?.groups!.day ?? content);
+}
+
+/** The time of day of a stamp of `now()`; `undefined` for anything else. */
+export function readTime(content: unknown): string | undefined {
+  return writeTime(STAMP.exec(String(content))?.groups!.time ?? "");
 }
 
 /**

@@ -1,5 +1,6 @@
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
+import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { readColumnArguments } from "./_column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./_missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
@@ -64,6 +65,8 @@ export interface ColumnDefinition {
   readonly databaseType?: string;
   /** The conversion to a type of the program's. */
   readonly codec?: Codec;
+  /** The validator of a JSON value, for `insertSchema()` and `updateSchema()`. */
+  readonly validator?: StandardSchema;
 }
 
 /**
@@ -164,6 +167,29 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   }
 
   /**
+   * Gives a `json()` column a synchronous [Standard Schema](https://standardschema.dev), such as one
+   * of zod, and the type of its output. `insertSchema()` and `updateSchema()` run it; inserts and
+   * selects do not.
+   *
+   * @throws {DatabaseError} With code `bad_query` unless it is called on `json()`, before `array()`
+   * and `mapped()`.
+   */
+  validatedBy<U>(
+    validator: StandardSchema<unknown, U>,
+  ): ColumnBuilder<U | (null extends T ? null : never), M> {
+    if (typeof validator?.["~standard"]?.validate !== "function") {
+      throw new DatabaseError("bad_query", "validatedBy() takes a Standard Schema");
+    }
+    if (this.definition.kind !== "json" || this.definition.codec !== undefined) {
+      throw new DatabaseError(
+        "bad_query",
+        "validatedBy() is called on json(), before array() and mapped()",
+      );
+    }
+    return this.#with({ validator });
+  }
+
+  /**
    * Gives the column a database type instead of its kind's default: `citext`, `varchar(40)
    * COLLATE "de_DE"`, or a user-defined type. On PostgreSQL, an {@linkcode enumeration} becomes a native
    * enum of that name, and an integer key of type `serial` uses a sequence. The text is inserted into
@@ -257,12 +283,15 @@ const STORED = new WeakMap<TableName, Map<string, StoredColumn>>();
 function storedColumn(
   table: TableName,
   name: string,
-  { kind, primaryKey }: ColumnDefinition,
+  { kind, primaryKey, scale, generated, default: preset }: ColumnDefinition,
 ): StoredColumn | undefined {
   // SQLite lets nothing but integers into such a key.
   if (primaryKey && (kind === "integer" || kind === "bigint")) return undefined;
   const columns = STORED.get(table) ?? new Map<string, StoredColumn>();
-  if (!columns.has(name)) STORED.set(table, columns.set(name, { table, name, kind }));
+  if (!columns.has(name)) {
+    const isComputed = generated !== undefined || preset instanceof Sql;
+    STORED.set(table, columns.set(name, { table, name, kind, scale, isComputed }));
+  }
   return columns.get(name);
 }
 
@@ -333,7 +362,7 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
  * An exact decimal, read as text: with every digit that was stored, or, where precision and scale are
  * said, rounded to so many digits after the point (half away from zero) and refused with code
  * `bad_value` if it has more than `precision` in all. Comparisons, orders, groups and aggregates go by
- * the value on every database; SQLite's unique constraints, `distinct()` and set operations go by the
+ * the value on every database; SQLite's unique constraints go by the
  * digits, and there `1.0` is not `1.00`.
  *
  * @throws {DatabaseError} With code `bad_query` unless `1 <= precision <= 1000` and
@@ -538,7 +567,8 @@ export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null
 }
 
 /**
- * Anything that JSON can hold, of the type that the program says. It is not checked.
+ * Anything that JSON can hold, of the type that the program says. Nothing checks that type unless
+ * the column has a validator: see {@linkcode ColumnBuilder.validatedBy}.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  */

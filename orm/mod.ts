@@ -22,6 +22,7 @@
  *
  * @module
  */
+export * from "./arithmetic.ts";
 export {
   Change,
   type ChangeResult,
@@ -32,6 +33,7 @@ export {
 } from "./change.ts";
 export * from "./column.ts";
 export * from "./database.ts";
+export * from "./dates.ts";
 export { Delete } from "./delete.ts";
 export type {
   ArrayKind,
@@ -128,6 +130,7 @@ export * from "./view.ts";
 
 // The types that the signatures above refer to.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "../_internal/standard_schema.ts";
 export type { Log, LogEntry as BaseLogEntry } from "../_internal/log.ts";
 export type {
   AuthenticationMethod,
