@@ -1,11 +1,11 @@
 /** What every client does before a call is sent: stubs, default options and interceptors. */
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions } from "../_internal/options.ts";
+import { copyArguments, withInstances } from "./_copy_arguments.ts";
 import { CALL_RULES } from "./_options.ts";
 import { outerCall } from "./_outer_call.ts";
 import { createStub } from "./_stub.ts";
 import type { CodecMessage, RpcCodec } from "./codec.ts";
-import { copyArguments, withInstances } from "./core/copy_arguments.ts";
 import type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";

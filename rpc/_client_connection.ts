@@ -16,13 +16,13 @@ import {
 } from "./_call_frame.ts";
 import { type CallOptions, type MethodName, methodName } from "./_caller.ts";
 import { Frame, FrameChannel, type FrameHandler, type RpcStream } from "./_channel.ts";
+import { copyArguments } from "./_copy_arguments.ts";
 import type { Deadline, Deadlines } from "./_deadlines.ts";
 import { callOnResult } from "./_outer_call.ts";
 import { readError, type StreamHost, StreamReceiver, StreamSender } from "./_streams.ts";
 import { createStub, HANDLE } from "./_stub.ts";
 import { startCallSpan, traceFields } from "./_trace.ts";
 import { readValue, type RpcCodec, writeValue } from "./codec.ts";
-import { copyArguments } from "./core/copy_arguments.ts";
 import { writeMessagePack } from "./message_pack.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";

@@ -7,7 +7,6 @@
  */
 import { FIELD } from "./_call_frame.ts";
 import type { RpcStream } from "./_channel.ts";
-import { takeCredentials } from "./http/credentials.ts";
 
 const OPEN = "open";
 const ID_BYTES = 36;
@@ -40,13 +39,11 @@ export async function openFetchStream(
   init: () => Promise<RequestInit>,
   abandoned: AbortSignal,
 ): Promise<RpcStream> {
-  const authorization = takeCredentials(url);
   const closing = new AbortController();
   const signal = AbortSignal.any([closing.signal, abandoned]);
   const post = async (value: string, status: number, body: BodyInit | null) => {
     const given = await init();
     const headers = new Headers(given.headers);
-    if (authorization && !headers.has("authorization")) headers.set("authorization", authorization);
     headers.set(FIELD, value);
     headers.set("content-type", "application/octet-stream");
     // A redirect to a login page would otherwise look like a success. workerd lacks "error".

@@ -1,7 +1,11 @@
 import { checkOptions } from "../_internal/options.ts";
-import { checkSchema, type StandardSchema } from "../_internal/standard_schema.ts";
-import { refusalOf } from "./core/issues.ts";
-import { RpcError } from "./rpc_error.ts";
+import {
+  checkSchema,
+  describePath,
+  type SchemaIssue,
+  type StandardSchema,
+} from "../_internal/standard_schema.ts";
+import { RpcError, type RpcIssue } from "./rpc_error.ts";
 
 /** A function of a service. */
 // deno-lint-ignore no-explicit-any -- arguments and results are the service's own affair
@@ -27,6 +31,11 @@ export interface Offer {
   readonly schemas: NonNullable<RegisterOptions["schemas"]>;
 }
 
+/** The most issues that a refusal lists: a long array can have one for each item. */
+const MAX_ISSUES = 100;
+/** The most issues that its message names. */
+const MAX_NAMED_ISSUES = 10;
+const MAX_TEXT_LENGTH = 1_000;
 const RULES = { methods: "strings", schemas: "object" } as const;
 
 /** The options that were given to the constructors of `RpcTarget`s. */
@@ -79,6 +88,42 @@ async function parseEach(schemas: readonly StandardSchema[], args: unknown[]): P
     parsed.push(await parse(schema, args[at], at));
   }
   return parsed;
+}
+
+/** The issues of the errors of {@linkcode refusalOf}. */
+const listed = new WeakMap<object, RpcIssue[]>();
+
+function listOf(issues: readonly SchemaIssue[], argument: number | undefined): RpcIssue[] {
+  return [...issues].slice(0, MAX_ISSUES).map(({ path, message }) => ({
+    ...argument !== undefined && { argument },
+    path: describePath(path).slice(0, MAX_TEXT_LENGTH),
+    message: String(message).slice(0, MAX_TEXT_LENGTH),
+  }));
+}
+
+/** Makes the error of a Standard Schema of the argument at an index, or else of the list of all arguments. */
+function refusalOf(issues: readonly SchemaIssue[], argument?: number): Error {
+  const name = argument === undefined ? "arguments" : `argument ${argument + 1}`;
+  const texts = [...issues].slice(0, MAX_NAMED_ISSUES)
+    .map(({ path, message }) => `${describePath(path) || name}: ${message}`);
+
+  const error = new Error(texts.join("; "));
+  listed.set(error, listOf(issues, argument));
+  return error;
+}
+
+/** Lists the issues of whatever a schema threw: those of a library's `parse()`, or else its message. */
+export function issuesOf(thrown: unknown): RpcIssue[] {
+  const known = listed.get(thrown as object);
+  if (known !== undefined) return known;
+
+  const { issues, message = "invalid" } = Object(thrown);
+  const isList = Array.isArray(issues) && issues.length > 0 && issues.every(isSchemaIssue);
+  return listOf(isList ? issues : [{ message }], undefined);
+}
+
+function isSchemaIssue(issue: Partial<SchemaIssue> | undefined): boolean {
+  return typeof issue?.message === "string" && Array.isArray(issue.path ?? []);
 }
 
 const cache = new WeakMap<object, ReadonlyMap<string, Method>>();

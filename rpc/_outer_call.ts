@@ -1,7 +1,7 @@
+import { sleep } from "../_internal/time.ts";
+import { copyArguments } from "./_copy_arguments.ts";
 import { createStub } from "./_stub.ts";
-import { eitherSignal } from "./_wait.ts";
 import type { RpcCodec } from "./codec.ts";
-import { copyArguments } from "./core/copy_arguments.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
 
@@ -41,4 +41,30 @@ export function callOnResult(
     signal.addEventListener("abort", () => call.cancel(signal.reason));
     return await call;
   }, codecs);
+}
+
+/** A signal that aborts with the controller, or with the caller's signal if there is one. */
+export function eitherSignal(
+  controller: AbortController,
+  signal: AbortSignal | undefined,
+): AbortSignal {
+  return signal === undefined ? controller.signal : AbortSignal.any([controller.signal, signal]);
+}
+
+/** Waits for a connection no longer than the call that needs it may take. */
+export async function connectedWithin<T>(
+  connecting: Promise<T>,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<T> {
+  const done = new AbortController();
+  const late = sleep(timeoutMs, { signal: eitherSignal(done, signal) }).then(() => {
+    signal.throwIfAborted();
+    throw new RpcError("timeout", "The call timed out while connecting", { notStarted: true });
+  });
+  try {
+    return await Promise.race([connecting, late]);
+  } finally {
+    done.abort();
+  }
 }

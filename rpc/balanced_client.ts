@@ -9,19 +9,18 @@ import {
   partOptions,
 } from "./_balance_options.ts";
 import { isStream } from "./_call_frame.ts";
+import { copyArguments } from "./_copy_arguments.ts";
 import { methodErrors } from "./_errors.ts";
 import { Latencies } from "./_latencies.ts";
-import { outerCall } from "./_outer_call.ts";
+import { connectedWithin, eitherSignal, outerCall } from "./_outer_call.ts";
 import { CLIENT_RULES } from "./_dial.ts";
 import { CALL_RULES, FEATURE, NON_NEGATIVE, POSITIVE } from "./_options.ts";
 import { Resolution } from "./_resolution.ts";
 import { StreamReceiver } from "./_streams.ts";
 import { createStub } from "./_stub.ts";
-import { connectedWithin, eitherSignal } from "./_wait.ts";
 import { type BalancePolicy, type Candidate, powerOfTwo } from "./balance.ts";
 import { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 import { type CallOptions, RpcClient, type RpcClientOptions } from "./client.ts";
-import { copyArguments } from "./core/copy_arguments.ts";
 import type { Endpoint, Resolver } from "./endpoint.ts";
 import { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";
 import type { Remote } from "./remote.ts";

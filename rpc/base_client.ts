@@ -3,13 +3,11 @@ import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { Caller, type CallOptions, type MethodName } from "./_caller.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { ClientConnection } from "./_client_connection.ts";
-import { copyArguments } from "./core/copy_arguments.ts";
+import { copyArguments } from "./_copy_arguments.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { KeepAlive } from "./_keep_alive.ts";
-import { outerCall } from "./_outer_call.ts";
-import { connectedWithin } from "./_wait.ts";
+import { connectedWithin, outerCall } from "./_outer_call.ts";
 import { DEFAULT_CODECS, type RpcCodec, withVersions } from "./codec.ts";
-import { withoutSecrets } from "./http/credentials.ts";
 import type { RpcClientInterceptor } from "./interceptors.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";
@@ -69,7 +67,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     open: (signal: AbortSignal) => Promise<RpcStream>,
     options: BaseRpcClientOptions,
   ) {
-    this.#address = withoutSecrets(address);
+    this.#address = address;
     this.#open = open;
     this.#options = options;
     this.#caller = new Caller(options, (name, args, given) => this.#send(name, args, given));

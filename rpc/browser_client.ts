@@ -3,6 +3,7 @@ import type { RpcStream } from "./_channel.ts";
 import { openFetchStream } from "./_fetch_stream.ts";
 import { BASE_CLIENT_RULES } from "./_options.ts";
 import { BaseRpcClient, type BaseRpcClientOptions } from "./base_client.ts";
+import { takeCredentials } from "./http/credentials.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";
 
@@ -49,16 +50,18 @@ export class BrowserRpcClient extends BaseRpcClient {
         'Cannot set the headers or credentials of a WebSocket: use transport: "fetch"',
       );
     }
-    const init = async (): Promise<RequestInit> => ({
-      headers: typeof headers === "function" ? await headers() : headers ?? {},
-      credentials: credentials ?? "same-origin",
-    });
+    const init = async (authorization: string | undefined): Promise<RequestInit> => {
+      const all = new Headers(typeof headers === "function" ? await headers() : headers);
+      if (authorization && !all.has("authorization")) all.set("authorization", authorization);
+      return { headers: all, credentials: credentials ?? "same-origin" };
+    };
     const open = async (signal: AbortSignal) => {
       const target = httpUrlOf(typeof url === "function" ? await url() : url);
       signal.throwIfAborted();
-      return await (transport === "fetch"
-        ? openFetchStream(target, init, signal)
-        : openWebSocket(target, signal));
+      if (transport !== "fetch") return await openWebSocket(target, signal);
+
+      const authorization = takeCredentials(target);
+      return await openFetchStream(target, () => init(authorization), signal);
     };
     // Errors do not name the URL, which may hold a token.
     return await new BrowserRpcClient("the server", open, options).start();

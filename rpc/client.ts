@@ -4,6 +4,7 @@ import type { RpcStream } from "./_channel.ts";
 import type { CallOptions } from "./_caller.ts";
 import { checkDialOptions, CLIENT_RULES, type DialOptions, openStream } from "./_dial.ts";
 import { BaseRpcClient, type BaseRpcClientOptions, type RpcClientStats } from "./base_client.ts";
+import { withoutSecrets } from "./http/credentials.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import type { RpcServer } from "./server.ts";
@@ -41,7 +42,7 @@ type Open = (options: RpcClientOptions, signal: AbortSignal) => Promise<RpcStrea
  */
 export class RpcClient extends BaseRpcClient {
   private constructor(address: string, open: Open, options: RpcClientOptions) {
-    super(address, (signal) => open(options, signal), options);
+    super(withoutSecrets(address), (signal) => open(options, signal), options);
   }
 
   /**

@@ -10,7 +10,7 @@ export { readText } from "./_read_text.ts";
 export { Resolution } from "./_resolution.ts";
 export { createStub } from "./_stub.ts";
 export { callAttributes, startCallSpan, traceFields } from "./_trace.ts";
-export { eitherSignal } from "./_wait.ts";
+export { eitherSignal } from "./_outer_call.ts";
 export { type BalancePolicy, type Candidate, roundRobin } from "./balance.ts";
 export { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 export { inCall, type RpcContext } from "./context.ts";
@@ -19,6 +19,6 @@ export { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection
 export { RpcError } from "./rpc_error.ts";
 export type { RpcServerStats } from "./server.ts";
 export { checkCodecOptions, copyResult, type EncodeOptions } from "./shared_buffer.ts";
-export type { Received, Sent } from "./_copied_types.ts";
+export type { Received, Sent } from "./_types.ts";
 export type { MethodStats } from "./_latencies.ts";
 export type { PickContext } from "./balance.ts";

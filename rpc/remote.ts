@@ -1,4 +1,4 @@
-import type { Received, Sent } from "./_copied_types.ts";
+import type { Received, Sent } from "./_types.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import type { RpcTarget } from "./rpc_target.ts";
 

@@ -18,7 +18,7 @@ import { ServerConnection } from "./_server_connection.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { KeepAlive } from "./_keep_alive.ts";
 import { Refusal } from "./_call_frame.ts";
-import type { Fitting, MethodSchemas } from "./core/schema_types.ts";
+import type { Fitting, MethodSchemas } from "./_types.ts";
 import {
   CLOSE_RULES,
   POLICY,

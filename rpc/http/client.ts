@@ -5,7 +5,7 @@ import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { FIELD, isStream } from "../_call_frame.ts";
 import { Caller, type CallOptions, type MethodName } from "../_caller.ts";
-import { copyArguments } from "../core/copy_arguments.ts";
+import { copyArguments } from "../_copy_arguments.ts";
 import { restoreError } from "../_errors.ts";
 import { CODECS, FUNCTIONS, POSITIVE } from "../_options.ts";
 import { outerCall } from "../_outer_call.ts";

@@ -1,7 +1,7 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { deadline } from "../../_internal/time.ts";
 import type { RegisterOptions } from "../_methods.ts";
-import type { Fitting, MethodSchemas } from "../core/schema_types.ts";
+import type { Fitting, MethodSchemas } from "../_types.ts";
 import { CLOSE_RULES, type RpcServerOptions, type RpcServerStats } from "../core/server_options.ts";
 import { ServiceHost } from "../core/service_host.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";

@@ -2,12 +2,12 @@
  * Copies the arguments of a call that is encoded later: after an interceptor, a promise, a new connection or a retry. The caller
  * may change its values as soon as the call has returned.
  */
-import { defineMember, isPlainObject, setMember } from "../../_internal/records.ts";
-import { MAX_DEPTH } from "../_byte_reader.ts";
-import { isStream } from "../_call_frame.ts";
-import { isOpaque } from "../_instances.ts";
-import { HANDLE } from "../_stub.ts";
-import type { RpcCodec } from "../codec.ts";
+import { defineMember, isPlainObject, setMember } from "../_internal/records.ts";
+import { MAX_DEPTH } from "./_byte_reader.ts";
+import { isStream } from "./_call_frame.ts";
+import { isOpaque } from "./_instances.ts";
+import { HANDLE } from "./_stub.ts";
+import type { RpcCodec } from "./codec.ts";
 
 /** The instance behind each stand-in. */
 const originals = new WeakMap<object, object>();
