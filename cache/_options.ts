@@ -16,7 +16,10 @@ export function valueErrors(ValueError: new (message: string) => Error): OptionP
 }
 
 /** The policy of the in-process caches. */
-export const CACHE_POLICY: OptionPolicy = valueErrors(RangeError);
+export const CACHE_POLICY: OptionPolicy = {
+  .../* @__PURE__ */ valueErrors(RangeError),
+  advice: { clock: "Write now: () => clock.monotonic()." },
+};
 
 /** The options of `set()` and `getOrLoad()`; one object may be given to both. */
 export const ENTRY_RULES: OptionRules<LoadOptions> = {

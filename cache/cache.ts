@@ -128,6 +128,19 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
   /**
    * Returns the fresh value or loads it. Callers that ask for one key at the same time share one
    * load; a load that fails is not stored.
+   *
+   * The option `signal` ends one caller's wait. A failed background reload keeps the old value, and
+   * counts in `stats().loadErrors`.
+   *
+   * A stalled load does not block its key. The next call replaces a background reload that has
+   * outlasted `staleWhileRevalidateMs` plus `refreshAheadMs` (a minute at most) and twice the
+   * slowest load so far. It replaces any load a minute after a caller gave up on it.
+   *
+   * Cloudflare Workers drop a request's work when it ends. If a shared load is lost that way, the
+   * next caller repeats it after a second. Pass `{ waitUntil: (work) => c.waitUntil(work) }` to
+   * reload in the background; otherwise callers wait for the reload. The global scope has no timers
+   * or clock, so `sweepIntervalMs` has no effect there, and TTLs start when a request first uses
+   * the cache.
    */
   getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions): Promise<V>;
   /** Drops what has expired and returns how many entries that were. Reads and writes do it too, a bit at a time. */

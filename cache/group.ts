@@ -205,6 +205,16 @@ export class Group {
    * @returns The bytes. They are shared: don't change them.
    * @throws {PeerError} With code `limit` if the key is longer than {@linkcode MAX_KEY_BYTES}.
    * With code `load`, see `repeatFailedLoads`. Anything else is what the loader threw.
+   *
+   * @example
+   * ```ts
+   * import { Group } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const load = (key: string) => Promise.resolve(new TextEncoder().encode(key));
+   * const group = new Group({ name: "echo", maxBytes: 1_000, load });
+   * assertEquals(new TextDecoder().decode(await group.get("a")), "a");
+   * ```
    */
   async get(key: string, signal?: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
     checkKey(key);
@@ -258,6 +268,20 @@ export class Group {
    * stored.
    *
    * @throws {AggregateError} If peers could not be told; each copy then ends with its time.
+   *
+   * @example
+   * ```ts
+   * import { Group } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * let loads = 0;
+   * const load = () => Promise.resolve(Uint8Array.of(++loads));
+   * const group = new Group({ name: "count", maxBytes: 1_000, load });
+   *
+   * await group.get("a");
+   * await group.remove("a");
+   * assertEquals(await group.get("a"), Uint8Array.of(2));
+   * ```
    */
   async remove(key: string): Promise<void> {
     const directory = this.#peers;

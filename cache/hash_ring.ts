@@ -80,7 +80,17 @@ export class HashRing {
     this.#place();
   }
 
-  /** Returns the node that owns the key, `undefined` where there are no nodes. */
+  /**
+   * Returns the node that owns the key, `undefined` where there are no nodes.
+   *
+   * @example
+   * ```ts
+   * import { HashRing } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new HashRing(["only"]).get("user:7"), "only");
+   * ```
+   */
   get(key: string): string | undefined {
     const points = this.#points;
     if (points.length === 0) return undefined;

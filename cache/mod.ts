@@ -1,13 +1,13 @@
 /**
  * Caches: in the process, between processes, and as a server.
  *
- * - {@linkcode LruCache}, {@linkcode SieveCache}, {@linkcode S3FifoCache}, {@linkcode TinyLfuCache},
- *   {@linkcode FifoCache} and {@linkcode LfuCache} hold values in memory, bounded by entries or
- *   bytes, and share one interface, {@linkcode Cache}.
- * - {@linkcode Group} and {@linkcode PeerPool} spread one cache over many processes, after groupcache;
- *   {@linkcode HashRing} is the consistent hashing beneath.
+ * Begin with these:
+ *
+ * - {@linkcode LruCache} holds values in memory, bounded by entries or bytes.
+ * - {@linkcode CacheOptions} lists its bounds, TTLs and callbacks.
+ * - {@linkcode Cache} has the methods that it shares with the five other eviction policies.
  * - {@linkcode TieredCache} puts a cache in front of a shared store.
- * - {@linkcode Singleflight} makes concurrent callers share one call.
+ * - {@linkcode Group} spreads one cache over many processes, after groupcache.
  *
  * The Redis server and client are modules of their own. Left out: saving a cache to disk, and finding peers.
  *

@@ -274,7 +274,21 @@ export class PeerPool implements PeerDirectory {
   /**
    * Replaces the list of peers while the pool runs; what is known of a peer that stays is kept.
    *
-   * @throws {TypeError} If a base URL is none.
+   * @throws {TypeError} If an entry is not a base URL.
+   *
+   * @example
+   * ```ts
+   * import { Group, PeerPool } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const load = (key: string) => Promise.resolve(new TextEncoder().encode(key));
+   * const group = new Group({ name: "echo", maxBytes: 1_000, load });
+   * const pool = new PeerPool({ self: "http://127.0.0.1:8001", secret: "shared by all peers" });
+   * pool.register(group);
+   * pool.setPeers(["http://127.0.0.1:8001"]); // this process alone
+   *
+   * assertEquals(new TextDecoder().decode(await group.get("a")), "a");
+   * ```
    */
   setPeers(urls: Iterable<string>): void {
     const wanted = new Set([this.#self, ...[...urls].map(baseUrl)]);
@@ -287,7 +301,23 @@ export class PeerPool implements PeerDirectory {
     this.#ring = new HashRing(wanted, this.#ringOptions);
   }
 
-  /** Makes a group answer peers and ask them. */
+  /**
+   * Makes a group answer peers and ask them.
+   *
+   * @example
+   * ```ts
+   * import { Group, PeerPool } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const load = (key: string) => Promise.resolve(new TextEncoder().encode(key));
+   * const group = new Group({ name: "echo", maxBytes: 1_000, load });
+   * const pool = new PeerPool({ self: "http://127.0.0.1:8001", secret: "shared by all peers" });
+   * pool.register(group);
+   * pool.setPeers(["http://127.0.0.1:8001"]); // this process alone
+   *
+   * assertEquals(new TextDecoder().decode(await group.get("a")), "a");
+   * ```
+   */
   register(group: Group): void {
     this.#groups.set(group.name, group);
     group.connect(this);

@@ -50,6 +50,17 @@ export class Singleflight<K, V> {
    * @param load The function to call if no call is in progress.
    * @param signal Ends this caller's wait: the promise rejects with the signal's reason.
    * @returns The call's result; rejects with its error.
+   *
+   * @example
+   * ```ts
+   * import { Singleflight } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * let calls = 0;
+   * const flights = new Singleflight<string, number>();
+   * const call = () => flights.run("a", () => Promise.resolve(++calls));
+   * assertEquals(await Promise.all([call(), call()]), [1, 1]);
+   * ```
    */
   run(key: K, load: (flight: Flight) => V | Promise<V>, signal?: AbortSignal): Promise<V> {
     return this.#flights.run(key, load, signal);

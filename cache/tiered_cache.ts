@@ -72,6 +72,16 @@ function storeOf<K, V>(
  * A load never undoes a later `set()` or `delete()` of a cache on the same Redis or `kv` database. With any
  * other store, it can still undo another process's `delete()`, or a write just as the load ends.
  *
+ * The `ttlMs` of `set()` and `getOrLoad()` is the value's lifetime in the store. `redisStore()`
+ * keeps JSON, so other processes get a `Date` as a string unless you pass a `reviver`. A `kv`
+ * database preserves dates, and supports TTLs if it was created with `ttl: true`; a second cache on
+ * it without a prefix shares the first one's values, and causes a warning. A store of your own
+ * needs `get`, `set` and `delete`, and its `get` returns `undefined` or `null` for a missing key.
+ *
+ * A slow load never undoes a later `set()` or `delete()` in Redis or `kv`. If Redis refuses `EVAL`
+ * or the keys `groundwork-lease:*`, you get a warning. Then, as with a store of your own or a
+ * writer of version 0.3.0, a load can undo another process's `delete()`.
+ *
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
@@ -119,7 +129,20 @@ export class TieredCache<K, V> {
     return "TieredCache";
   }
 
-  /** Returns the value from the first tier that has it, or `undefined`. */
+  /**
+   * Returns the value from the first tier that has it, or `undefined`.
+   *
+   * @example
+   * ```ts
+   * import { LruCache, TieredCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const store = new Map<string, number>();
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * store.set("a", 1);
+   * assertEquals(await cache.get("a"), 1);
+   * ```
+   */
   async get(key: K): Promise<V | undefined> {
     this.#deadlines.enforce(key);
     const copy = this.#local.get(key);
@@ -136,6 +159,17 @@ export class TieredCache<K, V> {
   /**
    * Returns the value from the first tier that has it, or loads it into both. `ttlMs` is its lifetime
    * in the store, which no local copy outlives.
+   *
+   * @example
+   * ```ts
+   * import { LruCache, TieredCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const store = new Map<string, number>();
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * assertEquals(await cache.getOrLoad("a", () => 1), 1);
+   * assertEquals(store.get("a"), 1);
+   * ```
    */
   getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = {}): Promise<V> {
     const { ttlMs, ...local } = checkOptions("getOrLoad()", options, RULES);
@@ -156,13 +190,40 @@ export class TieredCache<K, V> {
     return this.#local.getOrLoad(key, load, local);
   }
 
-  /** Writes a value to the store and drops the local copy. */
+  /**
+   * Writes a value to the store and drops the local copy.
+   *
+   * @example
+   * ```ts
+   * import { LruCache, TieredCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const store = new Map<string, number>();
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * await cache.set("a", 1);
+   * assertEquals(store.get("a"), 1);
+   * ```
+   */
   set(key: K, value: V, options: Pick<SetOptions, "ttlMs"> = {}): Promise<void> {
     const { ttlMs } = checkOptions("set()", options, RULES);
     return this.#write(key, () => this.#put(key, value, ttlMs));
   }
 
-  /** Removes a value from both tiers. */
+  /**
+   * Removes a value from both tiers.
+   *
+   * @example
+   * ```ts
+   * import { LruCache, TieredCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const store = new Map<string, number>();
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * await cache.set("a", 1);
+   * await cache.delete("a");
+   * assertEquals(store.size, 0);
+   * ```
+   */
   delete(key: K): Promise<void> {
     return this.#write(key, () => this.#store.delete(key));
   }

@@ -60,6 +60,8 @@ const CLOSING = { slope: "/", corner: "'" };
  * graph.addCommit({ id: "a", parents: [] });
  * assertEquals(graph.drawRow().text, "* ");
  * ```
+ *
+ * @internal
  */
 export class HistoryGraph {
   readonly #colors: readonly string[];

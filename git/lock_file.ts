@@ -32,6 +32,8 @@ import { GitError } from "./errors.ts";
  * assertEquals(await Deno.readTextFile(`${folder}/HEAD`), "ref: refs/heads/main\n");
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @internal
  */
 export class LockFile {
   /** The file that is locked. */

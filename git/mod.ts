@@ -1,16 +1,15 @@
 /**
  * Git: objects, packs, refs, index, diff, merge and a host, in Git's formats and protocols.
  *
- * - {@linkcode Git} has the verbs of the command line as methods, with text for names and paths.
- * - {@linkcode Repository} opens or makes a repository on disk, {@linkcode cloneRepository} copies one,
- *   {@linkcode MemoryRepository} is one without files.
- * - {@linkcode status}, {@linkcode stage}, {@linkcode commit}, {@linkcode checkout}, {@linkcode merge},
- *   {@linkcode fetchRemote} and {@linkcode pushBranches} do what people do with a worktree.
- * - {@linkcode log}, {@linkcode revList}, {@linkcode diffTrees}, {@linkcode formatPatch},
- *   {@linkcode mergeCommits}, {@linkcode blame} and others work on any {@linkcode ObjectStore}.
- * - Formats can be read and written alone: packs, indexes, commit-graphs, patches, archives.
+ * Begin with these:
  *
- * Elsewhere names, paths and messages are bytes: a {@linkcode ByteString} has one byte in each code unit;
+ * - {@linkcode Git} has the everyday commands as methods, with text for names and paths.
+ * - {@linkcode StatusEntry} describes a changed file.
+ * - {@linkcode GitError} is what its methods reject with.
+ * - {@linkcode Repository} is a repository on disk, for the functions below `Git`.
+ * - {@linkcode MemoryRepository} is one without files.
+ *
+ * Below `Git`, names, paths and messages are bytes: a {@linkcode ByteString} has one byte in each code unit;
  * {@linkcode decodeText} and {@linkcode encodeText} turn it into text and back. Everything that can go
  * wrong throws {@linkcode GitError} with a stable `code`, hostile data included.
  *

@@ -363,6 +363,8 @@ export function textAutomaton(source: string, options: PosixRegexOptions): Autom
  * // No expression can make it slow.
  * assertEquals(new PosixRegex("(a*)*b", { extended: true }).test("a".repeat(100_000)), false);
  * ```
+ *
+ * @internal
  */
 export class PosixRegex {
   readonly #automaton: Automaton;

@@ -31,9 +31,29 @@ import { EncodingError } from "./errors.ts";
 export interface Codec<T> {
   /** What error messages call it. */
   readonly name: string;
-  /** The bytes of a value, which the caller may keep. Throws {@linkcode EncodingError}. */
+  /**
+   * Writes a value as bytes, which the caller may keep. Throws {@linkcode EncodingError}.
+   *
+   * @example
+   * ```ts
+   * import { codecs } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(codecs.json.decode(codecs.json.encode({ a: 1 })), { a: 1 });
+   * ```
+   */
   encode(value: T): Uint8Array;
-  /** The value of bytes, which it doesn't change. Throws {@linkcode EncodingError}. */
+  /**
+   * Reads a value from bytes, without changing them. Throws {@linkcode EncodingError}.
+   *
+   * @example
+   * ```ts
+   * import { codecs } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(codecs.json.decode(codecs.json.encode({ a: 1 })), { a: 1 });
+   * ```
+   */
   decode(bytes: Uint8Array): T;
 }
 

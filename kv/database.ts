@@ -281,6 +281,20 @@ function lockExisting(
  * Needs `--allow-read` and `--allow-write` for its directory. A write that fails is undone, and the next
  * one tries anew; after a failed sync it is read-only. Damage found in a file throws `CorruptionError`.
  *
+ * Asynchronous methods yield to the event loop every 8 ms, so a server keeps responding during a
+ * long scan. The `Sync` methods do not yield.
+ *
+ * The folder's lock ends with the process. It works between Deno and Node.js, between workers, and
+ * between containers that share a volume. On Linux, Node.js needs the `flock` program for that, and
+ * Node.js 20 does not lock out LevelDB itself. The commands of `groundwork kv` that only read also
+ * work while a program has the database open.
+ *
+ * Reads get many times slower if the indexes, about 1/30 of the data's size, do not fit in
+ * `memoryBytes`. Under many small writes, a second core builds and merges the tables, unless you
+ * set `memoryBytes` or `compaction: "thread"`; with `"worker"`, it always does. That needs an
+ * unbundled library that the program may read. Until a worker has started, the main thread does its
+ * work.
+ *
  * @example
  * ```ts
  * import { Database } from "@groundwork/std/kv";
@@ -322,6 +336,17 @@ export class Database implements AsyncDisposable {
    * A crash may have torn the end of the newest log. That end is cut, and {@linkcode
    * Database.cuts} says so, unless something behind it proves that a batch was lost which had
    * been acknowledged as durable.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals(await stock.get("tea"), 3);
+   * ```
    */
   // deno-lint-ignore require-await -- the work is synchronous; errors must reject
   static async open(folder: string | URL, options: DatabaseOptions = {}): Promise<Database> {
@@ -507,6 +532,17 @@ export class Database implements AsyncDisposable {
    * and is written as a deletion of each, which counts towards the batch: LevelDB's format has no
    * other form. `WriteError` where it failed and was undone; `ReadOnlyError` after a sync that failed:
    * reopening decides what became of the batch.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await db.write([stock.putOperation("tea", 3), stock.deleteOperation("cake")]);
+   * assertEquals(await stock.get("tea"), 3);
+   * ```
    */
   write(operations: readonly Operation[], options?: WriteOptions): Promise<void> {
     return this.#write(operations, options);
@@ -595,7 +631,21 @@ export class Database implements AsyncDisposable {
     return watchOf(this.#source(), options);
   }
 
-  /** Holds the state of this moment; dispose of it. */
+  /**
+   * Takes a snapshot of the current state. Dispose of it when you are done.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * using snapshot = db.snapshot();
+   * await stock.put("tea", 3);
+   * assertEquals(await stock.get("tea", { snapshot }), undefined);
+   * ```
+   */
   snapshot(): Snapshot {
     return this.#engine.takeSnapshot();
   }
@@ -606,7 +656,19 @@ export class Database implements AsyncDisposable {
     return new DatabaseIterator(new PairSource(this.#engine.scan(options)), options);
   }
 
-  /** Keys in order, as of the call. */
+  /**
+   * Iterates over the keys in order, as they are at the call.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * await db.put(Uint8Array.of(1), Uint8Array.of(10));
+   * assertEquals([...db.keys()], [Uint8Array.of(1)]);
+   * ```
+   */
   keys(options: IteratorOptions = {}): DatabaseIterator<Uint8Array> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     return new DatabaseIterator(new KeySource(this.#engine.scan(options)), options);
@@ -668,6 +730,20 @@ export class Database implements AsyncDisposable {
    * Tables are immutable and linked, not copied, where the file system can. The copy opens as a
    * database of its own; one that was interrupted does not open at all. Throws
    * `DatabaseExistsError`, the signal's reason, or the error of the file system.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * await db.put(Uint8Array.of(1), Uint8Array.of(10));
+   * const folder = `${await Deno.makeTempDir()}/backup`;
+   * await db.checkpoint(folder);
+   *
+   * await using backup = await Database.open(folder);
+   * assertEquals(await backup.get(Uint8Array.of(1)), Uint8Array.of(10));
+   * ```
    */
   async checkpoint(folder: string | URL, options: LongOptions = {}): Promise<void> {
     options = checkOptions("checkpoint()", options, LONG_RULES, POLICY);
@@ -688,7 +764,17 @@ export class Database implements AsyncDisposable {
     return statsOf(this.#engine);
   }
 
-  /** Makes what was written durable and closes the database. Closing again does nothing. */
+  /**
+   * Makes what was written durable and closes the database. Closing again does nothing.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   *
+   * const db = await Database.open(await Deno.makeTempDir());
+   * await db.close();
+   * ```
+   */
   close(): Promise<void> {
     return this.#engine.close();
   }
@@ -744,6 +830,17 @@ export class Database implements AsyncDisposable {
   /**
    * A part of the database with its own encodings of keys and values, apart from all others. Throws
    * `EncodingError` for a name that is empty, longer than 255 bytes, or holds `!`.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals([...stock.iterator()], [["tea", 3]]);
+   * ```
    */
   namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(
     name: string,

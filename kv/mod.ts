@@ -1,14 +1,13 @@
 /**
  * An ordered, crash-safe key-value store in LevelDB's on-disk format.
  *
- * - {@linkcode Database} maps bytes to bytes, in the order of the keys. Reads have a synchronous form,
- *   which costs less than an `await`. What a write with `sync` has acknowledged outlives a power cut.
- * - {@linkcode Namespace} is a part of it with types: texts, numbers, tuples, JSON, or a codec of one's
- *   own, for keys and for values.
- * - {@linkcode Transaction} reads and writes as if nobody else did; conflicts are found at the commit
- *   and the function runs again.
- * - `changes()` and `watch()` tell what was written, `checkpoint()` copies the database while it is in
- *   use, `verify()` and `repair()` are for files that are damaged.
+ * Begin with these:
+ *
+ * - {@linkcode Database} maps bytes to bytes, in the order of the keys.
+ * - {@linkcode Namespace} is a part of it with typed keys and values.
+ * - {@linkcode Transaction} reads and writes as if nobody else did, and runs again after a conflict.
+ * - {@linkcode codecs} has the encodings of texts, numbers, tuples and JSON.
+ * - {@linkcode KvError} is the base of its errors.
  *
  * LevelDB, and what is built on it, opens the files too, unless `ttl` or zstd was asked for when the
  * database was created. One process writes at a time, others may use `readOnly`. Needs `--allow-read` and

@@ -252,13 +252,39 @@ export class Namespace<K, V> {
     return { from: from!, to: to! };
   }
 
-  /** The value of a key, or undefined. */
+  /**
+   * Reads the value of a key without a promise.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals(stock.getSync("tea"), 3);
+   * ```
+   */
   getSync(key: K, options?: ReadOptions): V | undefined {
     const value = this.#target.getSync(this.encodeKey(key), options);
     return value && this.#value.decode(value);
   }
 
-  /** As {@linkcode Namespace.getSync}, in a promise. */
+  /**
+   * Reads the value of a key, or `undefined` if it has none.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals([await stock.get("tea"), await stock.get("cake")], [3, undefined]);
+   * ```
+   */
   async get(key: K, options?: ReadOptions): Promise<V | undefined> {
     const value = this.getSync(key, options);
     const turn = turnIfDue();
@@ -271,7 +297,20 @@ export class Namespace<K, V> {
     return keys.map((key) => this.getSync(key, options));
   }
 
-  /** As {@linkcode Namespace.getManySync}, in a promise. */
+  /**
+   * Reads several keys; a missing one gives `undefined`.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals(await stock.getMany(["tea", "cake"]), [3, undefined]);
+   * ```
+   */
   async getMany(keys: readonly K[], options?: ReadOptions): Promise<(V | undefined)[]> {
     const values = this.getManySync(keys, options);
     const turn = turnIfDue(keys.length);
@@ -284,7 +323,19 @@ export class Namespace<K, V> {
     return this.#target.getSync(this.encodeKey(key), options) !== undefined;
   }
 
-  /** As {@linkcode Namespace.hasSync}, in a promise. */
+  /**
+   * Tells whether a key has a value.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * assertEquals(await stock.has("tea"), false);
+   * ```
+   */
   async has(key: K, options?: ReadOptions): Promise<boolean> {
     const isThere = this.hasSync(key, options);
     const turn = turnIfDue();
@@ -292,7 +343,20 @@ export class Namespace<K, V> {
     return isThere;
   }
 
-  /** Sets a key. Visible at once; see `Database.write()` for `sync` and errors. */
+  /**
+   * Sets a key. Visible at once; see `Database.write()` for `sync` and errors.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3, { sync: true });
+   * assertEquals(await stock.get("tea"), 3);
+   * ```
+   */
   async put(key: K, value: V, options?: NamespacePutOptions): Promise<void> {
     const operation = this.putOperation(key, value, options);
     await this.#target.write([operation], options && { sync: options.sync });
@@ -304,6 +368,17 @@ export class Namespace<K, V> {
    *
    * @throws {EncodingError} For a value of another kind.
    * @throws {LimitError} Where whole numbers would grow beyond what a double holds exactly: take the encoding `bigint`.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals(await stock.sum("tea", -1), 2);
+   * ```
    */
   sum(key: K, amount: V & (number | bigint), options?: WriteOptions): Promise<V> {
     return this.#combine(key, amount, options, (a, b) => {
@@ -346,7 +421,21 @@ export class Namespace<K, V> {
     return result;
   }
 
-  /** Removes a key, if it is there. */
+  /**
+   * Removes a key, if it is there.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * await stock.delete("tea");
+   * assertEquals(await stock.has("tea"), false);
+   * ```
+   */
   async delete(key: K, options?: WriteOptions): Promise<void> {
     await this.#target.write([this.deleteOperation(key)], options);
   }
@@ -354,6 +443,18 @@ export class Namespace<K, V> {
   /**
    * Removes the keys of a range, with `{}` all; those of namespaces inside stay. Bounds that are all
    * undefined are refused.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * await stock.deleteRange({ prefix: "t" });
+   * assertEquals([...stock.keys()], []);
+   * ```
    */
   async deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void> {
     await this.#target.write([this.deleteRangeOperation(range)], options);
@@ -366,12 +467,39 @@ export class Namespace<K, V> {
     ], options);
   }
 
-  /** What {@linkcode Namespace.put} does, for a batch of a database or a transaction. */
+  /**
+   * Makes a put for `write()` of a database or a transaction.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await db.write([stock.putOperation("tea", 3), stock.putOperation("cake", 1)]);
+   * assertEquals([...stock.keys()], ["cake", "tea"]);
+   * ```
+   */
   putOperation(key: K, value: V, options?: PutOptions): PutOperation {
     return putOperation(this.encodeKey(key), this.#value.encode(value), options);
   }
 
-  /** What {@linkcode Namespace.delete} does, for a batch. */
+  /**
+   * Makes a deletion for `Database.write()`.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * await db.write([stock.deleteOperation("tea")]);
+   * assertEquals(await stock.has("tea"), false);
+   * ```
+   */
   deleteOperation(key: K): DeleteOperation {
     return { type: "delete", key: this.encodeKey(key) };
   }
@@ -407,7 +535,20 @@ export class Namespace<K, V> {
     return { ...this.#boundsOf(options), snapshot, reverse };
   }
 
-  /** Goes over decoded entries in order of key. */
+  /**
+   * Iterates over the `[key, value]` entries, in the order of their keys.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals([...stock.iterator({ gte: "t", limit: 10 })], [["tea", 3]]);
+   * ```
+   */
   iterator(options: NamespaceIteratorOptions<K> = {}): DatabaseIterator<[K, V], K> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const base = this.#target.iterator(this.#options(options));
@@ -420,14 +561,40 @@ export class Namespace<K, V> {
     );
   }
 
-  /** Goes over decoded keys in order. */
+  /**
+   * Iterates over the keys in order.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals([...stock.keys({ prefix: "t" })], ["tea"]);
+   * ```
+   */
   keys(options: NamespaceIteratorOptions<K> = {}): DatabaseIterator<K, K> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const base = this.#target.keys(this.#options(options));
     return new DatabaseIterator(this.#source(base, (key) => this.#decodeKey(key)), options);
   }
 
-  /** Goes over decoded values in order of their keys. */
+  /**
+   * Iterates over the values, in the order of their keys.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await stock.put("tea", 3);
+   * assertEquals([...stock.values()], [3]);
+   * ```
+   */
   values(options: NamespaceIteratorOptions<K> = {}): DatabaseIterator<V, K> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const base = this.#target.iterator(this.#options(options));
@@ -438,8 +605,20 @@ export class Namespace<K, V> {
   }
 
   /**
-   * Operations on the keys of a range, decoded, from the call on; those on namespaces inside are not
+   * Yields each later put or delete of a key in a range; those on namespaces inside are not
    * among them. As `Database.watch()`; `TypeError` in a transaction.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await using changes = stock.watch();
+   * await stock.put("tea", 3);
+   * assertEquals((await changes.next()).value.key, "tea");
+   * ```
    */
   watch(
     options: NamespaceRange<K> & { readonly signal?: AbortSignal | undefined } = {},

@@ -300,7 +300,20 @@ export class Transaction {
     return new DatabaseIterator(mapped(this.#source(options), (entry) => entry[1]), options);
   }
 
-  /** A namespace of the database as this transaction reads and writes it. */
+  /**
+   * Returns a namespace whose reads and writes belong to this transaction.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * const stock = db.namespace("stock", { keyEncoding: "utf8", valueEncoding: "number" });
+   * await db.transaction((tx) => tx.namespace(stock).put("tea", 3));
+   * assertEquals(await stock.get("tea"), 3);
+   * ```
+   */
   namespace<K, V>(namespace: Namespace<K, V>): Namespace<K, V> {
     this.#usable();
     return namespace.within(this);

@@ -1,6 +1,14 @@
 /**
  * Parsing: JSON, and a toolkit (lexer, Pratt parser, recovery, diagnostics, pretty-printer).
  *
+ * Begin with these:
+ *
+ * - {@linkcode parse} reads JSON, JSONC or JSON5, with errors that show their line.
+ * - {@linkcode JsonSchema} validates a value.
+ * - {@linkcode Lexer} splits a text into tokens.
+ * - {@linkcode TokenStream} is the cursor of a hand-written parser.
+ * - {@linkcode PrattParser} parses operators with precedence.
+ *
  * Grammars are written in TypeScript: there is no parser generator and no incremental parsing.
  *
  * @example

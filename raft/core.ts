@@ -52,6 +52,17 @@ export interface CoreStatus extends SoftState, HardState {
  * the responses to deliver once it is done, and there is no `advance()`. Each address must do its
  * work in order.
  *
+ * It is written from Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice"
+ * (Stanford, 2014), and its messages have etcd's names and encoding. It differs from the
+ * dissertation in three ways:
+ *
+ * - A membership change takes effect when it is applied, not when it is appended. A member
+ *   campaigns only after it has applied every change in its log but the last, even if a crash has
+ *   lost its commit index.
+ * - A heartbeat is a separate message, so that its answer does not wait for the disk.
+ * - When a follower rejects entries, it sends a hint that helps the leader find where the logs
+ *   agree.
+ *
  * @example A group of one member
  * ```ts
  * import { MemoryStorage, RaftCore } from "@groundwork/std/raft";

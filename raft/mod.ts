@@ -1,11 +1,15 @@
 /**
  * Replicated state machines after Raft.
  *
- * - {@linkcode RaftNode} is a member of a group: it keeps a {@linkcode StateMachine} of yours the same on
- *   all of them, through the loss of any minority.
- * - {@linkcode RaftCore} is the protocol alone, a deterministic state machine without clock or I/O.
+ * Begin with these:
  *
- * Left out: many groups on shared connections.
+ * - {@linkcode RaftNode} is a member of a cluster, which survives the loss of any minority.
+ * - {@linkcode StateMachine} is your state, which it keeps the same on all members.
+ * - {@linkcode RaftNodeOptions} lists the members, the folder and the timeouts.
+ * - {@linkcode RaftError} tells whether a failed write may have happened.
+ * - {@linkcode MemoryNetwork} connects members in one process, for tests.
+ *
+ * {@linkcode RaftCore} is the protocol alone, without clock or I/O. Left out: many groups on shared connections.
  *
  * @example
  * ```ts

@@ -136,6 +136,15 @@ interface Request {
  *
  * Needs `--allow-net` for the addresses, and `--allow-read` and `--allow-write` for `dataDir`.
  *
+ * `heartbeatMs` is 50 and `electionMs` is 150 by default, so a dead leader is replaced after 150 to
+ * 300 ms. On a slow network, set `electionMs` to at least ten times the round trip. A proposal may
+ * be up to 16 MiB, and up to 256 MiB of proposals may wait for a majority.
+ *
+ * If `apply()` or `restore()` throws or returns a promise, the member stops. `finished` then
+ * rejects with the reason, and so does a `start()` in progress. Its operations reject with a
+ * `RaftError` whose `cause` is that reason. An entry that `apply()` refuses by throwing stays in
+ * the log, so the cluster comes back only with an `apply()` that accepts it.
+ *
  * @example A counter on three members of one process
  * ```ts
  * import { MemoryNetwork, RaftNode, type StateMachine } from "@groundwork/std/raft";
@@ -243,6 +252,24 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    *
    * Some wrong data only show when the other members are reached. The node then stops, and `finished` rejects: with
    * `wrong_member` if it has lost the data that it once had, with `wrong_cluster` if it has those of another cluster.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * assertEquals((await node.propose(Uint8Array.of(7, 7))).result, 2);
+   * ```
    */
   static async start<Result>(options: RaftNodeOptions<Result>): Promise<RaftNode<Result>> {
     const node = new RaftNode(checkNodeOptions(options));
@@ -597,7 +624,28 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       this.#replica.flush();
     });
 
-  /** Describes the member at this moment. */
+  /**
+   * Describes the member at this moment.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * await node.readIndex();
+   * assertEquals(node.status().role, "leader");
+   * ```
+   */
   status(): NodeStatus {
     const { core, applied } = this.#replica;
     const { state, lead, term, commit, lastIndex, confState, progress } = core.status();
@@ -621,6 +669,24 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    *
    * Rejects with a `RaftError`: `outcome_unknown` where it may or may not be committed later,
    * `no_leader` or `timeout` where it certainly is not in the log, `too_large`, `closed`, `removed`.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * assertEquals((await node.propose(Uint8Array.of(7, 7))).result, 2);
+   * ```
    */
   async propose(data: Uint8Array, options: ProposeOptions = {}): Promise<Outcome<Result>> {
     options = checkOptions("RaftNode.propose()", options, PROPOSE_RULES, POLICY);
@@ -647,6 +713,28 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Rejects like {@linkcode propose}; with `invalid_argument` for an unknown type, an id out of range or a new voter
    * whose address the transport lacks; and with `invalid_change` where the change does not fit. After
    * `outcome_unknown`, the old voters may still be needed.
+   *
+   * Start new voters first. After `outcome_unknown`, keep the old voters running until
+   * `status().members` shows the new `voters` and no `votersOutgoing`.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * await node.changeMembership([{ type: "ConfChangeAddLearnerNode", nodeId: 2n }]);
+   * assertEquals(node.status().members.learners, [2n]);
+   * ```
    */
   async changeMembership(
     changes: readonly MemberChange[],
@@ -811,6 +899,25 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /**
    * Resolves when this member's state machine has all that was committed before the call, so that reads
    * of it are linearizable. Gives the index up to which it has.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * const { index } = await node.propose(Uint8Array.of(7));
+   * assertEquals(await node.readIndex(), index);
+   * ```
    */
   async readIndex(options: ReadOptions = {}): Promise<number> {
     options = checkOptions("RaftNode.readIndex()", options, READ_RULES, POLICY);
@@ -1033,6 +1140,25 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /**
    * Stops the member. A leader first hands over to another voter, and waits for that for at most twice
    * `electionMs`, or five seconds. Operations that are pending then reject with the code `closed`.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * const node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * assertEquals((await node.propose(Uint8Array.of(7, 7))).result, 2);
+   * await node.close();
+   * ```
    */
   async close(): Promise<void> {
     const resigning = this.resign();

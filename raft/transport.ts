@@ -56,13 +56,54 @@ export class MemoryNetwork {
     this.#observe = observe;
   }
 
-  /** Cuts a member off from all others, or connects it again. */
+  /**
+   * Cuts a member off from all others, or connects it again.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * network.isolate(1n); // a cluster of one needs nobody else
+   * assertEquals((await node.propose(Uint8Array.of(7, 7))).result, 2);
+   * ```
+   */
   isolate(id: MemberId, isolated = true): void {
     if (isolated) this.#isolated.add(id);
     else this.#isolated.delete(id);
   }
 
-  /** Makes the transport of a member. */
+  /**
+   * Makes the transport of a member.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = {
+   *   apply: (entries: readonly { data: Uint8Array }[]) => entries.map(({ data }) => data.length),
+   *   snapshot: () => new Uint8Array(),
+   *   restore() {},
+   * };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""]]);
+   * const transport = network.transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * assertEquals((await node.propose(Uint8Array.of(7, 7))).result, 2);
+   * ```
+   */
   transport(id: MemberId): Transport {
     let own: TransportHandler | undefined;
     const reach = (to: MemberId, frame: Uint8Array): TransportHandler | undefined => {

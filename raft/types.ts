@@ -12,9 +12,17 @@ export type MemberId = bigint;
 
 /** No member: no leader is known, or no vote was cast. */
 export const NO_MEMBER: MemberId = 0n;
-/** The address of the local log writer, when storage writes are asynchronous. */
+/**
+ * The address of the local log writer, when storage writes are asynchronous.
+ *
+ * @internal
+ */
 export const LOCAL_APPEND_THREAD: MemberId = 0xffff_ffff_ffff_ffffn;
-/** The address of the local state machine, when storage writes are asynchronous. */
+/**
+ * The address of the local state machine, when storage writes are asynchronous.
+ *
+ * @internal
+ */
 export const LOCAL_APPLY_THREAD: MemberId = 0xffff_ffff_ffff_fffen;
 
 /** The kind of data in an entry: the program's own, or a change of membership (old and new form). */
@@ -87,7 +95,11 @@ export interface ReadState {
   readonly context: Uint8Array;
 }
 
-/** The kinds of messages, in the order of their numbers in `raftpb`. */
+/**
+ * The kinds of messages, in the order of their numbers in `raftpb`.
+ *
+ * @internal
+ */
 export const MESSAGE_TYPES = [
   "MsgHup",
   "MsgBeat",
@@ -246,6 +258,8 @@ export const EMPTY_CONF_STATE: ConfState = Object.freeze({
  * Whether a message is one that a member sends to itself, never over the network.
  *
  * @see {@linkcode createMessage} for an example.
+ *
+ * @internal
  */
 export function isLocalMessage(type: MessageType): boolean {
   switch (type) {
@@ -268,6 +282,8 @@ export function isLocalMessage(type: MessageType): boolean {
  * Whether a message answers another, and so must come from a member that is known.
  *
  * @see {@linkcode createMessage} for an example.
+ *
+ * @internal
  */
 export function isResponseMessage(type: MessageType): boolean {
   switch (type) {
@@ -289,6 +305,8 @@ export function isResponseMessage(type: MessageType): boolean {
  * Whether an id is the address of the local log writer or state machine.
  *
  * @see {@linkcode createMessage} for an example.
+ *
+ * @internal
  */
 export function isLocalTarget(id: MemberId): boolean {
   return id === LOCAL_APPEND_THREAD || id === LOCAL_APPLY_THREAD;

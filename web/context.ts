@@ -360,7 +360,7 @@ export class Context<
     this.info.executionCtx?.waitUntil(logged);
   }
 
-  /** The same as {@linkcode Context.hasRes}, under Hono's name. */
+  /** @deprecated Use {@linkcode Context.hasRes}. Hono's middleware knows it by this name. */
   get finalized(): boolean {
     return this.hasRes;
   }
@@ -686,7 +686,7 @@ export class Context<
     return bound(this).#answer(body as BodyInit | null, status, undefined, headers);
   }
 
-  /** The same as {@linkcode Context.body}, under Hono's name. */
+  /** @deprecated Use {@linkcode Context.body}. Hono's middleware knows it by this name. */
   newResponse(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response {
     return bound(this).body(body, status, headers);
   }

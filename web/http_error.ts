@@ -92,7 +92,7 @@ export class HttpError extends Error {
     return new Response(text, { status: this.status, headers });
   }
 
-  /** The same as {@linkcode HttpError.toResponse}, under Hono's name. */
+  /** @deprecated Use {@linkcode HttpError.toResponse}. Hono knows it by this name. */
   getResponse(): Response {
     return this.toResponse();
   }

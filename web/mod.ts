@@ -2,6 +2,14 @@
  * An HTTP server and application framework: routing, middleware, files, templates, rate limits,
  * metrics and tracing. HTTP/2 is `@groundwork/std/web/http2`; HTTP/3 is left out.
  *
+ * Begin with these:
+ *
+ * - {@linkcode App} holds the routes and the middleware.
+ * - {@linkcode serve} puts it on a port.
+ * - {@linkcode Context} is a handler's request, and makes its response.
+ * - {@linkcode validate} checks a request against schemas.
+ * - {@linkcode HttpError} is an error with a status.
+ *
  * @example
  * ```ts
  * import { App, serve } from "@groundwork/std/web";

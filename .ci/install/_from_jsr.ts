@@ -29,8 +29,14 @@ const LIBRARIES = `
 /** Fills several memtables, which a thread encodes. */
 const FLUSHES = `
   import { Database } from "jsr:@groundwork/kv";
+  import process from "node:process";
+  // The writes do not wait for the thread.
+  const started = new Promise((resolve) => process.on("worker", (worker) => worker.once("message", resolve)));
   await using db = await Database.open("store", { memtableBytes: 1 << 20, compaction: "worker" });
-  for (let key = 0; key < 1500; key++) await db.put(Uint8Array.of(key >> 8, key), new Uint8Array(1000));`;
+  for (let key = 0; key < 1500; key++) await db.put(Uint8Array.of(key >> 8, key), new Uint8Array(1000));
+  const keepAlive = setInterval(() => {}, 1000);
+  await started;
+  clearInterval(keepAlive);`;
 
 const engineProgram = (orm: string): string => `
   import { open, sql } from "${orm}";

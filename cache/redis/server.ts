@@ -275,6 +275,17 @@ export class RedisServer implements AsyncDisposable {
    * @throws {RedisServerError} `ERR_CONFIG` for a parameter that is refused, `ERR_LOAD` for a damaged file or a
    * folder that another server uses, `ERR_LISTEN` with a `ListenError` as its cause when it cannot listen.
    * If `signal` has aborted already, it throws its reason.
+   *
+   * @example
+   * ```ts
+   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisClient } from "@groundwork/std/cache/redis_client";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using server = await RedisServer.start({ port: 0 });
+   * await using redis = await RedisClient.connect(server.url);
+   * assertEquals(await redis.get("missing"), null);
+   * ```
    */
   static start(options: RedisServerOptions = {}): Promise<RedisServer> {
     return RedisServer.#start(options, BORROWED.get(options));

@@ -110,6 +110,17 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
    * @throws {RedisTimeoutError} when it is not ready within `connectTimeoutMs`.
    * @throws {RedisReplyError} when it refuses the password, the user or the database.
    * @throws {RedisUsageError} when the URL or an option is malformed.
+   *
+   * @example
+   * ```ts
+   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisClient } from "@groundwork/std/cache/redis_client";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using server = await RedisServer.start({ port: 0 });
+   * await using redis = await RedisClient.connect(server.url);
+   * assertEquals(await redis.get("missing"), null);
+   * ```
    */
   static async connect(
     target: string | URL | RedisClientOptions = {},

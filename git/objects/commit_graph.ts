@@ -128,6 +128,8 @@ class Layer {
  * const file = formatCommitGraph(new Map([[id, { tree, parents: [], time: 5 }]]), SHA1);
  * assertEquals(new CommitGraph([new MemorySource(file)], SHA1).find(id)?.time, 5);
  * ```
+ *
+ * @internal
  */
 export class CommitGraph {
   readonly #layers: Layer[] = [];
@@ -226,6 +228,8 @@ export class CommitGraph {
  * ("corrupt") otherwise, and for histories that go in circles.
  *
  * @see {@linkcode CommitGraph} for an example.
+ *
+ * @internal
  */
 export function formatCommitGraph(
   commits: ReadonlyMap<ObjectId, Omit<GraphEntry, "generation">>,
@@ -326,6 +330,8 @@ export function formatCommitGraph(
  * );
  * assertEquals(parseCommitGraph(file, SHA1).find(id)?.time, 5);
  * ```
+ *
+ * @internal
  */
 export function parseCommitGraph(data: Uint8Array, algorithm: HashAlgorithm): CommitGraph {
   return new CommitGraph([new MemorySource(data)], algorithm);

@@ -31,6 +31,8 @@ export function deltaResultSize(delta: Uint8Array): number {
  * `GitError` ("corrupt"). `maxSize` bounds the result (bytes).
  *
  * @see {@linkcode DeltaIndex} for an example.
+ *
+ * @internal
  */
 export function applyDelta(
   base: Uint8Array,
@@ -191,6 +193,8 @@ function writeCopy(out: ByteWriter, start: number, end: number): void {
  * assert(delta.length < 20);
  * assertEquals(applyDelta(base, delta), target);
  * ```
+ *
+ * @internal
  */
 export class DeltaIndex {
   /** The bytes that deltas copy from. */

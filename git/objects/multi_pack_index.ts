@@ -48,6 +48,8 @@ const MAX_NAMES = 16_777_216;
  * const file = formatMultiPackIndex(["pack-a.idx"], [{ id, pack: 0, offset: 12 }], SHA1);
  * assertEquals(new MultiPackIndex(new MemorySource(file), SHA1).find(id), { pack: 0, offset: 12 });
  * ```
+ *
+ * @internal
  */
 export class MultiPackIndex {
   /** File names of the packs' indexes. */
@@ -152,6 +154,8 @@ export class MultiPackIndex {
  * Serialises a multi-pack-index; `names` are sorted, and each object is listed once.
  *
  * @see {@linkcode MultiPackIndex} for an example.
+ *
+ * @internal
  */
 export function formatMultiPackIndex(
   names: readonly ByteString[],

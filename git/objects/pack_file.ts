@@ -119,6 +119,8 @@ export class WindowedFile implements ByteSource {
  * Bytes in memory as a source.
  *
  * @see {@linkcode indexPack} for an example.
+ *
+ * @internal
  */
 export class MemorySource implements ByteSource {
   readonly size: number;

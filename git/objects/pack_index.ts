@@ -31,6 +31,8 @@ export interface PackIndexEntry {
  * Serialises a version 2 index.
  *
  * @see {@linkcode writePack} for an example.
+ *
+ * @internal
  */
 export function formatPackIndex(
   entries: readonly PackIndexEntry[],
@@ -219,6 +221,8 @@ function accountsFor(layout: Layout, fanout: Uint32Array, sizeBytes: number): bo
  * An open pack index.
  *
  * @see {@linkcode writePack} for an example.
+ *
+ * @internal
  */
 export class PackIndex {
   /** 1 or 2. */

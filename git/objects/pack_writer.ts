@@ -881,6 +881,8 @@ function* packChunksWithEntries(
  * for (const chunk of packChunks(store, [{ id }])) size += chunk.length;
  * assertEquals(size, 12 + 1 + 22 + 20);
  * ```
+ *
+ * @internal
  */
 export function packChunks(
   store: ObjectStore,

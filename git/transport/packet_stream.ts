@@ -11,6 +11,8 @@ import type { Packet } from "./pkt_line.ts";
  * Reads packets, and bytes that are not packets, from chunks.
  *
  * @see {@linkcode openTransport} for an example.
+ *
+ * @internal
  */
 export class PacketStream {
   readonly #source: AsyncIterator<Uint8Array>;

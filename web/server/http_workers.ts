@@ -219,8 +219,8 @@ export class HttpWorkers implements AsyncDisposable {
     return total;
   }
 
-  /** Shuts all threads down; see the method of `HttpServer`. */
-  async shutdown(): Promise<void> {
+  /** Shuts all threads down gracefully; see the method of `HttpServer`. */
+  async close(): Promise<void> {
     if (!this.#isStopping) {
       this.#isStopping = true;
       for (const thread of this.#threads) thread.stop();
@@ -229,14 +229,14 @@ export class HttpWorkers implements AsyncDisposable {
     await this.finished;
   }
 
-  /** Does the same as {@linkcode HttpWorkers.shutdown}, under the name that all servers have. */
-  async close(): Promise<void> {
-    await this.shutdown();
+  /** @deprecated Use {@linkcode HttpWorkers.close}, which does the same. */
+  async shutdown(): Promise<void> {
+    await this.close();
   }
 
   /** Shuts down. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.shutdown();
+    await this.close();
   }
 }
 
@@ -292,7 +292,7 @@ export async function startWorkers(
   }
   const addr: Deno.NetAddr = { transport: "tcp", hostname, port };
   const server = new HttpWorkers(addr, threads, start, tls !== undefined, options.log);
-  const stop = (): void => void server.shutdown();
+  const stop = (): void => void server.close();
   const signals = options.signals ? onStopSignal(stop) : undefined;
   if (options.signal?.aborted) stop();
   else options.signal?.addEventListener("abort", stop, { once: true });
