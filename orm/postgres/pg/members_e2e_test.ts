@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import pg from "npm:pg@8.16.3";
 import { cluster, postgresTest } from "../_test_cluster.ts";
-import { inZone, onAdapter, onPg, settled, withDefaults } from "../../testdata/beside_pg.ts";
+import { inZone, onAdapter, onPg, settled, withDefaults } from "./_test_beside_pg.ts";
 
 const TYPES = "@types/pg@8.15.5";
 const DECLARATIONS = [
@@ -43,7 +43,7 @@ const onClient = (program) => async (pool) => {
 };
 
 async function terminate(pid) {
-  await onPg(cluster.url, (other) => other.query("SELECT pg_terminate_backend($1)", [pid]));
+  await onPg(pg, cluster.url, (other) => other.query("SELECT pg_terminate_backend($1)", [pid]));
 }
 const pidOf = async (target) => (await rows(target, "SELECT pg_backend_pid() AS id"))[0].id;
 
@@ -106,7 +106,7 @@ const config = (pool) =>
 
 /** A query that cannot end before its timeout, since another session holds its lock. */
 const blocked = (query) => (pool) =>
-  onPg(cluster.url, async (other) => {
+  onPg(pg, cluster.url, async (other) => {
     await other.query({ text: "SELECT pg_advisory_lock(125)", query_timeout: 60_000 });
     const text = "SET LOCAL lock_timeout = '5s'; SELECT pg_advisory_xact_lock(125)";
     return await settled(() => pool.query({ text, ...query }));
@@ -194,7 +194,7 @@ postgresTest("`asPgPool()` does what `pg` declares, or warns (Deno)", async (tes
 
   for (const [members, program] of Object.entries(SAME)) {
     await test.step(members, async () => {
-      const result = await onPg(cluster.url, program);
+      const result = await onPg(pg, cluster.url, program);
       for (const module of [pg, undefined]) {
         assertEquals(await onAdapter(cluster.url, program, module), { result, warnings: [] });
       }
@@ -211,11 +211,11 @@ postgresTest("`asPgPool()` does what `pg` declares, or warns (Deno)", async (tes
       if (name === "user") return;
 
       const [value = 7, program] = SAME_DEFAULTS[name] ?? [];
-      await withDefaults({ [name]: value }, async () => {
+      await withDefaults(pg, { [name]: value }, async () => {
         // The refusal comes after the defaults are checked, and saves a login.
         const use = (pool) => pool.end().then(() => settled(() => pool.connect()));
         if (program === undefined) return await assertWarns(`pg.defaults.${name}`, use, pg);
-        const result = await onPg(cluster.url, program);
+        const result = await onPg(pg, cluster.url, program);
         assertEquals(await onAdapter(cluster.url, program, pg), { result, warnings: [] });
       });
     });

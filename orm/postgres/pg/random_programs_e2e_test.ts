@@ -5,7 +5,7 @@ import pg from "npm:pg@8.16.3";
 import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../_test_cluster.ts";
-import { inZone, onAdapter, onPg, settled, withDefaults } from "../../testdata/beside_pg.ts";
+import { inZone, onAdapter, onPg, settled, withDefaults } from "./_test_beside_pg.ts";
 
 const CASES = IS_SOAK ? 2_000 : 30;
 const ZONES = ["UTC", "Europe/Berlin", "America/St_Johns", "Asia/Kathmandu"];
@@ -85,7 +85,7 @@ function randomCase(pick, holder) {
   const module = pick(3) === 0 ? undefined : pg;
 
   async function program(pool) {
-    if (hasConnect) pool.on("connect", (client) => client.query("SET search_path = tenant"));
+    if (hasConnect) pool.on("connect", (client) => send(client, "SET search_path = tenant"));
     if (hasError) pool.on("error", () => {});
     const target = isOnClient ? await pool.connect() : pool;
     const results = {};
@@ -116,6 +116,7 @@ function withoutTransactions(results) {
 postgresTest("Random programs give the results of `pg` on `asPgPool()`", async () => {
   const url = new URL(await cluster.createDatabase());
   await onPg(
+    pg,
     url.href,
     (pool) => pool.query("CREATE TABLE log (n int); GRANT ALL ON log TO PUBLIC"),
   );
@@ -124,14 +125,14 @@ postgresTest("Random programs give the results of `pg` on `asPgPool()`", async (
 
   const first = chooseSeed();
   const failures = [];
-  await onPg(url.href, async (holder) => {
+  await onPg(pg, url.href, async (holder) => {
     for (let seed = first; seed < first + CASES; seed++) {
       const { program, module, defaults, zone, isOnClient } = randomCase(
         randomIntegers(seed),
         holder,
       );
       const compare = async () => {
-        const result = await onPg(url.href, program);
+        const result = await onPg(pg, url.href, program);
         const isWarned = !isOnClient &&
           Object.keys(result).some((step) => /transaction/.test(step));
         const warning = "asPgPool() does not support a transaction across pool.query(): " +
@@ -143,7 +144,7 @@ postgresTest("Random programs give the results of `pg` on `asPgPool()`", async (
             : { result, warnings: [] },
         );
       };
-      await inZone(zone, () => withDefaults(defaults, compare)).catch((error) =>
+      await inZone(zone, () => withDefaults(pg, defaults, compare)).catch((error) =>
         failures.push(`seed ${seed}: ${error.message}`)
       );
     }

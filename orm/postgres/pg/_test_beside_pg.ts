@@ -2,8 +2,7 @@
 /** Runs one program on `pg` and on the adapter. */
 import { stub } from "@std/testing/mock";
 import process from "node:process";
-import pg from "npm:pg@8.16.3";
-import { asPgPool, PostgresPool } from "../postgres/mod.ts";
+import { asPgPool, PostgresPool } from "../mod.ts";
 
 /** The result of a call, or how it failed. */
 export async function settled(call) {
@@ -22,7 +21,7 @@ export async function settled(call) {
 }
 
 /** Runs a function with some of `pg.defaults` changed. */
-export async function withDefaults(changes, run) {
+export async function withDefaults(pg, changes, run) {
   const before = { ...pg.defaults };
   Object.assign(pg.defaults, changes);
   try {
@@ -47,7 +46,7 @@ export async function inZone(zone, run) {
 }
 
 /** Returns the result of a program on a pool of `pg` with one connection. */
-export async function onPg(url, program) {
+export async function onPg(pg, url, program) {
   const pool = new pg.Pool({ connectionString: url, max: 1 });
   try {
     return await program(pool);
