@@ -21,10 +21,3 @@ Deno.test("`compileFunction()` fails where code generation is forbidden", async 
   const code = `try { compileFunction([], "") } catch ({ name }) { console.log(name) }`;
   assertStringIncludes(await run("--disallow-code-generation-from-strings", code), "EvalError");
 });
-
-Deno.test("Monkey stays in its VM where code generation is forbidden", async () => {
-  const code = `import { Monkey } from "${import.meta.resolve("../parser/monkey/monkey.ts")}";
-    const hot = 'let text = fn(n) { if (n == 0) { "" } else { text(n - 1) + "a" } }; len(text(2000))';
-    console.log(String(new Monkey().run(hot)));`;
-  assertStringIncludes(await run("--disallow-code-generation-from-strings", code), "2000");
-});

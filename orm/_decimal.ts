@@ -77,9 +77,9 @@ export const DOUBLE_DIGITS = 15;
  * digits, of which the last are noise: 10.654999999999999 stands for 10.655.
  */
 export function withScale(written: string, scale: number): string {
-  const [whole = "", fraction = ""] = written.replace(/^-?0?/, "").split(".");
-  if (fraction.length === scale) return written;
+  if (scale === 0 ? !written.includes(".") : written.at(-scale - 1) === ".") return written;
 
+  const [whole = "", fraction = ""] = written.replace("-", "").split(".");
   const digits = (whole + fraction).replace(/^0+/, "").length;
   const reliable = fraction.length - (digits - DOUBLE_DIGITS);
   const isDouble = digits > DOUBLE_DIGITS && digits <= DOUBLE_DIGITS + 2 && reliable > scale;

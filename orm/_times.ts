@@ -122,12 +122,12 @@ const STAMP = /^(?<day>\d{4}-\d\d-\d\d)T(?<time>\d\d:\d\d:\d\d\.\d{3})Z$/;
 
 /** The value of a column of days in SQLite. */
 export function readStoredDay(content: unknown): string | undefined {
-  return readDay(STAMP.exec(String(content))?.groups!.day ?? content);
+  return readDay(STAMP.exec(String(content))?.groups?.day ?? content);
 }
 
 /** The time of day of a stamp of `now()`; `undefined` for anything else. */
 export function readTime(content: unknown): string | undefined {
-  return writeTime(STAMP.exec(String(content))?.groups!.time ?? "");
+  return writeTime(STAMP.exec(String(content))?.groups?.time ?? "");
 }
 
 /**

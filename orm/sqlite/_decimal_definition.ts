@@ -32,7 +32,7 @@ const QUOTING = /^CASE typeof ?\( ?\((?<quoted>.*?)\) ?\) WHEN 'null' THEN NULL 
 
 /** The expression that an exact generated column was made from. */
 export function quotedExpression(definition: string): string | undefined {
-  return QUOTING.exec(definition)?.groups!.quoted;
+  return QUOTING.exec(definition)?.groups?.quoted;
 }
 
 function refuse(expression: string): never {
@@ -92,7 +92,7 @@ class Rewriter {
     return this.#tokens.some((token, at) => {
       const column = this.#reader.columnAt(at);
       const digits = column === undefined
-        ? /^'?-?(\d+)(?:\.\d+)?'?$/.exec(token)?.[1]!.length ?? 0
+        ? /^'?-?(\d+)(?:\.\d+)?'?$/.exec(token)?.[1]?.length ?? 0
         : (column.precision ?? Infinity) - (column.scale ?? 0);
       const isNumber = column === undefined ||
         /^(?:numeric|integer|bigint|real|json)$/.test(column.kind);
