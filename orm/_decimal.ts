@@ -118,6 +118,8 @@ export function withoutKey(content: string): string {
 export class DecimalSum {
   #units = 0n;
   #scale = 0;
+  /** How many of the decimals have each scale. */
+  readonly #scales = new Map<number, number>();
   /** How many were added. */
   count = 0;
 
@@ -133,6 +135,18 @@ export class DecimalSum {
     } else if (scale < this.#scale) units *= 10n ** BigInt(this.#scale - scale);
     this.#units += factor * units;
     this.count += Number(factor);
+
+    const left = (this.#scales.get(scale) ?? 0) + Number(factor);
+    if (left > 0) this.#scales.set(scale, left);
+    else this.#dropScale(scale);
+  }
+
+  /** Shortens the sum once its longest decimal has left a window. */
+  #dropScale(scale: number): void {
+    this.#scales.delete(scale);
+    const longest = Math.max(0, ...this.#scales.keys());
+    this.#units /= 10n ** BigInt(this.#scale - longest);
+    this.#scale = longest;
   }
 
   /** The sum, with as many digits after the point as the longest of the decimals. */

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL's sum of integers is a decimal, so dividing it keeps the fraction. This module tracks
- * which expressions contain such a sum.
+ * which expressions contain such a sum, and which other numbers are decimals there.
  *
  * @module
  */
@@ -29,4 +29,15 @@ export function containsSum({ chunks }: Sql): boolean {
 export function isFractionFor(left: Sql, right: unknown): right is number {
   return isInteger(left) && left.codec === undefined && Number.isFinite(right) &&
     !Number.isInteger(right);
+}
+
+/** Doubles that PostgreSQL computes as decimals, and so rounds half away from zero, not to even. */
+export const DECIMAL_FRACTIONS: WeakSet<Sql> = new WeakSet();
+
+/** Marks a double that passes on the value of one of its operands, if none of those is a true double. */
+export function markFraction<T extends Sql>(result: T, ...operands: readonly Sql[]): T {
+  const isDecimal = (operand: Sql) => DECIMAL_FRACTIONS.has(operand) || operand.kind !== "real";
+  const passesFraction = operands.some((operand) => DECIMAL_FRACTIONS.has(operand));
+  if (passesFraction && operands.every(isDecimal)) DECIMAL_FRACTIONS.add(result);
+  return result;
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { DECIMAL_FRACTIONS, markFraction } from "./_integer_sums.ts";
 import { isDated, MOMENTS } from "./_times.ts";
 import type { ValueKind } from "./dialect.ts";
 import {
@@ -103,9 +104,6 @@ export function withoutSortKey(expression: Sql): Sql {
     ? onSqlite("without_key(", expression, ")")
     : expression;
 }
-
-/** Doubles that PostgreSQL computes as decimals, and so rounds half away from zero, not to even. */
-export const DECIMAL_FRACTIONS: WeakSet<Sql> = new WeakSet();
 
 const isInteger = (kind: ValueKind | undefined) => kind === "integer" || kind === "bigint";
 const isNumber = (kind: ValueKind | undefined) =>
@@ -216,19 +214,18 @@ export function oneOf<T>(alternatives: readonly Sql[], write: (results: Sql[]) =
   const form = commonForm(alternatives);
   if (form === undefined) return new Sql(write([...alternatives]).chunks);
 
-  const isAllParameters = alternatives.every(isParameter);
+  const computed = alternatives.filter((alternative) => !isParameter(alternative));
+  const needsType = computed.every(({ kind }) => kind !== undefined && kind !== form.kind);
   const results = alternatives.map((alternative) => {
-    if (isAllParameters && kindOf(alternative) === form.kind) return typed(alternative);
+    if (needsType && kindOf(alternative) === form.kind) return typed(alternative);
     const result = adapted(form, alternative);
-    if (isParameter(result) && result.kind === form.kind) {
-      return isAllParameters ? typed(result) : result;
-    }
+    if (isParameter(result) && result.kind === form.kind) return needsType ? typed(result) : result;
     if (form.kind === "real" && result.kind !== "real" && isNumber(result.kind)) {
       return onSqlite("CAST(", withoutSortKey(typed(result)), " AS REAL)");
     }
     return inFormOf(form, typed(result));
   });
-  return new Sql(write(results).chunks, form.kind, form.codec);
+  return markFraction(new Sql<T>(write(results).chunks, form.kind, form.codec), ...computed);
 }
 
 /** The present moment, as `now()` has it. */

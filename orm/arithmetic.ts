@@ -1,13 +1,5 @@
-import { containsSum, isFractionFor, isInteger } from "./_integer_sums.ts";
-import {
-  adapted,
-  DECIMAL_FRACTIONS,
-  kindOf,
-  spelled,
-  typed,
-  widerKind,
-  withoutSortKey,
-} from "./_kinds.ts";
+import { containsSum, DECIMAL_FRACTIONS, isFractionFor, isInteger } from "./_integer_sums.ts";
+import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./_kinds.ts";
 import { isDated } from "./_times.ts";
 import type { Dialect, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";

@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import { conditionOf, isNothing, negated, nothing, refuseExtra } from "./_conditions.ts";
-import { isFractionFor, markSum } from "./_integer_sums.ts";
+import { isFractionFor, markFraction, markSum } from "./_integer_sums.ts";
 import {
   comparedWith,
   conversionOf,
@@ -601,11 +601,9 @@ function aggregate<T>(
   const part = (index: 0 | 1) => text((dialect) => dialect.aggregate(name, expression.kind)[index]);
   const head = part(0);
   if (name === "min" || name === "max") EXTREMES.add(head);
-  return new Sql<T>(
-    [head, ...typed(expressionOf(expression)).chunks, part(1)],
-    kind,
-    name === "avg" ? undefined : expression.codec,
-  );
+  const chunks = [head, ...typed(expressionOf(expression)).chunks, part(1)];
+  if (name === "avg") return new Sql<T>(chunks, kind);
+  return markFraction(new Sql<T>(chunks, kind, expression.codec), expression);
 }
 /**
  * The sum; null for no rows.
@@ -684,7 +682,7 @@ export function coalesce<T>(
     isFractionFor(expression, other) ? value(other) : valueFor(expression, other)
   );
   const result = oneOf([expression, ...rest], (results) => sql`coalesce(${join(results)})`);
-  return new Sql(result.chunks, result.kind ?? "text", result.codec);
+  return (result.kind === undefined ? result.reads("text") : result) as Sql<NonNullable<T>>;
 }
 /**
  * `CASE WHEN … THEN … ELSE … END`.

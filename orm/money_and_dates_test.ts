@@ -69,6 +69,20 @@ databaseTest("A decimal has its column's scale after an update in SQL", async (d
   assertEquals(await db.select().from(items).where(eq(items.price, "10.66")).count(), 1);
 });
 
+databaseTest("Sums in a window, and halves from a subquery, are as in PostgreSQL", async (db) => {
+  const loose = table("loose", { id: integer().primaryKey(), amount: numeric(), qty: integer() });
+  await db.createTable(loose);
+  await db.insert(loose).values([{ amount: "1.125" }, { amount: "2.5" }]);
+  const frame = { unit: "rows", start: { preceding: 0 } } as const;
+  const own = orm.over(orm.sum(loose.amount), { orderBy: [loose.id], frame });
+  assertEquals(await column(db, loose, own), ["1.125", "2.5"]);
+  assertEquals(await column(db, loose, orm.coalesce(loose.qty, 0.5)), [0.5, 0.5]);
+
+  const halves = db.select({ id: orm.add(loose.id, 2), qty: orm.add(loose.id, 0.5) }).from(loose);
+  await db.insert(loose).select(halves);
+  assertEquals(await column(db, loose, loose.qty), [2, 3, null, null]);
+});
+
 databaseTest("`now()` is the default of a day and of a time of day", async (db) => {
   await db.createTable(events);
   const { at, day, clock } = (await db.insert(events).values({}).returning().first())!;

@@ -1,6 +1,6 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
-import { containsSum, markSum } from "./_integer_sums.ts";
+import { containsSum, markFraction, markSum } from "./_integer_sums.ts";
 import { BAD_QUERY, guarding, REFERENCE_RULES } from "./_options.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
@@ -361,6 +361,7 @@ export function alias<const A extends string, T extends TableBase>(
 /** A field of a named query that is not a table's column: less is known about what the driver gives for it. */
 export function computedColumn(table: string, key: string, field: Sql): Column {
   const column = new Sql(identifier(table, key).chunks, field.kind, field.codec) as Column;
+  markFraction(column, field);
   return containsSum(field) ? markSum(column) : column;
 }
 

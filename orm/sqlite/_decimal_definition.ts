@@ -178,6 +178,13 @@ class Rewriter {
         : refuse(join(String));
     }
 
+    // A CASE has conditions of its own.
+    const sides = () =>
+      [[start, left.end], [from, right.end]].map(([first, end]) =>
+        end! - first! === 1 ? this.#tokens[first!] : this.#range(first!, end!)
+      );
+    if (this.#is(/^decimal_key$/, start)) return sides().join(` ${operator} `);
+
     // A minus sign sorts before the digits, and a column of integers makes the other a number.
     const asksSign = left.column && right.constant === "0" && ["<", ">="].includes(operator);
     const hasInteger = terms.every(({ column }) => column) &&
@@ -185,11 +192,9 @@ class Rewriter {
     if (asksSign || hasInteger) return join(String);
     if (terms.every(fitsDouble)) return join((text) => `CAST(${text} AS REAL)`);
 
-    // A CASE has conditions of its own.
-    const sides = [[start, left.end], [from, right.end]].map(([first, end]) =>
-      end! - first! === 1 ? this.#tokens[first!] : this.#range(first!, end!)
-    );
-    return sides.map((text, at) => `decimal_key(${terms[at]!.constant ?? `CAST(${text} AS TEXT)`})`)
+    return sides().map((text, at) =>
+      `decimal_key(${terms[at]!.constant ?? `CAST(${text} AS TEXT)`})`
+    )
       .join(` ${operator} `);
   }
 

@@ -1,5 +1,5 @@
 /** Prepares a model's checks, defaults and generated columns for SQLite's CREATE TABLE. */
-import { inFormOf, NOW } from "../_kinds.ts";
+import { inKind, NOW } from "../_kinds.ts";
 import { tokensOf } from "../_sql_tokens.ts";
 import { isDated } from "../_times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";
@@ -42,8 +42,11 @@ export function withExactDefinitions(dialect: Dialect, table: TableBase): TableB
   const columns = [...info.columns].map(([key, column]) => {
     const { check, generated, default: preset } = column.definition;
     const target = asStored(column.definition);
-    const valueOf = (expression: Sql) =>
-      rewrite(isDated(expression.kind) ? inFormOf(column, expression) : expression, target);
+    const holdsTimes = isDated(column.kind) || column.kind === "time";
+    const valueOf = (expression: Sql) => {
+      const converts = holdsTimes && isDated(expression.kind);
+      return rewrite(converts ? inKind(expression, column.kind!) : expression, target);
+    };
     // `now()` has a spelling for each kind, and SQL of an unknown kind is as its author wants it.
     const isComputed = preset instanceof Sql && preset.kind !== undefined &&
       !(preset.chunks.length === 1 && preset.chunks[0] === NOW);
