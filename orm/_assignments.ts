@@ -1,5 +1,12 @@
 import { fitDecimal } from "./_encode.ts";
-import { hasMilliseconds, inFormOf, inKind, kindOf, withNow, withoutSortKey } from "./_kinds.ts";
+import {
+  hasMilliseconds,
+  inFormOf,
+  inKind,
+  kindOf,
+  withNow,
+  withoutSortKey,
+} from "./values/kinds.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { dialectText, identifier, join, Sql, sql, SqlSource, valueFor } from "./sql.ts";

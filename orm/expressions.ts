@@ -13,8 +13,8 @@ import {
   typed,
   withNow,
   withoutSortKey,
-} from "./_kinds.ts";
-import { EQUALITY_KEY, isKeyed, type Key, keyed, keyForEquality, SORT_KEY } from "./_keys.ts";
+} from "./values/kinds.ts";
+import { EQUALITY_KEY, isKeyed, type Key, keyed, keyForEquality, SORT_KEY } from "./values/keys.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { Column } from "./column.ts";
 import type { Dialect, JsonDialect, ValueKind } from "./dialect.ts";

@@ -22,7 +22,7 @@
  *
  * @module
  */
-export * from "./arithmetic.ts";
+export * from "./values/arithmetic.ts";
 export {
   Change,
   type ChangeResult,
@@ -33,7 +33,7 @@ export {
 } from "./change.ts";
 export * from "./column.ts";
 export * from "./database.ts";
-export * from "./dates.ts";
+export * from "./values/dates.ts";
 export { Delete } from "./delete.ts";
 export type {
   ArrayKind,

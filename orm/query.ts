@@ -2,11 +2,11 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
-import { combinedRows, distinctRows, hasSeveralSpellings } from "./_equal_rows.ts";
+import { combinedRows, distinctRows, hasSeveralSpellings } from "./values/equal_rows.ts";
 import { DETACHED, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
-import { isKeyed } from "./_keys.ts";
-import { withPlainList } from "./_kinds.ts";
+import { isKeyed } from "./values/keys.ts";
+import { withPlainList } from "./values/kinds.ts";
 import {
   layOut,
   layOutJoin,

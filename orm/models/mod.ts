@@ -15,7 +15,14 @@
  *
  * @module
  */
-export { add, type ArithmeticOperator, divide, multiply, round, subtract } from "../arithmetic.ts";
+export {
+  add,
+  type ArithmeticOperator,
+  divide,
+  multiply,
+  round,
+  subtract,
+} from "../values/arithmetic.ts";
 export {
   bigint,
   blob,
@@ -49,7 +56,7 @@ export {
   dateTrunc,
   type DateUnit,
   type IntervalOperand,
-} from "../dates.ts";
+} from "../values/dates.ts";
 export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
 export {
   and,

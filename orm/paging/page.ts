@@ -1,7 +1,7 @@
 /** Cursor pagination: the statement that reads one page, and the cursors at its ends. */
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
-import { keyed, SORT_KEY } from "../_keys.ts";
+import { keyed, SORT_KEY } from "../values/keys.ts";
 import { narrow, type Selection } from "../_mapper.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { Column } from "../column.ts";

@@ -1,5 +1,5 @@
 import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.ts";
-import { hasMilliseconds } from "../_kinds.ts";
+import { hasMilliseconds } from "../values/kinds.ts";
 import { qualified, quote } from "../_sql_tokens.ts";
 import { writeInstant, writeInterval } from "../_times.ts";
 import { readArrayText } from "./array_text.ts";

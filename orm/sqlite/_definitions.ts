@@ -1,5 +1,5 @@
 /** Prepares a model's checks, defaults and generated columns for SQLite's CREATE TABLE. */
-import { inKind, NOW } from "../_kinds.ts";
+import { inKind, NOW } from "../values/kinds.ts";
 import { tokensOf } from "../_sql_tokens.ts";
 import { isDated } from "../_times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";

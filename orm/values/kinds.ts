@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { DECIMAL_FRACTIONS, markFraction } from "./_integer_sums.ts";
-import { isDated, MOMENTS } from "./_times.ts";
-import type { ValueKind } from "./dialect.ts";
+import { DECIMAL_FRACTIONS, markFraction } from "../_integer_sums.ts";
+import { isDated, MOMENTS } from "../_times.ts";
+import type { ValueKind } from "../dialect.ts";
 import {
   type DialectText,
   dialectText,
@@ -15,7 +15,7 @@ import {
   Sql,
   type SqlChunk,
   valueFor,
-} from "./sql.ts";
+} from "../sql.ts";
 
 /** The texts before, between and after the operands of an expression. */
 interface Spellings {

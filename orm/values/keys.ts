@@ -1,7 +1,7 @@
 /** Keys: the forms in which SQLite compares and sorts the values that it stores as text. */
-import { withPlainList } from "./_kinds.ts";
-import type { Dialect, ValueKind, Wrapping } from "./dialect.ts";
-import { dialectText, Sql, SqlSource } from "./sql.ts";
+import { withPlainList } from "./kinds.ts";
+import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
+import { dialectText, Sql, SqlSource } from "../sql.ts";
 
 /** Chooses the texts around a value that make its key. */
 export type Key = (dialect: Dialect, kind: ValueKind) => Wrapping | undefined;

@@ -1,16 +1,16 @@
-import { checkOptions, oneOf } from "../_internal/options.ts";
-import { findTimeZone } from "../_internal/time_zone.ts";
-import { check } from "./_encode.ts";
-import { adapted, spelled, typed, withNow } from "./_kinds.ts";
-import { BAD_QUERY } from "./_options.ts";
-import { isDated } from "./_times.ts";
+import { checkOptions, oneOf } from "../../_internal/options.ts";
+import { findTimeZone } from "../../_internal/time_zone.ts";
+import { check } from "../_encode.ts";
+import { adapted, spelled, typed, withNow } from "./kinds.ts";
+import { BAD_QUERY } from "../_options.ts";
+import { isDated } from "../_times.ts";
 import { subtract } from "./arithmetic.ts";
-import type { ValueKind } from "./dialect.ts";
-import { DatabaseError } from "./errors.ts";
-import { caseWhen, eq } from "./expressions.ts";
-import { readInterval } from "./postgres/interval_text.ts";
-import { Interval } from "./postgres/values.ts";
-import { type Derived, expressionOf, Sql, type SqlSource, value } from "./sql.ts";
+import type { ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import { caseWhen, eq } from "../expressions.ts";
+import { readInterval } from "../postgres/interval_text.ts";
+import { Interval } from "../postgres/values.ts";
+import { type Derived, expressionOf, Sql, type SqlSource, value } from "../sql.ts";
 
 /** Options of {@linkcode dateAdd}, {@linkcode dateSubtract} and {@linkcode dateTrunc}. */
 export interface DateOptions {

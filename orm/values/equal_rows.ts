@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { EQUALITY_KEY, keyed } from "./_keys.ts";
-import type { Selection } from "./_mapper.ts";
-import { Column } from "./column.ts";
-import { identifier, join, raw, type Sql, sql } from "./sql.ts";
+import { EQUALITY_KEY, keyed } from "./keys.ts";
+import type { Selection } from "../_mapper.ts";
+import { Column } from "../column.ts";
+import { identifier, join, raw, type Sql, sql } from "../sql.ts";
 
 /** The name of the column that says which side a row is from. */
 const SIDE = "\u0001side";

@@ -1,10 +1,10 @@
-import { containsSum, DECIMAL_FRACTIONS, isFractionFor, isInteger } from "./_integer_sums.ts";
-import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./_kinds.ts";
-import { isDated } from "./_times.ts";
-import type { Dialect, ValueKind } from "./dialect.ts";
-import { DatabaseError } from "./errors.ts";
-import { cast, type Operand } from "./expressions.ts";
-import { type Derived, dialectText, expressionOf, raw, Sql, sql, value, valueFor } from "./sql.ts";
+import { containsSum, DECIMAL_FRACTIONS, isFractionFor, isInteger } from "../_integer_sums.ts";
+import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
+import { isDated } from "../_times.ts";
+import type { Dialect, ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import { cast, type Operand } from "../expressions.ts";
+import { type Derived, dialectText, expressionOf, raw, Sql, sql, value, valueFor } from "../sql.ts";
 
 /** Signs and the names of what SQLite has for decimals in their place. */
 export type ArithmeticOperator = "+" | "-" | "*" | "/";
