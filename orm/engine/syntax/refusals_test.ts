@@ -21,10 +21,6 @@ const REFUSED: readonly [statement: string, feature: string][] = [
   ["create foreign data wrapper w handler h", "CREATE FOREIGN DATA WRAPPER ... HANDLER"],
   ["copy t from program 'true'", "COPY ... FROM PROGRAM"],
   ["import foreign schema a from server s into b", "IMPORT FOREIGN SCHEMA"],
-  [
-    "create collation c (provider = icu, locale = 'und', rules = '&b < a')",
-    "a collation with RULES",
-  ],
   ["create event trigger e on login execute function f()", "an event trigger ON login"],
   ["alter index i depends on extension e", "ALTER INDEX ... DEPENDS ON EXTENSION"],
   ["alter operator + (int, int) set (hashes)", "ALTER OPERATOR ... SET (...)"],
