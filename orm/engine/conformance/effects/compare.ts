@@ -28,7 +28,6 @@ const PLANNER_SETTINGS = [
   ["work_mem = '1GB'"],
 ];
 
-const ROW = /^\w+\|\w+$/;
 const LASTING = /^(?:write|nextval|lock|NOTIFY|ERROR)/;
 const RESET = "CLOSE ALL; DEALLOCATE ALL; DELETE FROM log; " +
   "SELECT setval('counter', 1), pg_advisory_unlock_all()";
@@ -43,9 +42,8 @@ const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
  *   write, lock or error beyond those of the default plan.
  * - `fewer stable calls`: in range, but for the calls of a stable function, which may be optimized
  *   away ("Function Volatility Categories" in the manual).
- * - `other first row`: in range, but a cursor without ORDER BY starts with another row ("Sorting Rows").
  */
-export type Verdict = "same" | "in range" | "fewer stable calls" | "other first row" | "different";
+export type Verdict = "same" | "in range" | "fewer stable calls" | "different";
 
 async function run(client: Client, sql: string): Promise<string[]> {
   const lines = await client.query(sql);
@@ -84,13 +82,6 @@ async function observe(client: Client, sql: string, settings: string[] = []): Pr
   return effects;
 }
 
-function isUnorderedCursor(sql: string): boolean {
-  const outer = sql.replace(/\([^()]*\)/g, "");
-  return outer === sql
-    ? sql.startsWith("DECLARE") && !sql.includes("ORDER BY")
-    : isUnorderedCursor(outer);
-}
-
 function outOfRange(ours: Effects, plans: Effects[]) {
   const names = new Set([ours, ...plans].flatMap((effects) => [...effects.keys()]));
   return Array.from(names, (name) => {
@@ -124,9 +115,6 @@ export async function compareEffects(
     !(name.startsWith("stable") && count < min)
   );
   if (rest.length === 0) return { verdict: "fewer stable calls" };
-  if (isUnorderedCursor(sql) && rest.every(({ name }) => ROW.test(name))) {
-    return { verdict: "other first row" };
-  }
 
   const details = rest
     .map(({ name, count, min, max }) => `${name}: ${count}, not ${min} to ${max}`)
