@@ -74,6 +74,8 @@ export function checkJsonNumber(value: number): void {
 export function checkJsonInstances(value: object): void {
   if (typeof (value as { toJSON?: unknown }).toJSON === "function") {
     if (value instanceof Date) return checkJsonNumber(value.getTime());
+    // A `Buffer` has a `toJSON()`, but is bytes like any `Uint8Array`.
+    if (value instanceof Uint8Array) return checkInstance(value, "JSON");
     value = (value as { toJSON(): object }).toJSON();
     if (typeof value !== "object" || value === null) return;
   }

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { freePort } from "../_internal/testing/free_port.ts";
 import { until } from "../_internal/testing/until.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
@@ -242,4 +243,8 @@ Deno.test("`log` and `logCalls()` of `rpc/http` hear of a method that throws", a
   await assertRejects(() => client.call("Jobs.missing"));
   await assertRejects(() => client.call("Jobs.run"));
   assertEquals([entries, calls], [[["error", "Jobs.run failed", error]], ["call", "call failed"]]);
+});
+
+Deno.test("`jsonCodec` refuses a `Buffer`, as it does other bytes", () => {
+  assertThrows(() => rpc.jsonCodec.encode({ data: Buffer.from("a") }), rpc.CodecError, "Buffer");
 });
