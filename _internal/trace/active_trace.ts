@@ -12,6 +12,8 @@ export type SpanStarter = Pick<Tracer, "startSpan" | "run">;
 interface ActiveTrace {
   tracer: SpanStarter;
   span: Span;
+  /** Whether OpenTelemetry's context has the span too. If that has none later, the code has left the trace. */
+  isShared?: boolean;
 }
 
 /** The part of `AsyncLocalStorage` that holds the active trace. */
@@ -47,7 +49,13 @@ function runInTrace<Result>(trace: ActiveTrace, work: () => Result): Result {
   }
   const api = otelApi();
   if (api === undefined) return active.run(trace, work);
-  return active.run(trace, () => api.context.with(contextWith(api, toOtelSpan(trace.span)), work));
+
+  const context = contextWith(api, toOtelSpan(trace.span));
+  return api.context.with(context, () => {
+    // A context manager that is switched off holds nothing.
+    const isShared = api.context.active() === context;
+    return active!.run({ ...trace, isShared }, work);
+  });
 }
 
 /** Runs `work` with a span as the active one, which ends when it settles and fails if it throws. */
@@ -86,12 +94,15 @@ const OTEL_TRACER: SpanStarter = {
  */
 export function activeSpan(): Span | undefined {
   const api = otelApi();
-  return (api && activeOtelSpan(api)) ?? active?.getStore()?.span;
+  const trace = active?.getStore();
+  if (api === undefined) return trace?.span;
+  return activeOtelSpan(api) ?? (trace?.isShared ? undefined : trace?.span);
 }
 
 /** Returns the tracer of the active span; `undefined` outside of any. */
 export function activeTracer(): SpanStarter | undefined {
-  return active?.getStore()?.tracer ?? (otelApi() && activeSpan() && OTEL_TRACER);
+  const tracer = active?.getStore()?.tracer;
+  return otelApi() === undefined ? tracer : activeSpan() && (tracer ?? OTEL_TRACER);
 }
 
 /** Starts work that outlives the request at hand, such as a connection's read loop, in no trace. */

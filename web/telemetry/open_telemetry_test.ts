@@ -1,7 +1,13 @@
 // @ts-nocheck: OpenTelemetry's types need those of Node.js.
 // Needs Deno: it imports packages from npm, and tests OTEL_DENO.
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { context, SpanKind, SpanStatusCode, trace as otel } from "npm:@opentelemetry/api@1.9.1";
+import {
+  context,
+  ROOT_CONTEXT,
+  SpanKind,
+  SpanStatusCode,
+  trace as otel,
+} from "npm:@opentelemetry/api@1.9.1";
 import { AsyncLocalStorageContextManager } from "npm:@opentelemetry/context-async-hooks@2.12.2";
 import { BasicTracerProvider } from "npm:@opentelemetry/sdk-trace-base@2.12.2";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
@@ -116,4 +122,14 @@ Deno.test("`OTEL_DENO` gets requests with their routes and queries (e2e)", async
     "GET",
     "GET > GET",
   ]);
+});
+
+Deno.test("work in OpenTelemetry's root context begins a new trace", async () => {
+  using _sdk = startSdk();
+  const tracer = new Tracer({ exporter: { export() {} } });
+  await tracer.run("request", async ({ traceId }) => {
+    const detached = await context.with(ROOT_CONTEXT, () => tracer.run("job", (span) => span));
+    assertNotEquals(detached.traceId, traceId);
+    assertEquals(activeSpan().traceId, traceId);
+  });
 });
