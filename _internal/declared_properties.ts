@@ -86,6 +86,23 @@ export function unionsOf(keywords: Keywords): Subschema[][] {
   return [keywords.anyOf, keywords.oneOf].filter(Array.isArray);
 }
 
+/** Whether a schema, or one that it refers to or combines, is marked `writeOnly`. */
+export function isWriteOnly(
+  schema: Subschema | undefined,
+  targetOf: (referring: Keywords) => Subschema | undefined,
+): boolean {
+  const found = new Set([schema]);
+  for (const next of found) {
+    if (typeof next !== "object") continue;
+    if (next.writeOnly === true) return true;
+    if (typeof next.$ref === "string") found.add(targetOf(next));
+    for (const inner of [...unionsOf(next), next.allOf as Subschema[] ?? []].flat()) {
+      found.add(inner);
+    }
+  }
+  return false;
+}
+
 /** Whether a schema says which properties an object has, so that the others are undeclared. */
 export function describesProperties(keywords: Keywords): boolean {
   return uses([keywords], OBJECT_KEYWORDS);

@@ -202,3 +202,24 @@ Deno.test("`openApi()` makes a component of any title, at any depth", () => {
     Create_user: { title: "Create user", items: ref("Grosse") },
   });
 });
+
+Deno.test("`openApi()` does not require a `writeOnly` property of a response", () => {
+  const properties = { name: STRING, password: { ...STRING, writeOnly: true } };
+  const User = new JsonSchema({ properties, required: ["name", "password"] });
+  const app = new App().post("/", validate({ json: User, responses: { 200: User } }, ok));
+  const { requestBody, responses } = openApi(app, INFO).paths["/"]!.post!;
+  assertEquals(requestBody.content["application/json"].schema.required, ["name", "password"]);
+  assertEquals(responses[200].content["application/json"].schema.required, ["name"]);
+});
+
+Deno.test("`validate()` reads a query's text through `allOf`, unions and `$ref`", async () => {
+  const query = new JsonSchema({
+    allOf: [
+      { properties: { page: { $ref: "#/$defs/Page" } } },
+      { properties: { size: { anyOf: [{ type: "integer" }, { const: "all" }] } } },
+    ],
+    $defs: { Page: { type: "integer" } },
+  });
+  const app = new App().get("/", validate({ query }, (c, { query }) => c.json(query)));
+  assertEquals(await (await app.request("/?page=1&size=5")).json(), { page: 1, size: 5 });
+});

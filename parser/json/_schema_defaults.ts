@@ -1,5 +1,5 @@
 /** Adds the `default` of each absent property to a value that satisfies its schema. */
-import { type SchemaReader, unionsOf } from "../../_internal/declared_properties.ts";
+import { hasMember, type SchemaReader, unionsOf } from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { defineMember } from "../../_internal/records.ts";
 import type { Schema } from "./_schema_keywords.ts";
@@ -11,7 +11,7 @@ type Satisfies = (schema: Schema, value: unknown) => boolean;
 export class Defaults {
   readonly #reader: SchemaReader;
   readonly #satisfies: Satisfies;
-  readonly #skipsEndless: boolean;
+  readonly #isStrict: boolean;
   /** The schema that each object or array made from a default comes from. */
   readonly #origins = new Map<unknown, Schema>();
   /** The schemas of the defaults around the current part, at which a recursive schema ends. */
@@ -21,11 +21,11 @@ export class Defaults {
   /** The results by schema and value, since several schemas may lead to the same pair. */
   readonly #results = new Map<Schema, Map<unknown, unknown>>();
 
-  /** @param skipsEndless Whether to leave out a default to which each call would add a level. */
-  constructor(reader: SchemaReader, satisfies: Satisfies, skipsEndless: boolean) {
+  /** @param isStrict Whether to follow conditions and all members, and to leave out a default to which each call would add a level. */
+  constructor(reader: SchemaReader, satisfies: Satisfies, isStrict: boolean) {
     this.#reader = reader;
     this.#satisfies = satisfies;
-    this.#skipsEndless = skipsEndless;
+    this.#isStrict = isStrict;
   }
 
   /** Returns the value with its defaults. Only the parts that gain a default are copied. */
@@ -33,7 +33,7 @@ export class Defaults {
     while (true) {
       const known = this.#endless.size;
       const result = this.#add(this.#reader.root, value);
-      if (!this.#skipsEndless || this.#endless.size === known) return result;
+      if (!this.#isStrict || this.#endless.size === known) return result;
       // A default shows that it is endless only after it has been added.
       this.#results.clear();
     }
@@ -61,11 +61,42 @@ export class Defaults {
     ) {
       result = this.#add(inner, result);
     }
+    if (this.#isStrict) {
+      for (const inner of this.#conditionalsOf(keywords, result)) result = this.#add(inner, result);
+    }
 
     if (opens) this.#open.delete(origin);
     if (origin !== undefined) this.#origins.set(result, origin);
     results.set(value, result);
     return result;
+  }
+
+  /** The schemas under `then`, `else` and `dependentSchemas` that apply to a value. */
+  #conditionalsOf(keywords: Members, value: unknown): Schema[] {
+    const dependent = Object.entries((keywords.dependentSchemas ?? {}) as Record<string, Schema>)
+      .filter(([name]) => this.#reader.isObject(value) && hasMember(value, name))
+      .map(([, inner]) => inner);
+    if (keywords.if === undefined) return dependent;
+
+    const branch = this.#satisfies(keywords.if as Schema, value) ? keywords.then : keywords.else;
+    return [branch as Schema, ...dependent];
+  }
+
+  /** The schemas of an object's members: those of `properties`, and in a strict schema the others too. */
+  #schemasOfMembers(schema: Members, members: Members): [string, Schema][] {
+    const properties = (schema.properties ?? {}) as Record<string, Schema>;
+    const schemas = Object.entries(properties);
+    if (!this.#isStrict) return schemas;
+
+    const patterns = Object.entries((schema.patternProperties ?? {}) as Record<string, Schema>);
+    for (const name of Object.keys(members).filter((name) => hasMember(members, name))) {
+      const matching = patterns.filter(([source]) => this.#reader.patternOf(source).test(name));
+      for (const [, inner] of matching) schemas.push([name, inner]);
+      if (matching.length === 0 && !Object.hasOwn(properties, name)) {
+        schemas.push([name, schema.additionalProperties as Schema]);
+      }
+    }
+    return schemas;
   }
 
   #addToItems(schema: Members, items: unknown[]): unknown[] {
@@ -78,10 +109,8 @@ export class Defaults {
 
   #addToMembers(schema: Members, members: Members): Members {
     let result = members;
-    for (
-      const [name, inner] of Object.entries((schema.properties ?? {}) as Record<string, Schema>)
-    ) {
-      const given = Object.hasOwn(members, name) ? members[name] : undefined;
+    for (const [name, inner] of this.#schemasOfMembers(schema, members)) {
+      const given = Object.hasOwn(result, name) ? result[name] : undefined;
       const member = given === undefined ? this.#defaultOf(inner) : this.#add(inner, given);
       if (Object.is(member, given)) continue;
 
@@ -95,7 +124,7 @@ export class Defaults {
   #defaultOf(schema: Schema | undefined): unknown {
     if (typeof schema !== "object") return undefined;
     if (this.#open.has(schema)) this.#endless.add(schema);
-    if ((this.#skipsEndless ? this.#endless : this.#open).has(schema)) return undefined;
+    if ((this.#isStrict ? this.#endless : this.#open).has(schema)) return undefined;
 
     const value = structuredClone(this.#declaredDefaultOf(schema));
     if (value === undefined || !this.#satisfies(schema, value)) return undefined;

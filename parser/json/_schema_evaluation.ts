@@ -20,6 +20,7 @@ import {
   MAX_ISSUES,
   type Problem,
   problemsOfUnion,
+  withoutValue,
 } from "./_schema_problems.ts";
 import { isObject, namesOf, show } from "./_schema_values.ts";
 
@@ -168,6 +169,8 @@ export class Evaluation {
     this.#applyConditions(keywords, value, place, outcome);
     if (Array.isArray(value)) this.#applyToItems(keywords, value, place, outcome);
     else if (isObject(value)) this.#applyToMembers(keywords, value, place, outcome);
+
+    if (keywords.writeOnly === true) outcome.add(outcome.problems.splice(0).map(withoutValue));
     return outcome;
   }
 

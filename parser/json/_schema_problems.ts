@@ -42,6 +42,8 @@ export interface PartProblems {
   readonly problems: readonly Problem[];
   /** The number of findings at every depth. */
   readonly count: number;
+  /** Whether the messages inside must not quote their values. */
+  readonly isSecret?: boolean;
 }
 
 export type Problem = Finding | PartProblems;
@@ -49,6 +51,8 @@ export type Problem = Finding | PartProblems;
 /** The most issues that are reported, and the most problems that are kept for one value. */
 export const MAX_ISSUES = 100;
 const MAX_SHOWN_LITERALS = 100;
+/** The end of a message that shows the value. */
+const QUOTED_VALUE = /, (?:not|unlike) .*$/s;
 
 export function inPart(step: string | number, problems: readonly Problem[]): PartProblems {
   return { step, problems, count: countOf(problems) };
@@ -69,6 +73,16 @@ export function notAmong(lists: Literals["lists"], value: unknown, isTag: boolea
   return { keyword: "enum", describe, literals: { lists, value, isTag } };
 }
 
+/** The same problem with a message that does not quote the value, which is a secret. */
+export function withoutValue(problem: Problem): Problem {
+  return "step" in problem ? { ...problem, isSecret: true } : {
+    keyword: problem.keyword,
+    describe: () => problem.describe().replace(QUOTED_VALUE, ""),
+    ...problem.at !== undefined && { at: problem.at },
+    ...problem.missing && { missing: problem.missing },
+  };
+}
+
 /** Lists the first findings of a tree with their paths. */
 export function issuesOf(problems: readonly Problem[]): SchemaIssue[] {
   const issues: SchemaIssue[] = [];
@@ -79,7 +93,7 @@ export function issuesOf(problems: readonly Problem[]): SchemaIssue[] {
       if (issues.length === MAX_ISSUES) return;
       if ("step" in problem) {
         steps.push(problem.step);
-        visit(problem.problems);
+        visit(problem.isSecret ? problem.problems.map(withoutValue) : problem.problems);
         steps.pop();
       } else {
         const path = JsonPointer.from(problem.at === undefined ? steps : [...steps, problem.at]);

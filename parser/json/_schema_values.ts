@@ -9,11 +9,12 @@ const MAX_SHOWN_LENGTH = 60;
 
 /**
  * Whether a value is an object whose data are all in its own properties. A `Map`, a `Date` and an
- * instance of a class with getters are not: a schema could not see what they hold.
+ * instance with getters in place of fields are not: a schema could not see what they hold.
  */
 export function isObject(value: unknown): value is Members {
   if (isPlainObject(value)) return true;
-  return isRecord(value) && !isNumeric(value) && tagOf(value) === "Object" && !hasGetters(value);
+  return isRecord(value) && !isNumeric(value) && tagOf(value) === "Object" &&
+    !hasOnlyGetters(value);
 }
 
 /** Whether a value is an object of JavaScript that JSON has no form for. */
@@ -25,7 +26,9 @@ function tagOf(value: object): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
-function hasGetters(instance: object): boolean {
+function hasOnlyGetters(instance: object): boolean {
+  if (Object.keys(instance).length > 0) return false;
+
   // The last prototype is `Object.prototype`, perhaps of another realm.
   let prototype = Object.getPrototypeOf(instance);
   while (Object.getPrototypeOf(prototype) !== null) {

@@ -121,7 +121,7 @@ type Instance<Source, Filled = false> = Source extends { const: infer Value } ? 
  * nothing unless you set `checkFormats`, and `content…` never does. Patterns are ECMAScript's and run in the host: take schemas from
  * people you trust. Apart from patterns, the work is linear in the size of the value.
  *
- * A member that is `undefined` counts as absent. A `Map`, a `Date` or an instance of a class with getters is not an object.
+ * A member that is `undefined` counts as absent. A `Map`, a `Date` or an instance with only getters is not an object, and of an instance only the own properties count.
  *
  * @example
  * ```ts

@@ -315,3 +315,40 @@ Deno.test("`JsonSchema.parse()` returns the typed value, or throws all issues", 
     "type",
   ]]);
 });
+
+Deno.test("`JsonSchema.strict()` fills in the defaults under conditions and in a record", () => {
+  const port = (value: number) => ({ properties: { port: { type: "integer", default: value } } });
+  const Server = JsonSchema.strict({
+    type: "object",
+    properties: { tls: { type: "boolean" } },
+    if: { properties: { tls: { const: true } }, required: ["tls"] },
+    then: port(443),
+    else: port(80),
+  });
+  const Servers = JsonSchema.strict({ type: "object", additionalProperties: Server });
+  assertEquals<unknown>(Servers.parse({ a: { tls: true }, b: {} }), {
+    a: { tls: true, port: 443 },
+    b: { port: 80 },
+  });
+});
+
+Deno.test("an issue does not quote a `writeOnly` value", () => {
+  const pin = { type: "string", pattern: "^[0-9]+$" };
+  const schema = new JsonSchema({
+    properties: { pin: { ...pin, writeOnly: true }, keys: { items: pin, writeOnly: true } },
+  });
+  assertEquals(schema.validate({ pin: "SECRET", keys: ["SECRET"] }).map(({ message }) => message), [
+    "must match /^[0-9]+$/",
+    "must match /^[0-9]+$/",
+  ]);
+});
+
+Deno.test("an instance of a class with a getter is an object", () => {
+  class User {
+    name = "Ada";
+    get initial() {
+      return this.name[0];
+    }
+  }
+  assertEquals(new JsonSchema({ type: "object", required: ["name"] }).isValid(new User()), true);
+});

@@ -2,6 +2,7 @@
 import {
   type Chooser,
   DeclaredProperties,
+  describesProperties,
   type Keywords,
   resolveLocalReference,
   type SchemaJudge,
@@ -134,11 +135,14 @@ class Branches implements Chooser {
   readonly #reader: SchemaReader;
   readonly #judge: Partial<SchemaJudge>;
   readonly #shapes: Shapes;
+  /** The shapes without their `writeOnly` properties, which a handler need not fetch. */
+  readonly #sentShapes: Shapes;
 
   constructor(reader: SchemaReader, judge: Partial<SchemaJudge>) {
     this.#reader = reader;
     this.#judge = judge;
     this.#shapes = new Shapes(reader);
+    this.#sentShapes = new Shapes(reader, undefined, { needsWriteOnly: false });
   }
 
   /** Returns the part of the body that may be sent. */
@@ -178,16 +182,38 @@ class Branches implements Chooser {
 
   /** A scalar that belongs to no alternative is sent unless one that comes close is `writeOnly`. */
   #alternativesOf(union: Subschema[], value: unknown): Subschema[] {
-    const fitting = union.filter((branch) => this.#shapes.fits(branch, value));
+    let fitting = union.filter((branch) => this.#shapes.fits(branch, value));
+    if (fitting.length === 0) {
+      fitting = union.filter((branch) => this.#sentShapes.fits(branch, value));
+    }
     if (fitting.length === 1) return fitting;
 
     const { admits } = this.#judge;
     this.isAmbiguous ||= admits === undefined && isContainer(value);
     const admitted = fitting.filter((branch) => admits?.(branch, value) ?? true);
-    if (admitted.length > 0) return admitted;
+    if (admitted.length > 0) {
+      // A library takes the first alternative, so a later one adds only the properties that it names.
+      const isLibrary = this.#judge.satisfies === undefined;
+      return admitted.filter((branch, index) =>
+        index === 0 || !isLibrary || !isRecord(value) || !this.#isOpen(branch)
+      );
+    }
 
     if (isContainer(value)) throw new TypeError("it fits no alternative of its schema");
     return fitting.length > 0 ? fitting : union;
+  }
+
+  /** Whether a schema lets an object have any property. */
+  #isOpen(schema: Subschema): boolean {
+    if (typeof schema !== "object") return schema;
+    if (describesProperties(schema)) return Boolean(schema.additionalProperties);
+    if ("$ref" in schema) return this.#isOpen(this.#reader.targetOf(schema));
+    if (Array.isArray(schema.allOf)) return schema.allOf.some((inner) => this.#isOpen(inner));
+
+    const branches = unionsOf(schema).flat();
+    return branches.length === 0
+      ? hasType(schema, {})
+      : branches.some((inner) => this.#isOpen(inner));
   }
 
   #conditionalsOf(keywords: Keywords, value: unknown): Subschema[][] {

@@ -1,5 +1,6 @@
 /** Tells which alternatives of a union a part of a response belongs to. */
 import {
+  isWriteOnly,
   type Keywords,
   type SchemaReader,
   type Subschema,
@@ -33,11 +34,13 @@ export function isContainer(value: unknown): value is object {
 export class Shapes {
   readonly #reader: SchemaReader;
   readonly #constraints: Constraints | undefined;
+  readonly #needsWriteOnly: boolean;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
   /** @param constraints What else a value must pass. */
-  constructor(reader: SchemaReader, constraints?: Constraints) {
+  constructor(reader: SchemaReader, constraints?: Constraints, { needsWriteOnly = true } = {}) {
+    this.#needsWriteOnly = needsWriteOnly;
     this.#reader = reader;
     this.#constraints = constraints;
   }
@@ -87,9 +90,12 @@ export class Shapes {
     }
 
     const required = (keywords.required ?? []) as string[];
-    if (!required.every((name) => Object.hasOwn(value, name))) return false;
-
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
+    const mayLack = (name: string) =>
+      !this.#needsWriteOnly &&
+      isWriteOnly(properties[name], (referring) => this.#reader.targetOf(referring));
+    if (!required.every((name) => Object.hasOwn(value, name) || mayLack(name))) return false;
+
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
     return Object.entries(value).every(([name, member]) =>
       this.fits(Object.hasOwn(properties, name) ? properties[name] : others as Subschema, member)

@@ -13,6 +13,7 @@ import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../con
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 import { responseFilter } from "./_declared_responses.ts";
+import { fromText } from "./_from_text.ts";
 import { mayBeOptional } from "./optional_body.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
@@ -255,27 +256,6 @@ async function read(
 /** A function that takes apart what is not there fails in the engine's words, which help no client. */
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
-
-/** A JSON Schema, as far as it tells the type of a field. */
-interface FieldSchema {
-  readonly type?: string | readonly string[];
-  readonly items?: FieldSchema;
-  readonly properties?: Readonly<Record<string, FieldSchema>>;
-}
-
-/** Reads text as the numbers, booleans and lists that a JSON Schema asks for, where it spells them. */
-function fromText(value: unknown, { type, items = {}, properties }: FieldSchema = {}): unknown {
-  const types = [type].flat();
-  if (types.includes("array")) return [value].flat().map((item) => fromText(item, items));
-  if (properties !== undefined && typeof value === "object") {
-    const fields = Object.entries(value as Parts);
-    return Object.fromEntries(fields.map(([key, text]) => [key, fromText(text, properties[key])]));
-  }
-  if (typeof value !== "string" || types.includes("string")) return value;
-  if (types.includes("boolean") && /^(?:true|false)$/.test(value)) return value === "true";
-  const isNumber = types.includes("number") || types.includes("integer");
-  return isNumber && /^-?\d{1,15}(?:\.\d+)?$/.test(value) ? Number(value) : value;
-}
 
 /** A list of one arrives as its item: where the schema asks for a list, it gets one. */
 async function checkFields(schema: StandardSchema, fields: Parts): Promise<SchemaResult<unknown>> {

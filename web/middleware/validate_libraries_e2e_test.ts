@@ -174,5 +174,18 @@ Deno.test("An alternative that JSON Schema cannot describe does not leave an obj
   for (const [index, schema] of schemas.entries()) {
     assertEquals(await send(schema, { id: 1, ...HASH }), { id: 1 }, `case ${index}`);
   }
-  assertEquals(await send(z.union([Public, z.unknown()]), { id: 1, more: 2 }), { id: 1, more: 2 });
+  assertEquals(await send(z.union([z.unknown(), Public]), { id: 1, more: 2 }), { id: 1, more: 2 });
+});
+
+Deno.test("A later alternative of a library's union does not leave a response open", async () => {
+  const Public = z.object({ id: z.number() });
+  const others = [z.record(z.string(), z.unknown()), z.looseObject({}), z.unknown()];
+  for (const other of others) {
+    assertEquals(await send(z.union([Public, other]), { id: 1, ...HASH }), { id: 1 });
+  }
+});
+
+Deno.test("A handler need not fetch the `writeOnly` property that an alternative requires", async () => {
+  const User = z.object({ name: z.string(), password: z.string().meta({ writeOnly: true }) });
+  assertEquals(await send(User.nullable(), { name: "Ada", ...HASH }), { name: "Ada" });
 });

@@ -109,6 +109,8 @@ function pathItemsOf({ router }: RouteTable, schemes: SecuritySchemes): Iterable
  * one's path. If they have the same method too, one operation lists the responses and logins of
  * both.
  *
+ * A `$ref` to one of a schema's `documents` stays as it is, so publish that document at its URI.
+ *
  * @throws {TypeError} If `app` is not an `App`, an option is wrong, or a schema cannot be converted.
  */
 export function openApi(

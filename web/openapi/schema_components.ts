@@ -1,4 +1,5 @@
 /** The named schemas of an OpenAPI document. */
+import { isWriteOnly } from "../../_internal/declared_properties.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import type { Validator } from "../middleware/mod.ts";
 import { anyOf, componentName, type Json } from "./json.ts";
@@ -66,6 +67,13 @@ class Source {
     return names;
   }
 
+  /** The names that a part requires, without those that a response leaves out. */
+  requiredInResponse({ required, properties = {} }: Json): string[] {
+    return required.filter((name: string) =>
+      !isWriteOnly(properties[name], ({ $ref }) => this.target($ref as string))
+    );
+  }
+
   /** The schema that a reference leads to. */
   target(reference: string): Json | boolean | undefined {
     const [base, fragment = ""] = reference.split("#");
@@ -112,6 +120,7 @@ export class SchemaComponents {
       stems.has(part) ? { $ref: PREFIX + nameOf(part) } : write(part);
     const write = (part: Json): Json => {
       const written = mapParts(part, use);
+      if (side === "output" && part.required) written.required = source.requiredInResponse(part);
       if (part.$ref === undefined) return written;
 
       const target = source.target(part.$ref)!;
