@@ -1,7 +1,11 @@
 /** One vocabulary for the failures that the systems have in common, each under its own `code`. */
 import { isDiskFull } from "./disk/disk_full.ts";
 
-/** A failure in words that are the same for all systems. */
+/**
+ * A failure in words that are the same for all systems.
+ *
+ * @category Shared types
+ */
 export type ErrorKind =
   /** An argument, an option, a query or a setting is wrong. */
   | "invalid_argument"
@@ -83,6 +87,8 @@ const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = 
  * const error: unknown = new RpcError("timeout", "The call took too long");
  * assert(error instanceof CodedError && error.kind === "timeout");
  * ```
+ *
+ * @category Shared types
  */
 export abstract class CodedError extends Error {
   /** The system's own, more exact name for the failure. */

@@ -5,7 +5,11 @@ import { checkOptions, oneOf } from "./options.ts";
 import { type Clock, systemClock } from "./time.ts";
 import { activeSpan } from "./trace/tracer.ts";
 
-/** Something that an operator may want to know, with its details as fields. */
+/**
+ * Something that an operator may want to know, with its details as fields.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface LogEntry {
   /** When it happened. */
   time: Date;
@@ -39,10 +43,18 @@ export interface LogEntry {
   [detail: string]: unknown;
 }
 
-/** Takes the entries of a log. Nobody waits for it, and an entry for which it fails is dropped. */
+/**
+ * Takes the entries of a log. Nobody waits for it, and an entry for which it fails is dropped.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type Log = (entry: LogEntry) => void;
 
-/** An entry whose level has another program's names, as those of the Redis server have. */
+/**
+ * An entry whose level has another program's names, as those of the Redis server have.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface NativeLogEntry extends Pick<LogEntry, "time" | "message"> {
   /** How much it matters, such as `notice`. */
   level: string;
@@ -90,6 +102,8 @@ export function logTornTail(log: Log | undefined, file: string, droppedBytes: nu
  *   '{"time":"1970-01-01T00:00:00.000Z","level":"info","message":"started","port":80}',
  * );
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export function formatJsonLog(entry: LogEntry): string {
   return JSON.stringify(entry, toJsonValue);
@@ -111,6 +125,8 @@ function toJsonValue(_name: string, value: unknown): unknown {
  * const entry = { time: new Date(0), level: "info", message: "started", port: 80 } as const;
  * assertStringIncludes(formatTextLog(entry), "port=80");
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export function formatTextLog(entry: LogEntry): string {
   const { time, level, message, error, ...details } = entry;
@@ -138,6 +154,8 @@ export function formatTextLog(entry: LogEntry): string {
  * app.use(logger({ log }));
  * await using _server = serve({ port: 0, log }, app);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export function consoleLog(
   options: { format?: "json" | "text" } = {},

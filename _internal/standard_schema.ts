@@ -3,6 +3,8 @@
 /**
  * A validator as zod, valibot, arktype and others make it: the interface that they share, Standard
  * Schema (https://standardschema.dev), version 1.
+ *
+ * @category Validation
  */
 export interface StandardSchema<Input = unknown, Output = Input> {
   /** The interface that the libraries share. */
@@ -22,12 +24,20 @@ export interface StandardSchema<Input = unknown, Output = Input> {
   };
 }
 
-/** The verdict of a {@linkcode StandardSchema} on a value. */
+/**
+ * The verdict of a {@linkcode StandardSchema} on a value.
+ *
+ * @category Validation
+ */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
-/** One thing that is wrong with a value. */
+/**
+ * One thing that is wrong with a value.
+ *
+ * @category Validation
+ */
 export interface SchemaIssue {
   /** The message for the client. */
   readonly message: string;

@@ -1,4 +1,8 @@
-/** How the characters of a text file are stored. */
+/**
+ * How the characters of a text file are stored.
+ *
+ * @category Source text and errors
+ */
 export interface TextForm {
   /** The encoding. */
   readonly encoding: "utf-8" | "utf-16le" | "utf-16be";
@@ -6,7 +10,12 @@ export interface TextForm {
   readonly mark: boolean;
 }
 
-/** The result of {@linkcode decodeText}: the text without its byte order mark, and how to write it again. */
+/**
+ * The result of {@linkcode decodeText}: the text without its byte order mark, and how to write it
+ * again.
+ *
+ * @category Source text and errors
+ */
 export interface DecodedText extends TextForm {
   /** The characters. */
   readonly text: string;
@@ -24,6 +33,8 @@ export interface DecodedText extends TextForm {
  * const error = assertThrows(() => decodeText(latin1), TextEncodingError);
  * assertEquals(error.offset, 3);
  * ```
+ *
+ * @category Source text and errors
  */
 export class TextEncodingError extends Error {
   /** Always `"TextEncodingError"`. */
@@ -61,6 +72,8 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
  * assertEquals(encodeText("B", file), Uint8Array.of(0xff, 0xfe, 0x42, 0x00));
  * assertThrows(() => decodeText(Uint8Array.of(0x63, 0x61, 0x66, 0xe9), "menu.txt"), Error, "Windows-1252");
  * ```
+ *
+ * @category Source text and errors
  */
 export function decodeText(bytes: Uint8Array, name = "the text"): DecodedText {
   const wide = wideEncoding(bytes);
@@ -87,6 +100,8 @@ export function decodeText(bytes: Uint8Array, name = "the text"): DecodedText {
  * Writes a text as the file that it came from. @throws {TypeError} If it has half a surrogate pair.
  *
  * @see {@linkcode decodeText} for an example.
+ *
+ * @category Source text and errors
  */
 export function encodeText(text: string, form: TextForm): Uint8Array<ArrayBuffer> {
   if (!text.isWellFormed()) throw new TypeError("Cannot write the text: it has half a character");
@@ -114,6 +129,8 @@ export function encodeText(text: string, form: TextForm): Uint8Array<ArrayBuffer
  * const utf16 = new Response(Uint8Array.of(0xff, 0xfe, 0x41, 0x00)).body!;
  * assertEquals(await new Response(utf16.pipeThrough(new Utf8Stream())).text(), "A");
  * ```
+ *
+ * @category Source text and errors
  */
 export class Utf8Stream extends TransformStream<Uint8Array, Uint8Array> {
   /** Makes a stream. */

@@ -3,7 +3,11 @@
  * {@linkcode systemClock} keeps the runtime's own functions, which fake timers cannot replace.
  */
 
-/** A timer that a {@linkcode Clock} has started. */
+/**
+ * A timer that a {@linkcode Clock} has started.
+ *
+ * @category Shared types
+ */
 export interface Timer {
   /** Stops the timer. Later calls do nothing. */
   cancel(): void;
@@ -11,7 +15,11 @@ export interface Timer {
   unref(): Timer;
 }
 
-/** A source of time and timers: the `clock` option of every server. */
+/**
+ * A source of time and timers: the `clock` option of every server.
+ *
+ * @category Shared types
+ */
 export interface Clock {
   /** Returns the time in whole epoch milliseconds. It jumps when the system's clock is set. */
   now(): number;

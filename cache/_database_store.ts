@@ -1,7 +1,11 @@
 import { callerClock } from "../_internal/time.ts";
 import type { CacheStore } from "./tiered_cache.ts";
 
-/** The part of a `Database` of `kv` that a `TieredCache` uses. */
+/**
+ * The part of a `Database` of `kv` that a `TieredCache` uses.
+ *
+ * @category Two tiers
+ */
 export interface CacheDatabase {
   /** Whether entries can have lifetimes. */
   readonly ttl: boolean;

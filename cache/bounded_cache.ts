@@ -26,6 +26,8 @@ import { CacheEngine } from "./_cache_engine.ts";
  * for (const key of ["a", "b", "c"]) cache.set(key, 1);
  * assertEquals([cache.size, cache.has("a")], [2, true]);
  * ```
+ *
+ * @category Caches
  */
 export class BoundedCache<K, V> implements Cache<K, V> {
   /** A plain property, since a `#private` one is slow to reach on objects of several classes. */

@@ -1,7 +1,15 @@
-/** The reason why an entry left the cache, as passed to {@linkcode CacheOptions.onEvict}. */
+/**
+ * The reason why an entry left the cache, as passed to {@linkcode CacheOptions.onEvict}.
+ *
+ * @category Caches
+ */
 export type EvictionReason = "capacity" | "expired" | "replaced" | "deleted" | "cleared";
 
-/** Counters since the cache was created; see {@linkcode Cache.stats}. */
+/**
+ * Counters since the cache was created; see {@linkcode Cache.stats}.
+ *
+ * @category Caches
+ */
 export interface CacheStats {
   /** Reads that found a fresh entry. */
   hits: number;
@@ -19,7 +27,11 @@ export interface CacheStats {
   expirations: number;
 }
 
-/** The size limits and TTLs of a cache. At least one of the two bounds is required. */
+/**
+ * The size limits and TTLs of a cache. At least one of the two bounds is required.
+ *
+ * @category Start here
+ */
 export interface CacheOptions<K, V> {
   /** The most entries it holds: 1 to 16,777,215, the size at which a JavaScript `Map` is full. */
   maxEntries?: number;
@@ -76,7 +88,11 @@ export interface CacheOptions<K, V> {
   now?: () => number;
 }
 
-/** Options for one entry. */
+/**
+ * Options for one entry.
+ *
+ * @category Caches
+ */
 export interface SetOptions {
   /** How long it is fresh, in milliseconds, instead of the cache's own `ttlMs`; `Infinity` for no expiry. */
   ttlMs?: number;
@@ -84,7 +100,11 @@ export interface SetOptions {
   sizeBytes?: number;
 }
 
-/** Options for one call of {@linkcode Cache.getOrLoad}. */
+/**
+ * Options for one call of {@linkcode Cache.getOrLoad}.
+ *
+ * @category Caches
+ */
 export interface LoadOptions extends SetOptions {
   /** Ends this caller's wait. The load goes on as long as another caller waits for it. */
   signal?: AbortSignal;
@@ -99,10 +119,16 @@ export interface LoadOptions extends SetOptions {
  * Loads the value of a key that is not in the cache. The signal aborts when nobody waits for the
  * value any more, or when a background reload has stalled and another takes its place. `previous` is the expired value, if the cache still has it, for example for a
  * conditional request.
+ *
+ * @category Caches
  */
 export type Loader<K, V> = (key: K, signal: AbortSignal, previous?: V) => V | Promise<V>;
 
-/** A bounded store of values by key, the same for every eviction policy. */
+/**
+ * A bounded store of values by key, the same for every eviction policy.
+ *
+ * @category Start here
+ */
 export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
   /** The number of entries, including expired ones that have not been swept yet. */
   readonly size: number;

@@ -4,6 +4,8 @@
  * The cache numbers its entries by *slots* from 1 on and tells the policy what happens to them; a
  * slot is used again after it was removed. A *weight* is an entry's size in bytes where the cache
  * is bounded by bytes, else 1.
+ *
+ * @category Caches
  */
 export interface EvictionPolicy<K> {
   /** Makes room in the policy's own tables for slots below `capacity`. */

@@ -46,6 +46,8 @@ class FifoPolicy<K> implements EvictionPolicy<K> {
  * cache.set("c", 3);
  * assertEquals([...cache.keys()], ["c", "b"]);
  * ```
+ *
+ * @category Caches
  */
 export class FifoCache<K, V> extends BoundedCache<K, V> {
   /**

@@ -7,7 +7,11 @@ import type { Flight } from "./singleflight.ts";
 import { Flights, PATIENCE_MS } from "./_flights.ts";
 import { CACHE_POLICY } from "./_options.ts";
 
-/** The most bytes a key may have as UTF-8. */
+/**
+ * The most bytes a key may have as UTF-8.
+ *
+ * @category Peers
+ */
 export const MAX_KEY_BYTES = 2_048;
 
 const DEFAULT_HOT_QPS = 10;
@@ -19,7 +23,11 @@ const RATED_KEYS = 4_096;
 /** The time over which a rate is averaged. */
 const RATE_WINDOW_MS = 60_000;
 
-/** A value as a loader returns it when it has an expiry time. */
+/**
+ * A value as a loader returns it when it has an expiry time.
+ *
+ * @category Peers
+ */
 export interface ExpiringValue {
   /** The bytes. */
   value: Uint8Array<ArrayBuffer>;
@@ -27,13 +35,21 @@ export interface ExpiringValue {
   expiresAtMs: number;
 }
 
-/** Makes the value of a key; called by the peer that owns the key, or by any when that peer fails. */
+/**
+ * Makes the value of a key; called by the peer that owns the key, or by any when that peer fails.
+ *
+ * @category Peers
+ */
 export type GroupLoader = (
   key: string,
   signal: AbortSignal,
 ) => Promise<Uint8Array<ArrayBuffer> | ExpiringValue>;
 
-/** Options of a group. */
+/**
+ * Options of a group.
+ *
+ * @category Peers
+ */
 export interface GroupOptions {
   /** The same on every peer; part of the URL. Not empty. */
   name: string;
@@ -64,7 +80,11 @@ export interface GroupOptions {
   repeatFailedLoads?: boolean;
 }
 
-/** A value from a peer, with the metadata needed to cache it. */
+/**
+ * A value from a peer, with the metadata needed to cache it.
+ *
+ * @category Peers
+ */
 export interface PeerValue {
   /** The bytes. */
   value: Uint8Array<ArrayBuffer>;
@@ -74,7 +94,11 @@ export interface PeerValue {
   expiresAtMs: number;
 }
 
-/** Where a group finds the owners of its keys; {@linkcode PeerPool} is one over HTTP. */
+/**
+ * Where a group finds the owners of its keys; {@linkcode PeerPool} is one over HTTP.
+ *
+ * @category Peers
+ */
 export interface PeerDirectory {
   /** Returns the peer that owns the key, `undefined` where it is this process or the peer is down. */
   pick(key: string): Peer | undefined;
@@ -84,7 +108,11 @@ export interface PeerDirectory {
   others(): Iterable<Peer>;
 }
 
-/** Another process that holds a part of the group. */
+/**
+ * Another process that holds a part of the group.
+ *
+ * @category Peers
+ */
 export interface Peer {
   /** Asks the peer for a value. */
   get(group: string, key: string, signal: AbortSignal): Promise<PeerValue>;
@@ -92,7 +120,11 @@ export interface Peer {
   remove(group: string, key: string): Promise<void>;
 }
 
-/** Counters of a group since it was made. */
+/**
+ * Counters of a group since it was made.
+ *
+ * @category Peers
+ */
 export interface GroupStats {
   /** Calls of `get()`. */
   gets: number;
@@ -156,6 +188,8 @@ const encoder = new TextEncoder();
  * });
  * assertEquals(new TextDecoder().decode(await squares.get("12")), "144");
  * ```
+ *
+ * @category Start here
  */
 export class Group {
   /** The name, the same on every peer. */

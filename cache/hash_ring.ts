@@ -3,7 +3,11 @@ import { checkOptions } from "../_internal/options.ts";
 import { partitionPoint } from "../_internal/partition_point.ts";
 import { CACHE_POLICY, RING_RULES } from "./_options.ts";
 
-/** How a {@linkcode HashRing} places its nodes. */
+/**
+ * How a {@linkcode HashRing} places its nodes.
+ *
+ * @category Peers
+ */
 export interface HashRingOptions {
   /**
    * Points a node has on the ring, 1 to 10,000. More spread the keys more evenly: with 50 the
@@ -42,6 +46,8 @@ const DEFAULT_REPLICAS = 50;
  * ring.remove(["alpha", "beta", "gamma"].find((node) => node !== owner)!);
  * assertEquals(ring.get("user:1"), owner);
  * ```
+ *
+ * @category Peers
  */
 export class HashRing {
   readonly #replicas: number;

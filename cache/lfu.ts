@@ -90,6 +90,8 @@ class LfuPolicy<K> implements EvictionPolicy<K> {
  * cache.set("c", 3);
  * assertEquals([...cache.keys()], ["a", "c"]);
  * ```
+ *
+ * @category Caches
  */
 export class LfuCache<K, V> extends BoundedCache<K, V> {
   /**

@@ -18,6 +18,8 @@ import { LruPolicy } from "./_lru_policy.ts";
  * cache.set("c", 3);
  * assertEquals([...cache.keys()], ["c", "a"]);
  * ```
+ *
+ * @category Start here
  */
 export class LruCache<K, V> extends BoundedCache<K, V> {
   /**

@@ -2,6 +2,8 @@
  * The kind of a peer's failure: it could not be reached or took too long (`unreachable`), it refused
  * the shared secret (`unauthorized`), its response was not a valid message (`protocol`), it failed to
  * load the value (`load`), or a key or value is over its limit (`limit`).
+ *
+ * @category Peers
  */
 export type PeerErrorCode = "unreachable" | "unauthorized" | "protocol" | "load" | "limit";
 
@@ -21,6 +23,8 @@ export type PeerErrorCode = "unreachable" | "unauthorized" | "protocol" | "load"
  * const error = await assertRejects(() => files.get("a".repeat(100_000)), PeerError);
  * assertEquals(error.code, "limit");
  * ```
+ *
+ * @category Peers
  */
 export class PeerError extends Error {
   /** `PeerError`. */

@@ -40,7 +40,11 @@ const MAX_RETRY_MS = 30_000;
 /** Room for the fields of the message around the value. */
 const MESSAGE_OVERHEAD_BYTES = 64;
 
-/** The peers of a pool, and how it talks to them. */
+/**
+ * The peers of a pool, and how it talks to them.
+ *
+ * @category Peers
+ */
 export interface PeerPoolOptions extends HashRingOptions {
   /** The base URL under which the other peers reach this process, `http://10.0.0.1:8001` say. */
   self: string;
@@ -88,7 +92,11 @@ const RULES: OptionRules<PeerPoolOptions> = {
   tracer: "object",
 };
 
-/** The state of one peer as this process sees it. */
+/**
+ * The state of one peer as this process sees it.
+ *
+ * @category Peers
+ */
 export interface PeerState {
   /** Its base URL. */
   url: string;
@@ -234,6 +242,8 @@ class HttpPeer implements Peer {
  * const request = new Request("http://127.0.0.1:8001/_groundwork/names/a");
  * assertEquals((await pool.fetch(request)).status, 401);
  * ```
+ *
+ * @category Peers
  */
 export class PeerPool implements PeerDirectory {
   readonly #self: string;

@@ -5,13 +5,21 @@ import { sharedLeases } from "./_leases.ts";
 import { RedisLeases } from "./_redis_leases.ts";
 import type { CacheStore } from "./tiered_cache.ts";
 
-/** The part of a `RedisClient` or a `RedisCluster` that {@linkcode redisStore} uses. */
+/**
+ * The part of a `RedisClient` or a `RedisCluster` that {@linkcode redisStore} uses.
+ *
+ * @category Two tiers
+ */
 export interface RedisStoreClient {
   /** Sends a command and resolves to its reply. */
   command(name: string, ...args: (string | number)[]): Promise<unknown>;
 }
 
-/** Options of {@linkcode redisStore}. */
+/**
+ * Options of {@linkcode redisStore}.
+ *
+ * @category Two tiers
+ */
 export interface RedisStoreOptions {
   /** Put before each key, such as `"users:"`. Default: nothing. */
   prefix?: string;
@@ -48,6 +56,8 @@ const NO_EXPIRY = -1;
  *
  * @throws {TypeError} From the store's methods, for a key that is neither a string nor a number, and for
  * a value that JSON would empty, such as a `Map`, bytes or `NaN`.
+ *
+ * @category Two tiers
  */
 export function redisStore<K extends string | number, V>(
   client: RedisStoreClient,

@@ -164,6 +164,8 @@ class S3FifoPolicy<K> implements EvictionPolicy<K> {
  * }
  * assertEquals(cache.get(1), "often");
  * ```
+ *
+ * @category Caches
  */
 export class S3FifoCache<K, V> extends BoundedCache<K, V> {
   /**

@@ -66,6 +66,8 @@ class SievePolicy<K> implements EvictionPolicy<K> {
  * cache.set("c", 3);
  * assertEquals([...cache.keys()], ["c", "a"]);
  * ```
+ *
+ * @category Caches
  */
 export class SieveCache<K, V> extends BoundedCache<K, V> {
   /**

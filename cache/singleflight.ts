@@ -1,6 +1,10 @@
 import { Flights } from "./_flights.ts";
 
-/** The state of a load in progress. */
+/**
+ * The state of a load in progress.
+ *
+ * @category Shared calls
+ */
 export interface Flight {
   /** Aborts when every caller that waited has given up. */
   readonly signal: AbortSignal;
@@ -29,6 +33,8 @@ export interface Flight {
  * const load = () => Promise.resolve(++calls);
  * assertEquals(await Promise.all([flights.run("a", load), flights.run("a", load)]), [1, 1]);
  * ```
+ *
+ * @category Shared calls
  */
 export class Singleflight<K, V> {
   readonly #flights = new Flights<K, V>();

@@ -13,7 +13,12 @@ const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };
 /** How long later calls of `get()` share a read of the store, which may have stalled. */
 const READ_PATIENCE_MS = 1_000;
 
-/** The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return promises. */
+/**
+ * The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return
+ * promises.
+ *
+ * @category Two tiers
+ */
 export interface CacheStore<K, V> {
   /** Returns the value, or `undefined` where there is none. `null` also means none, unless `has()` says otherwise. */
   get(key: K): V | undefined | Promise<V | undefined>;
@@ -92,6 +97,8 @@ function storeOf<K, V>(
  * assertEquals(await cache.getOrLoad("a", () => 0), 1);
  * assertEquals(await cache.getOrLoad("b", () => 2), shared.get("b"));
  * ```
+ *
+ * @category Start here
  */
 export class TieredCache<K, V> {
   readonly #local: Cache<K, V>;

@@ -175,6 +175,8 @@ class TinyLfuPolicy<K> implements EvictionPolicy<K> {
  * for (let key = 0; key < 1_000; key++) cache.set(`once ${key}`, key);
  * assertEquals(cache.get("often"), 9);
  * ```
+ *
+ * @category Caches
  */
 export class TinyLfuCache<K, V> extends BoundedCache<K, V> {
   /**

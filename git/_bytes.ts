@@ -9,7 +9,11 @@ import type * as NodeBuffer from "node:buffer";
 import { ByteWriter as BaseWriter } from "../_internal/bytes/byte_writer.ts";
 import { corrupt } from "./errors.ts";
 
-/** A string whose code units are bytes, 0 to 255. */
+/**
+ * A string whose code units are bytes, 0 to 255.
+ *
+ * @category Text and patterns
+ */
 export type ByteString = string;
 
 const encoder = new TextEncoder();
@@ -36,6 +40,8 @@ function plainView({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
  * `end`.
  *
  * @see {@linkcode encodeText} for an example.
+ *
+ * @category Text and patterns
  */
 export function toByteString(data: Uint8Array, start = 0, end: number = data.length): ByteString {
   if (end > data.length) throw corrupt("data ends early");
@@ -47,6 +53,8 @@ export function toByteString(data: Uint8Array, start = 0, end: number = data.len
  * The bytes that a byte string stands for.
  *
  * @see {@linkcode encodeText} for an example.
+ *
+ * @category Text and patterns
  */
 export function fromByteString(text: ByteString): Uint8Array {
   const buffer = bufferFor(text.length)?.from(text, "latin1");
@@ -71,6 +79,8 @@ const NON_ASCII = /[^\x00-\x7f]/;
  * assertEquals(fromByteString(name), Uint8Array.of(0xc3, 0xa9));
  * assertEquals(decodeText(toByteString(Uint8Array.of(0xc3, 0xa9))), "é");
  * ```
+ *
+ * @category Text and patterns
  */
 export function encodeText(text: string): ByteString {
   return NON_ASCII.test(text) ? toByteString(encoder.encode(text)) : text;
@@ -80,6 +90,8 @@ export function encodeText(text: string): ByteString {
  * Decodes a byte string as UTF-8; bytes that are not UTF-8 become U+FFFD.
  *
  * @see {@linkcode encodeText} for an example.
+ *
+ * @category Text and patterns
  */
 export function decodeText(text: ByteString): string {
   return NON_ASCII.test(text) ? decoder.decode(fromByteString(text)) : text;

@@ -31,7 +31,11 @@ import { isRefName } from "./refs/ref_name.ts";
 import { openRefStore } from "./refs/reftable_store.ts";
 import type { OpenOptions, RepositoryPaths } from "./repository.ts";
 
-/** Options of {@linkcode Repository.init}. */
+/**
+ * Options of {@linkcode Repository.init}.
+ *
+ * @category Repositories
+ */
 export interface InitOptions extends OpenOptions {
   /** No worktree. */
   bare?: boolean;

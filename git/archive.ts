@@ -7,7 +7,11 @@ import { type ByteString, concatBytes, decodeText, fromByteString } from "./_byt
 import { zlib } from "./_builtins.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 
-/** One file, directory or link of an archive. */
+/**
+ * One file, directory or link of an archive.
+ *
+ * @category Working tree
+ */
 export interface ArchiveEntry {
   /** Path; directories end with a slash. */
   readonly path: ByteString;
@@ -21,7 +25,11 @@ export interface ArchiveEntry {
   readonly id?: ObjectId;
 }
 
-/** The settings of a whole archive. */
+/**
+ * The settings of a whole archive.
+ *
+ * @category Working tree
+ */
 export interface ArchiveOptions {
   /** Time of every entry (seconds). */
   readonly time: number;
@@ -162,6 +170,8 @@ function membersOf(entry: ArchiveEntry, umask: number): TarMember[] {
  * const [zip] = writeZip(entries, { time: 1_700_000_000 });
  * assertEquals([toByteString(tar!, 0, 5), toByteString(zip!, 0, 2)], ["a.txt", "PK"]);
  * ```
+ *
+ * @category Working tree
  */
 export function* writeTar(
   entries: Iterable<ArchiveEntry>,
@@ -281,6 +291,8 @@ function zipMember(entry: ArchiveEntry, { time, level = -1 }: ArchiveOptions): Z
  * Writes a zip archive piece by piece. Entries of 4 GiB and more are not possible.
  *
  * @see {@linkcode writeTar} for an example.
+ *
+ * @category Working tree
  */
 export function* writeZip(
   entries: Iterable<ArchiveEntry>,

@@ -20,7 +20,11 @@ import { findInTree } from "./revision.ts";
 import { diffTrees } from "./diff/tree_diff.ts";
 import { isGitlinkMode, isTreeMode } from "./objects/objects.ts";
 
-/** A run of lines from one commit. */
+/**
+ * A run of lines from one commit.
+ *
+ * @category History
+ */
 export interface BlameEntry {
   /** First line in the result, 0-based. */
   line: number;
@@ -38,7 +42,11 @@ export interface BlameEntry {
   previous: { commit: ObjectId; path: ByteString } | undefined;
 }
 
-/** The lines and where they come from. */
+/**
+ * The lines and where they come from.
+ *
+ * @category History
+ */
 export interface BlameResult {
   /** The lines of the file. */
   lines: Lines;
@@ -48,7 +56,11 @@ export interface BlameResult {
   path: ByteString;
 }
 
-/** Options of {@linkcode blame}. */
+/**
+ * Options of {@linkcode blame}.
+ *
+ * @category History
+ */
 export interface BlameOptions {
   /** Content of the file that is not committed yet. */
   content?: Uint8Array | undefined;
@@ -127,6 +139,8 @@ const ABSENT = -1;
  *   [0, 2, commit],
  * ]);
  * ```
+ *
+ * @category History
  */
 export function blame(
   store: ObjectStore,

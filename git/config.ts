@@ -22,10 +22,18 @@ import { GitError } from "./errors.ts";
 import { LockFile } from "./lock_file.ts";
 import { matchesGlob } from "./glob.ts";
 
-/** Where a value came from. */
+/**
+ * Where a value came from.
+ *
+ * @category Repositories
+ */
 export type ConfigScope = "system" | "global" | "local" | "worktree" | "command" | "unknown";
 
-/** One setting. */
+/**
+ * One setting.
+ *
+ * @category Repositories
+ */
 export interface ConfigEntry {
   /** `section.sub.key`: section and key in lower case, subsection as written. */
   readonly key: ByteString;
@@ -394,6 +402,8 @@ export function readOverrides(
  * const config = Config.parse("[core]\n\tbare = yes\n[user]\n\tname = Ada\n");
  * assertEquals([config.bool("core.bare"), config.get("user.name")], [true, "Ada"]);
  * ```
+ *
+ * @category Repositories
  */
 export class Config {
   /** Every setting in the order read. */

@@ -5,7 +5,11 @@
  */
 import { CodedError } from "../_internal/coded_error.ts";
 
-/** The kind of failure, as a stable code for programs. */
+/**
+ * The kind of failure, as a stable code for programs.
+ *
+ * @category The class Git
+ */
 export type GitErrorCode =
   | "corrupt"
   | "not_found"
@@ -21,7 +25,12 @@ export type GitErrorCode =
   | "usage"
   | "io";
 
-/** A finer cause of an error with the code `refused` or `invalid`, for the cases that programs often handle. */
+/**
+ * A finer cause of an error with the code `refused` or `invalid`, for the cases that programs often
+ * handle.
+ *
+ * @category The class Git
+ */
 export type GitErrorReason =
   | "authentication_failed"
   | "push_rejected"
@@ -42,6 +51,8 @@ export type GitErrorReason =
  *
  * assertEquals(assertThrows(() => parseCommit(new Uint8Array(), SHA1), GitError).code, "corrupt");
  * ```
+ *
+ * @category Start here
  */
 export class GitError extends CodedError {
   /** A stable word for programs. */

@@ -19,7 +19,11 @@ import { copyRepository } from "./verbs/clone.ts";
 import { pushRefspecs } from "./verbs/push.ts";
 import { populateWorktree } from "./worktree.ts";
 
-/** Options of {@linkcode fetchRemote} and {@linkcode pushBranches}. */
+/**
+ * Options of {@linkcode fetchRemote} and {@linkcode pushBranches}.
+ *
+ * @category Remotes
+ */
 export interface ExchangeOptions extends TransportOptions {
   /** Called with how many objects are indexed or written. */
   progress?: (done: number, total: number) => void;
@@ -50,6 +54,8 @@ function exchangeOf(options: ExchangeOptions): Exchange {
  * "protocol", "refused" and "io" for what goes wrong on the way; and the reason of an aborted signal.
  *
  * @see {@linkcode pushBranches} for an example.
+ *
+ * @category Remotes
  */
 export async function fetchRemote(
   repository: Repository,
@@ -106,6 +112,8 @@ export async function fetchRemote(
  * assertEquals(await fetchRemote(bob), [{ name: "refs/remotes/origin/main", id }]);
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Remotes
  */
 export async function pushBranches(
   repository: Repository,
@@ -154,7 +162,11 @@ export async function pushBranches(
   return result;
 }
 
-/** Options of {@linkcode cloneRepository}. */
+/**
+ * Options of {@linkcode cloneRepository}.
+ *
+ * @category Remotes
+ */
 export interface CloneOptions extends TransportOptions {
   /** No worktree. Default false. */
   bare?: boolean;
@@ -190,6 +202,8 @@ export interface CloneOptions extends TransportOptions {
  * assertEquals(copy.headBranch(), "refs/heads/main");
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Remotes
  */
 export async function cloneRepository(
   url: string,

@@ -69,7 +69,11 @@ import { findStash, popStash, pushStash } from "./verbs/stash.ts";
 import { switchBranch, switchTarget } from "./verbs/switch.ts";
 import { deleteTags, makeTag } from "./verbs/tag.ts";
 
-/** Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}. */
+/**
+ * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
+ *
+ * @category The class Git
+ */
 export interface GitOptions {
   /** Settings that win over all files, such as `{ "user.name": "Ada" }`. They are not stored. */
   config?: Readonly<Record<string, ConfigValue>>;
@@ -79,7 +83,11 @@ export interface GitOptions {
   hooks?: boolean;
 }
 
-/** The result of a verb that can stop at conflicts. */
+/**
+ * The result of a verb that can stop at conflicts.
+ *
+ * @category The class Git
+ */
 export interface Integration {
   /** Where `HEAD` is now. */
   head: ObjectId;
@@ -210,6 +218,8 @@ function dateOf(date: Date): ByteString {
  * assertEquals(await git.readTextFile("HEAD", "grüße.txt"), "hello\n");
  * await Deno.remove(git.directory, { recursive: true });
  * ```
+ *
+ * @category Start here
  */
 export class Git {
   /** The top of the worktree, or the directory of a bare repository. */

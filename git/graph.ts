@@ -18,7 +18,11 @@
  * @module
  */
 
-/** A commit to draw, with only those of its parents that are drawn too. */
+/**
+ * A commit to draw, with only those of its parents that are drawn too.
+ *
+ * @category History
+ */
 export interface GraphCommit {
   /** The commit's id. */
   readonly id: string;

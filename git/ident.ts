@@ -10,7 +10,11 @@ import type { Config } from "./config.ts";
 import { currentTime, localZone, parseDate } from "./date.ts";
 import { GitError } from "./errors.ts";
 
-/** Environment variables as byte strings. */
+/**
+ * Environment variables as byte strings.
+ *
+ * @category Repositories
+ */
 export interface Environment {
   /** The value, or `undefined`. */
   get(name: string): ByteString | undefined;

@@ -17,7 +17,11 @@ import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { isTreeMode } from "./objects/objects.ts";
 import { ensureSafePath } from "./safe_path.ts";
 
-/** The `lstat` data of a file when it was last known to be unchanged. Seconds and nanoseconds. */
+/**
+ * The `lstat` data of a file when it was last known to be unchanged. Seconds and nanoseconds.
+ *
+ * @category Repositories
+ */
 export interface StatData {
   /** Change time, seconds. */
   ctime: number;
@@ -39,7 +43,11 @@ export interface StatData {
   size: number;
 }
 
-/** One tracked path. */
+/**
+ * One tracked path.
+ *
+ * @category Repositories
+ */
 export interface IndexEntry {
   /** Path from the top of the worktree, with slashes. */
   path: ByteString;
@@ -59,7 +67,11 @@ export interface IndexEntry {
   intentToAdd: boolean;
 }
 
-/** The tree of a directory as the index last knew it. */
+/**
+ * The tree of a directory as the index last knew it.
+ *
+ * @category Repositories
+ */
 export interface CacheTree {
   /** Entries below it; -1 when it must be computed again. */
   count: number;
@@ -69,7 +81,11 @@ export interface CacheTree {
   children: Map<ByteString, CacheTree>;
 }
 
-/** Stages of a path before its conflict was resolved. */
+/**
+ * Stages of a path before its conflict was resolved.
+ *
+ * @category Repositories
+ */
 export interface ResolveUndo {
   /** Modes of stages 1 to 3; 0 for none. */
   modes: [number, number, number];
@@ -128,6 +144,8 @@ export function cachedTreesAlong(root: CacheTree, names: readonly ByteString[]):
  * assertEquals(index.entries.map(({ path }) => path), ["a.txt"]);
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Repositories
  */
 export class GitIndex {
   /** The hash of its ids. */
@@ -359,6 +377,8 @@ export function readIndex(path: ByteString, algorithm: HashAlgorithm): GitIndex 
  * written later is whole.
  *
  * @see {@linkcode GitIndex} for an example.
+ *
+ * @category Repositories
  */
 export function parseIndex(
   data: Uint8Array,
@@ -545,6 +565,8 @@ function parseResolveUndo(
  * Serialises an index.
  *
  * @see {@linkcode GitIndex} for an example.
+ *
+ * @category Repositories
  */
 export function formatIndex(index: GitIndex, skipHash = false): Uint8Array {
   const out = new ByteWriter(index.entries.length * 96 + 1024);

@@ -27,6 +27,8 @@ const COMMITS_A_TURN = 256;
  * const ids = await Array.fromAsync(revList(repository.objects, { include: [id] }), (one) => one.id);
  * assertEquals(ids, [id]);
  * ```
+ *
+ * @category History
  */
 export async function* revList(
   store: ObjectStore,
@@ -43,7 +45,11 @@ export async function* revList(
   }
 }
 
-/** A commit of {@linkcode log}. */
+/**
+ * A commit of {@linkcode log}.
+ *
+ * @category History
+ */
 export interface LogEntry {
   /** Its id. */
   readonly id: ObjectId;
@@ -57,6 +63,8 @@ export interface LogEntry {
  * Like {@linkcode revList}, with the commits themselves.
  *
  * @see {@linkcode walkCommits} for an example.
+ *
+ * @category History
  */
 export async function* log(
   store: ObjectStore,

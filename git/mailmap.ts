@@ -37,6 +37,8 @@ const RULE =
  *   email: "ada@example.com",
  * });
  * ```
+ *
+ * @category History
  */
 export class Mailmap {
   /** The rules in the order of their lines, by the lower-case address that they apply to. */

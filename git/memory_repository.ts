@@ -28,6 +28,8 @@ const MAX_DEPTH = 5;
  * Refs in memory.
  *
  * @see {@linkcode MemoryRepository} for an example.
+ *
+ * @category Repositories
  */
 export class MemoryRefStore {
   readonly #refs = new Map<ByteString, { id: ObjectId } | { target: ByteString }>();
@@ -113,7 +115,11 @@ export class MemoryRefStore {
   }
 }
 
-/** The options of {@linkcode MemoryRepository.commit}. */
+/**
+ * The options of {@linkcode MemoryRepository.commit}.
+ *
+ * @category Repositories
+ */
 export interface MemoryCommitOptions {
   /** `Name <mail> seconds zone`. */
   author: string;
@@ -138,6 +144,8 @@ export interface MemoryCommitOptions {
  * repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
  * for await (const { commit } of repository.log()) assertEquals(commit.message, "First\n");
  * ```
+ *
+ * @category Start here
  */
 export class MemoryRepository {
   /** The objects. */

@@ -10,7 +10,11 @@ import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readTyped } from "./objects/object_store.ts";
 import { isHex } from "./objects/objects.ts";
 
-/** The fields of a commit that history walks need. */
+/**
+ * The fields of a commit that history walks need.
+ *
+ * @category History
+ */
 export interface CommitLinks {
   /** Parents, in order. */
   readonly parents: readonly ObjectId[];
@@ -350,6 +354,8 @@ const BOTH_GROUPS = 0b11n;
  * assertEquals(mergeBases(repository.objects, ours, [theirs]), [base]);
  * assertEquals(isAncestor(repository.objects, base, ours), true);
  * ```
+ *
+ * @category History
  */
 export function mergeBases(
   store: ObjectStore,
@@ -382,6 +388,8 @@ export function independentOf(store: ObjectStore, commits: readonly ObjectId[]):
  * Whether `ancestor` can be reached from `commit` (or is it).
  *
  * @see {@linkcode mergeBases} for an example.
+ *
+ * @category History
  */
 export function isAncestor(store: ObjectStore, ancestor: ObjectId, commit: ObjectId): boolean {
   if (ancestor === commit) return true;

@@ -18,6 +18,8 @@ const FLAT_LIMIT = 256;
  * The blob with the note of an object in a notes tree, or `undefined`.
  *
  * @see {@linkcode writeNotes} for an example.
+ *
+ * @category History
  */
 export function findNote(
   store: ObjectStore,
@@ -43,6 +45,8 @@ export function findNote(
  * All notes of a tree: object to blob. Entries that are not notes are left out.
  *
  * @see {@linkcode writeNotes} for an example.
+ *
+ * @category History
  */
 export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<ObjectId, ObjectId> {
   const out = new Map<ObjectId, ObjectId>();
@@ -83,6 +87,8 @@ export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<O
  * assertEquals(findNote(store, tree, object), note);
  * assertEquals(listNotes(store, tree).size, 1);
  * ```
+ *
+ * @category History
  */
 export function writeNotes(store: ObjectStore, notes: ReadonlyMap<ObjectId, ObjectId>): ObjectId {
   const build = (list: [ByteString, ObjectId][]): ObjectId => {

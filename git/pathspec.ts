@@ -24,7 +24,11 @@ interface Selector extends PathSet {
   readonly subtracts: boolean;
 }
 
-/** Global switches that change how pathspecs are read. */
+/**
+ * Global switches that change how pathspecs are read.
+ *
+ * @category Repositories
+ */
 export interface PathspecSettings {
   /** `GIT_LITERAL_PATHSPECS`: no magic at all. */
   literal?: boolean;
@@ -50,6 +54,8 @@ export interface PathspecSettings {
  * assertEquals(sources.matches("src/app.ts"), true);
  * assertEquals(sources.matches("src/app_test.ts"), false);
  * ```
+ *
+ * @category Repositories
  */
 export class Pathspec {
   /** Each pathspec as it was typed, and its pattern from the top of the worktree. */

@@ -31,10 +31,18 @@ import { refuse } from "./verbs/context.ts";
 import { switchTarget, switchTo } from "./verbs/switch.ts";
 import { originOf } from "./verbs/merging/merge_state.ts";
 
-/** How a file differs. */
+/**
+ * How a file differs.
+ *
+ * @category Working tree
+ */
 export type FileChange = "added" | "modified" | "deleted" | "type changed";
 
-/** A path that is not as it was committed. */
+/**
+ * A path that is not as it was committed.
+ *
+ * @category Start here
+ */
 export interface StatusEntry {
   /** The path. */
   readonly path: ByteString;
@@ -46,7 +54,11 @@ export interface StatusEntry {
   readonly conflicted: boolean;
 }
 
-/** Options of {@linkcode status}. */
+/**
+ * Options of {@linkcode status}.
+ *
+ * @category Working tree
+ */
 export interface StatusOptions {
   /** List ignored files too. Default false. */
   ignored?: boolean;
@@ -81,6 +93,8 @@ function headTree(repository: Repository): ObjectId | undefined {
  * Throws `GitError` ("usage") for a bare repository, and the reason of an aborted signal.
  *
  * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
  */
 export function status(repository: Repository, options: StatusOptions = {}): StatusEntry[] {
   worktreeOf(repository);
@@ -141,6 +155,8 @@ function messageOf(text: string): ByteString {
  * the index is as it was.
  *
  * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
  */
 export function stage(
   repository: Repository,
@@ -162,7 +178,11 @@ export function stage(
   });
 }
 
-/** Options of {@linkcode commit}. */
+/**
+ * Options of {@linkcode commit}.
+ *
+ * @category Working tree
+ */
 export interface CommitOptions {
   /** The message; it gets a line feed at its end if it has none. */
   message: string;
@@ -202,6 +222,8 @@ export interface CommitOptions {
  * assertEquals(status(repository), []);
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Working tree
  */
 export function commit(repository: Repository, options: CommitOptions): ObjectId {
   const index = repository.readIndex();
@@ -225,7 +247,11 @@ export function commit(repository: Repository, options: CommitOptions): ObjectId
   });
 }
 
-/** Options of {@linkcode checkout}. */
+/**
+ * Options of {@linkcode checkout}.
+ *
+ * @category Working tree
+ */
 export interface CheckoutOptions {
   /** Make the branch, at `HEAD`. Default false. */
   create?: boolean;
@@ -246,6 +272,8 @@ export interface CheckoutOptions {
  * touched; and the reason of an aborted signal.
  *
  * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
  */
 export function checkout(
   repository: Repository,
@@ -262,7 +290,11 @@ export function checkout(
   );
 }
 
-/** The result of {@linkcode merge}. */
+/**
+ * The result of {@linkcode merge}.
+ *
+ * @category Working tree
+ */
 export interface MergeResult {
   /**
    * `up to date`: nothing to do; `fast-forward`: the branch moved; `merged`: a commit was made;
@@ -275,7 +307,11 @@ export interface MergeResult {
   readonly conflicts: readonly MergeConflict[];
 }
 
-/** Options of {@linkcode merge}. */
+/**
+ * Options of {@linkcode merge}.
+ *
+ * @category Working tree
+ */
 export interface MergeOptions extends Omit<CommitOptions, "message" | "allowEmpty"> {
   /** The message. Default `Merge '<revision>'`. */
   message?: string;
@@ -290,6 +326,8 @@ export interface MergeOptions extends Omit<CommitOptions, "message" | "allowEmpt
  * histories have nothing in common, or (`SwitchError`) when changes in the worktree would be lost.
  *
  * @see {@linkcode commit} for an example.
+ *
+ * @category Working tree
  */
 export function merge(
   repository: Repository,

@@ -11,7 +11,11 @@ import { ASSERTIONS, Automaton, literal, type RegexpNode } from "../parser/regex
 import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 
-/** Options of a {@linkcode PosixRegex}. */
+/**
+ * Options of a {@linkcode PosixRegex}.
+ *
+ * @category Text and patterns
+ */
 export interface PosixRegexOptions {
   /** Extended syntax (`+ ? | ( ) { }` without backslashes). Default basic. */
   extended?: boolean;
@@ -21,7 +25,11 @@ export interface PosixRegexOptions {
   multiline?: boolean;
 }
 
-/** Where an expression matched: `[start, end)`. */
+/**
+ * Where an expression matched: `[start, end)`.
+ *
+ * @category Text and patterns
+ */
 export interface RegexMatch {
   /** First byte. */
   readonly start: number;

@@ -30,7 +30,11 @@ import { collapseSparseIndex, expandSparseIndex } from "./sparse_checkout.ts";
 import { distrustRecentEntries } from "./status.ts";
 import { rememberIndex } from "./worktree_content.ts";
 
-/** Where a repository's parts are. */
+/**
+ * Where a repository's parts are.
+ *
+ * @category Repositories
+ */
 export interface RepositoryPaths {
   /** The directory of this worktree (`.git`, or `.git/worktrees/x`). */
   gitDir: ByteString;
@@ -40,7 +44,11 @@ export interface RepositoryPaths {
   workTree: ByteString | undefined;
 }
 
-/** Options of {@linkcode Repository.open}. */
+/**
+ * Options of {@linkcode Repository.open}.
+ *
+ * @category Repositories
+ */
 export interface OpenOptions {
   /** Environment variables; none by default. */
   environment?: Environment;
@@ -67,6 +75,8 @@ export interface OpenOptions {
  * assertEquals(resolveRevision(repository, "greeting"), id);
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Start here
  */
 export class Repository {
   /** Where its parts are. */

@@ -11,7 +11,11 @@ import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, readTag } from "./objects/object_store.ts";
 import type { Pathspec } from "./pathspec.ts";
 
-/** The commits to walk, and their order. */
+/**
+ * The commits to walk, and their order.
+ *
+ * @category History
+ */
 export interface RevListOptions {
   /** Start here. */
   include: readonly ObjectId[];
@@ -49,7 +53,11 @@ export interface RevListOptions {
   signal?: AbortSignal;
 }
 
-/** A commit of a walk with the parents that remain after simplification. */
+/**
+ * A commit of a walk with the parents that remain after simplification.
+ *
+ * @category History
+ */
 export interface WalkedCommit {
   /** The object's id. */
   readonly id: ObjectId;
@@ -273,6 +281,8 @@ function inOrder(
  *   assertEquals(commit.message, "First\n");
  * }
  * ```
+ *
+ * @category History
  */
 export function* walkCommits(store: ObjectStore, options: RevListOptions): Generator<WalkedCommit> {
   if (options.reverse) {
@@ -335,7 +345,11 @@ export function boundaryOf(
   return inOrder(store, [...boundary].reverse(), graph, { order });
 }
 
-/** An object of a walk, with the path it was found at ("" for commits). */
+/**
+ * An object of a walk, with the path it was found at ("" for commits).
+ *
+ * @category History
+ */
 export interface WalkedObject {
   /** The object's id. */
   readonly id: ObjectId;
@@ -345,7 +359,11 @@ export interface WalkedObject {
   readonly type: "commit" | "tree" | "blob" | "tag";
 }
 
-/** The options of {@linkcode walkObjects}. */
+/**
+ * The options of {@linkcode walkObjects}.
+ *
+ * @category History
+ */
 export interface ObjectWalkOptions {
   /** Commits, tags, trees or blobs, with the paths of trees and blobs where they have one. */
   include: readonly { id: ObjectId; name?: ByteString }[];
@@ -363,7 +381,11 @@ export interface ObjectWalkOptions {
   signal?: AbortSignal;
 }
 
-/** A partial clone filter. */
+/**
+ * A partial clone filter.
+ *
+ * @category History
+ */
 export interface ObjectFilter {
   /** Largest blob kept (bytes, exclusive); 0 keeps none. */
   blobLimit?: number;
@@ -580,6 +602,8 @@ export class ObjectWalk {
  * Walks commits and then every tree and blob they reach, as `rev-list --objects` does.
  *
  * @see {@linkcode walkCommits} for an example.
+ *
+ * @category History
  */
 export function* walkObjects(
   store: ObjectStore,

@@ -27,7 +27,11 @@ export class AmbiguousIdError extends GitError {
   }
 }
 
-/** Options of {@linkcode resolveRevision}. */
+/**
+ * Options of {@linkcode resolveRevision}.
+ *
+ * @category History
+ */
 export interface RevisionOptions {
   /** Prefer objects of this kind when a prefix is ambiguous. */
   prefer?: "commit" | "committish" | "tree" | "treeish" | "blob" | "tag";
@@ -429,6 +433,8 @@ function evaluate(
  * Throws `GitError`: "conflict" for an ambiguous prefix, "not_found" past the end of a reflog.
  *
  * @see {@linkcode Repository} for an example.
+ *
+ * @category History
  */
 export function resolveRevision(
   repository: Repository,

@@ -270,7 +270,11 @@ export function removeWorktreeFile(
   }
 }
 
-/** Why a switch was refused. */
+/**
+ * Why a switch was refused.
+ *
+ * @category Working tree
+ */
 export interface SwitchConflicts {
   /** Files with changes that would be lost. */
   changed: ByteString[];
@@ -301,6 +305,8 @@ export interface SwitchConflicts {
  * assertEquals(error.conflicts.changed, ["a.txt"]);
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Working tree
  */
 export class SwitchError extends GitError {
   /** The paths that are in the way. */

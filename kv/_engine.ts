@@ -63,7 +63,11 @@ export interface EngineOptions {
   readonly clock: Clock;
 }
 
-/** A damaged log that recovery has truncated. */
+/**
+ * A damaged log that recovery has truncated.
+ *
+ * @category Database
+ */
 export interface CutLog {
   /** The log file. */
   readonly file: string;

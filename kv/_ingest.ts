@@ -20,7 +20,11 @@ import type { StorageFile } from "../_internal/disk/file_system.ts";
 const AHEAD = 2 ** 28;
 const BREATH_MS = 10;
 
-/** Entries in order of key. */
+/**
+ * Entries in order of key.
+ *
+ * @category Import and maintenance
+ */
 export type SortedRun =
   | Iterable<readonly [Uint8Array, Uint8Array]>
   | AsyncIterable<readonly [Uint8Array, Uint8Array]>;

@@ -97,7 +97,11 @@ async function compactTables(
   }
 }
 
-/** The result of {@linkcode verify}. */
+/**
+ * The result of {@linkcode verify}.
+ *
+ * @category Import and maintenance
+ */
 export interface VerifyReport {
   /** Tables that were read, every block of them. */
   readonly tables: number;
@@ -272,7 +276,11 @@ function copyFile(fs: FileSystem, from: StorageFile, sizeBytes: number, path: st
   }
 }
 
-/** One level as `Database.stats()` shows it. */
+/**
+ * One level as `Database.stats()` shows it.
+ *
+ * @category Import and maintenance
+ */
 export interface LevelStats {
   /** From 0, where the memtable is written to, down to 6. */
   readonly level: number;
@@ -284,7 +292,11 @@ export interface LevelStats {
   readonly score: number;
 }
 
-/** Figures of an open database. */
+/**
+ * Figures of an open database.
+ *
+ * @category Import and maintenance
+ */
 export interface DatabaseStats {
   /** The sequence number of the last visible write. */
   readonly sequence: number;

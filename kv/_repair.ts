@@ -23,7 +23,11 @@ import { LOST_FOLDER, moveToLost } from "../_internal/disk/lost_folder.ts";
 
 const FILE = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:ldb|sst|log|dbtmp))$/;
 
-/** The result of `Database.repair()`. */
+/**
+ * The result of `Database.repair()`.
+ *
+ * @category Import and maintenance
+ */
 export interface RepairReport {
   /** Entries that the database has now. */
   readonly entries: number;

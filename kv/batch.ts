@@ -20,6 +20,8 @@ import type { Operation, PutOptions, WriteOptions } from "./operation.ts";
  * assertEquals(db.hasSync(bytes("a")), false);
  * assertEquals(db.hasSync(bytes("b")), true);
  * ```
+ *
+ * @category Batches and transactions
  */
 export class Batch {
   #operations: Operation[] = [];

@@ -5,7 +5,11 @@ import { ChangesGoneError, LimitError } from "./errors.ts";
 import type { KeyRange } from "./iterator.ts";
 import type { CommittedBatch, CommittedOperation } from "./operation.ts";
 
-/** Options of `Database.changes()`. */
+/**
+ * Options of `Database.changes()`.
+ *
+ * @category Scans and changes
+ */
 export interface ChangesOptions {
   /** Give the batches behind this sequence number. Default: the newest one, so only what comes. */
   readonly since?: number;
@@ -13,13 +17,21 @@ export interface ChangesOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Options of `Database.watch()`. */
+/**
+ * Options of `Database.watch()`.
+ *
+ * @category Scans and changes
+ */
 export interface WatchOptions extends KeyRange {
   /** Ends the stream with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
-/** One operation on a watched key. */
+/**
+ * One operation on a watched key.
+ *
+ * @category Scans and changes
+ */
 export type WatchEvent = CommittedOperation & {
   /** The sequence number of this operation. */
   readonly sequence: number;

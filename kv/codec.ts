@@ -27,7 +27,11 @@ import { ByteWriter, concatBytes, EMPTY } from "./_bytes.ts";
 import { Slab } from "./_scan.ts";
 import { EncodingError } from "./errors.ts";
 
-/** Turns values into bytes and back. `decode(encode(value))` equals `value`. */
+/**
+ * Turns values into bytes and back. `decode(encode(value))` equals `value`.
+ *
+ * @category Namespaces and encodings
+ */
 export interface Codec<T> {
   /** What error messages call it. */
   readonly name: string;
@@ -57,7 +61,11 @@ export interface Codec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-/** An element of a {@linkcode Tuple}. */
+/**
+ * An element of a {@linkcode Tuple}.
+ *
+ * @category Namespaces and encodings
+ */
 export type TupleElement =
   | null
   | boolean
@@ -67,10 +75,18 @@ export type TupleElement =
   | Uint8Array
   | readonly TupleElement[];
 
-/** A value that {@linkcode codecs}`.tuple` encodes. */
+/**
+ * A value that {@linkcode codecs}`.tuple` encodes.
+ *
+ * @category Namespaces and encodings
+ */
 export type Tuple = readonly TupleElement[];
 
-/** The codecs that have a name, and what each encodes. */
+/**
+ * The codecs that have a name, and what each encodes.
+ *
+ * @category Namespaces and encodings
+ */
 export interface CodecTypes {
   /** Bytes as they are. */
   bytes: Uint8Array;
@@ -463,6 +479,8 @@ function appending<T>(
  * assertEquals(codecs.tuple.decode(key), ["orders", 42, null]);
  * assertEquals(codecs.number.encode(1).length, 8);
  * ```
+ *
+ * @category Start here
  */
 export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Name]> } = {
   bytes: {

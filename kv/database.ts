@@ -75,7 +75,11 @@ import { TransactionManager } from "./_transaction_manager.ts";
 
 const MIB = 2 ** 20;
 
-/** Options of {@linkcode Database.open}. */
+/**
+ * Options of {@linkcode Database.open}.
+ *
+ * @category Database
+ */
 export interface DatabaseOptions {
   /** Create the database where there is none. Default `true`. */
   readonly createIfMissing?: boolean;
@@ -139,7 +143,11 @@ export interface DatabaseOptions {
   readonly log?: Log | undefined;
 }
 
-/** Options of an operation that takes long. */
+/**
+ * Options of an operation that takes long.
+ *
+ * @category Database
+ */
 export interface LongOptions {
   /** Ends it with the signal's reason. */
   readonly signal?: AbortSignal;
@@ -307,6 +315,8 @@ function lockExisting(
  * assertEquals(db.getSync(bytes("a")), bytes("1"));
  * assertEquals([...db.iterator()], [[bytes("a"), bytes("1")]]);
  * ```
+ *
+ * @category Start here
  */
 export class Database implements AsyncDisposable {
   #engine: Engine;

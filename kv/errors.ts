@@ -1,7 +1,11 @@
 import { CodedError } from "../_internal/coded_error.ts";
 import { messageOf } from "../_internal/message_of.ts";
 
-/** Stable codes of the errors that this module throws. */
+/**
+ * Stable codes of the errors that this module throws.
+ *
+ * @category Errors
+ */
 export type KvErrorCode =
   | "KV_CHANGES_GONE"
   | "KV_CLOSED"
@@ -36,6 +40,8 @@ export type KvErrorCode =
  * assert(error instanceof DatabaseClosedError);
  * assertEquals(error.code, "KV_CLOSED");
  * ```
+ *
+ * @category Start here
  */
 export abstract class KvError extends CodedError {
   /** Names the kind of failure; programs switch on it. */
@@ -46,6 +52,8 @@ export abstract class KvError extends CodedError {
  * A file of the database does not hold what its format demands. The data is never guessed.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class CorruptionError extends KvError {
   /** Always `"KV_CORRUPTION"`. */
@@ -73,6 +81,8 @@ export class CorruptionError extends KvError {
  * find wrong keys, and a repair would ruin it. Nothing was changed.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class ComparatorError extends KvError {
   /** Always `"KV_COMPARATOR"`. */
@@ -99,6 +109,8 @@ export class ComparatorError extends KvError {
  * Somebody else has the database open.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class DatabaseLockedError extends KvError {
   /** Always `"KV_LOCKED"`. */
@@ -123,6 +135,8 @@ export class DatabaseLockedError extends KvError {
  * The database, iterator or transaction was closed before this call.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class DatabaseClosedError extends KvError {
   /** Always `"KV_CLOSED"`. */
@@ -140,6 +154,8 @@ export class DatabaseClosedError extends KvError {
  * There is no database at the path and none was to be created.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class DatabaseNotFoundError extends KvError {
   /** Always `"KV_NOT_FOUND"`. */
@@ -160,6 +176,8 @@ export class DatabaseNotFoundError extends KvError {
  * There is something at the path already and it was to be new.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class DatabaseExistsError extends KvError {
   /** Always `"KV_EXISTS"`. */
@@ -181,6 +199,8 @@ export class DatabaseExistsError extends KvError {
  * were done. The database goes on: the next write is tried anew.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class WriteError extends KvError {
   /** Always `"KV_WRITE"`. */
@@ -201,6 +221,8 @@ export class WriteError extends KvError {
  * the operating system may report success for pages that it dropped.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class ReadOnlyError extends KvError {
   /** Always `"KV_READ_ONLY"`. */
@@ -224,6 +246,8 @@ export class ReadOnlyError extends KvError {
  * A key, value, batch or option is beyond its stated size. Nothing was written.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class LimitError extends KvError {
   /** Always `"KV_LIMIT"`. */
@@ -250,6 +274,8 @@ export class LimitError extends KvError {
  * The changes that were asked for are no longer in the log files. Start over from a full read.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class ChangesGoneError extends KvError {
   /** Always `"KV_CHANGES_GONE"`. */
@@ -273,6 +299,8 @@ export class ChangesGoneError extends KvError {
  * A sorted run is not in ascending order of key, or has a key twice. Nothing was written.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class OrderError extends KvError {
   /** Always `"KV_ORDER"`. */
@@ -293,6 +321,8 @@ export class OrderError extends KvError {
  * Options that contradict each other or the database's own, or a use that the options forbid.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class DatabaseOptionsError extends KvError {
   /** Always `"KV_OPTIONS"`. */
@@ -306,6 +336,8 @@ export class DatabaseOptionsError extends KvError {
  * which `Database.transaction()` does by itself as often as its `retries` say.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class TransactionConflictError extends KvError {
   /** Always `"KV_CONFLICT"`. */
@@ -345,6 +377,8 @@ function showKey(key: Uint8Array): string {
  * A value that a codec has no bytes for, or bytes that it has no value for.
  *
  * @see {@linkcode KvError} for an example.
+ *
+ * @category Errors
  */
 export class EncodingError extends KvError {
   /** Always `"KV_ENCODING"`. */

@@ -3,7 +3,11 @@ import { turnIfDue } from "../_internal/event_loop.ts";
 import { DatabaseClosedError } from "./errors.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** A range of keys. Of two lower bounds, or two upper ones, the narrower counts. */
+/**
+ * A range of keys. Of two lower bounds, or two upper ones, the narrower counts.
+ *
+ * @category Scans and changes
+ */
 export interface KeyRange {
   /** The first key, inclusive. */
   readonly from?: Uint8Array | undefined;
@@ -21,13 +25,21 @@ export interface KeyRange {
   readonly prefix?: Uint8Array | undefined;
 }
 
-/** Options of a read. */
+/**
+ * Options of a read.
+ *
+ * @category Scans and changes
+ */
 export interface ReadOptions {
   /** Read as of this snapshot. Default: now. */
   readonly snapshot?: Snapshot | undefined;
 }
 
-/** Options of an iterator. */
+/**
+ * Options of an iterator.
+ *
+ * @category Scans and changes
+ */
 export interface IteratorOptions extends KeyRange, ReadOptions {
   /** From the greatest key to the smallest. Default `false`. */
   readonly reverse?: boolean | undefined;
@@ -37,7 +49,11 @@ export interface IteratorOptions extends KeyRange, ReadOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The source of an iterator: a position in a state of the database. */
+/**
+ * The source of an iterator: a position in a state of the database.
+ *
+ * @category Scans and changes
+ */
 export interface IteratorSource<T, K = Uint8Array> {
   /** The next entry, or undefined at the end of the range. */
   next(): T | undefined;
@@ -66,6 +82,8 @@ export interface IteratorSource<T, K = Uint8Array> {
  * iterator.seek(bytes("c"));
  * assertEquals(iterator.nextMany(10), [[bytes("c"), bytes("1")]]);
  * ```
+ *
+ * @category Scans and changes
  */
 export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> implements Disposable {
   #source: IteratorSource<T, K>;

@@ -25,7 +25,11 @@ import { EncodingError, LimitError } from "./errors.ts";
 import type { IteratorOptions } from "./iterator.ts";
 import type { Operation, PutOperation } from "./operation.ts";
 
-/** How far an export or import has come. */
+/**
+ * How far an export or import has come.
+ *
+ * @category Import and maintenance
+ */
 export interface JsonLinesProgress {
   /** Entries so far. */
   readonly entries: number;
@@ -33,13 +37,21 @@ export interface JsonLinesProgress {
   readonly bytes: number;
 }
 
-/** Options of {@linkcode exportJsonLines}. */
+/**
+ * Options of {@linkcode exportJsonLines}.
+ *
+ * @category Import and maintenance
+ */
 export interface ExportOptions extends IteratorOptions {
   /** Told after each chunk. */
   readonly onProgress?: ((progress: JsonLinesProgress) => void) | undefined;
 }
 
-/** Options of {@linkcode importJsonLines}. */
+/**
+ * Options of {@linkcode importJsonLines}.
+ *
+ * @category Import and maintenance
+ */
 export interface ImportOptions {
   /** Ends it between batches with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -164,6 +176,8 @@ export function fromJsonLine(line: string): PutOperation {
  * await importJsonLines(copy, new Response(text).body!);
  * assertEquals([...copy.iterator()], [...db.iterator()]);
  * ```
+ *
+ * @category Import and maintenance
  */
 export async function* exportJsonLines(
   db: Database,
@@ -214,6 +228,8 @@ async function* linesOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
  * the line; entries before it may have been written. Lines hold up to 400 MiB, else `LimitError`.
  *
  * @see {@linkcode exportJsonLines} for an example.
+ *
+ * @category Import and maintenance
  */
 export async function importJsonLines(
   db: Database,

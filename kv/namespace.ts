@@ -37,15 +37,27 @@ import type {
   WriteOptions,
 } from "./operation.ts";
 
-/** An encoding: the name of one of the codecs, or a codec. */
+/**
+ * An encoding: the name of one of the codecs, or a codec.
+ *
+ * @category Namespaces and encodings
+ */
 export type Encoding<T> = Codec<T> | { [Name in keyof CodecTypes]: Name }[keyof CodecTypes];
 
-/** The type of the values of an encoding. */
+/**
+ * The type of the values of an encoding.
+ *
+ * @category Namespaces and encodings
+ */
 export type Encoded<E> = E extends keyof CodecTypes ? CodecTypes[E]
   : E extends Codec<infer T> ? T
   : never;
 
-/** Options of `Database.namespace()`. */
+/**
+ * Options of `Database.namespace()`.
+ *
+ * @category Namespaces and encodings
+ */
 export interface NamespaceOptions<K, V> {
   /** How keys become bytes, which decides their order. Default `"bytes"`. */
   readonly keyEncoding?: K;
@@ -53,7 +65,11 @@ export interface NamespaceOptions<K, V> {
   readonly valueEncoding?: V;
 }
 
-/** A range of keys of a namespace. Of several lower bounds, or upper ones, the narrowest counts. */
+/**
+ * A range of keys of a namespace. Of several lower bounds, or upper ones, the narrowest counts.
+ *
+ * @category Namespaces and encodings
+ */
 export interface NamespaceRange<K> {
   /** The first key, as `gte`. */
   readonly from?: K | undefined;
@@ -71,17 +87,29 @@ export interface NamespaceRange<K> {
   readonly prefix?: K | undefined;
 }
 
-/** Options of a namespace's iterator. */
+/**
+ * Options of a namespace's iterator.
+ *
+ * @category Namespaces and encodings
+ */
 export interface NamespaceIteratorOptions<K>
   extends NamespaceRange<K>, Pick<IteratorOptions, "snapshot" | "reverse" | "limit" | "signal"> {}
 
-/** Options of {@linkcode Namespace.put}. */
+/**
+ * Options of {@linkcode Namespace.put}.
+ *
+ * @category Namespaces and encodings
+ */
 export interface NamespacePutOptions extends PutOptions {
   /** A lifetime in milliseconds, for a database opened with `ttl`. */
   readonly ttl?: number | undefined;
 }
 
-/** One operation on a key of a namespace that is watched. */
+/**
+ * One operation on a key of a namespace that is watched.
+ *
+ * @category Namespaces and encodings
+ */
 export type NamespaceEvent<K, V> =
   & ({ readonly type: "put"; readonly key: K; readonly value: V } | {
     readonly type: "delete";
@@ -92,7 +120,11 @@ export type NamespaceEvent<K, V> =
     readonly sequence: number;
   };
 
-/** The store behind a namespace: a database or a transaction. */
+/**
+ * The store behind a namespace: a database or a transaction.
+ *
+ * @category Namespaces and encodings
+ */
 export interface NamespaceTarget {
   /** As `Database.getSync()`. */
   getSync(key: Uint8Array, options?: ReadOptions): Uint8Array | undefined;
@@ -165,6 +197,8 @@ function nameBytes(name: string): Uint8Array {
  * });
  * assertEquals(scores.getSync(["chess", 20]), 3);
  * ```
+ *
+ * @category Start here
  */
 export class Namespace<K, V> {
   /** Its name and those of the namespaces around it, the outermost first. */

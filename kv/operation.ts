@@ -1,6 +1,10 @@
 /** What a write consists of, and what a commit reports. */
 
-/** Sets a key. */
+/**
+ * Sets a key.
+ *
+ * @category Batches and transactions
+ */
 export interface PutOperation {
   /** Tells the kinds of operations apart. */
   readonly type: "put";
@@ -8,15 +12,19 @@ export interface PutOperation {
   readonly key: Uint8Array;
   /** The value, up to 1 GiB. */
   readonly value: Uint8Array;
-  /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
+  /** @deprecated Use `ttlMs`, which is the same. */
   readonly ttl?: number | undefined;
-  /** The same as `ttl`, by the name that the other modules use. */
+  /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
   readonly ttlMs?: number | undefined;
   /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
   readonly expires?: number | undefined;
 }
 
-/** Removes a key, if it is there. */
+/**
+ * Removes a key, if it is there.
+ *
+ * @category Batches and transactions
+ */
 export interface DeleteOperation {
   /** Tells the kinds of operations apart. */
   readonly type: "delete";
@@ -24,7 +32,11 @@ export interface DeleteOperation {
   readonly key: Uint8Array;
 }
 
-/** Removes every key of a range that exists at this place of the batch. */
+/**
+ * Removes every key of a range that exists at this place of the batch.
+ *
+ * @category Batches and transactions
+ */
 export interface DeleteRangeOperation {
   /** Tells the kinds of operations apart. */
   readonly type: "deleteRange";
@@ -34,13 +46,25 @@ export interface DeleteRangeOperation {
   readonly to: Uint8Array;
 }
 
-/** One operation of a batch. */
+/**
+ * One operation of a batch.
+ *
+ * @category Batches and transactions
+ */
 export type Operation = PutOperation | DeleteOperation | DeleteRangeOperation;
 
-/** One operation of a committed batch; a range that was deleted shows as the keys that went. */
+/**
+ * One operation of a committed batch; a range that was deleted shows as the keys that went.
+ *
+ * @category Batches and transactions
+ */
 export type CommittedOperation = PutOperation | DeleteOperation;
 
-/** A batch that became visible. */
+/**
+ * A batch that became visible.
+ *
+ * @category Batches and transactions
+ */
 export interface CommittedBatch {
   /** The sequence number of its first operation; each further one takes the next. */
   readonly sequence: number;
@@ -50,17 +74,25 @@ export interface CommittedBatch {
   readonly ingested?: { readonly first: Uint8Array; readonly last: Uint8Array };
 }
 
-/** Options of a write. */
+/**
+ * Options of a write.
+ *
+ * @category Batches and transactions
+ */
 export interface WriteOptions {
   /** Resolve only once the write is durable. Default `false`. */
   readonly sync?: boolean | undefined;
 }
 
-/** Options of a `put()`. */
+/**
+ * Options of a `put()`.
+ *
+ * @category Batches and transactions
+ */
 export interface PutOptions extends WriteOptions {
-  /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
+  /** @deprecated Use `ttlMs`, which is the same. */
   readonly ttl?: number | undefined;
-  /** The same as `ttl`, by the name that the other modules use. */
+  /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
   readonly ttlMs?: number | undefined;
   /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
   readonly expires?: number | undefined;

@@ -16,6 +16,8 @@
  * await db.put(key, Uint8Array.of(20));
  * assertEquals(await db.get(key, { snapshot }), Uint8Array.of(10));
  * ```
+ *
+ * @category Scans and changes
  */
 export class Snapshot implements Disposable {
   /** The sequence number of the last write that it sees. */

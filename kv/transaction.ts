@@ -24,10 +24,18 @@ import type { Snapshot } from "./snapshot.ts";
 import { boundsOf, holding, joined, rangeOf, type TextRange } from "./_range.ts";
 import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./_write_set.ts";
 
-/** The isolation level of a transaction. */
+/**
+ * The isolation level of a transaction.
+ *
+ * @category Batches and transactions
+ */
 export type TransactionIsolation = "snapshot" | "serializable";
 
-/** Options of `Database.transaction()`. */
+/**
+ * Options of `Database.transaction()`.
+ *
+ * @category Batches and transactions
+ */
 export interface TransactionOptions {
   /**
    * `"serializable"`: as if the transactions had run one behind the other; keys that were read (there
@@ -85,6 +93,8 @@ export let hasWrites: (transaction: Transaction) => boolean;
  * });
  * assertEquals(await stock.get("apple"), 2);
  * ```
+ *
+ * @category Start here
  */
 export class Transaction {
   /** What it is kept apart from. */

@@ -16,6 +16,8 @@ import { BEYOND, type Range, rangeSet, type RegexpNode } from "./regexp/internal
  *
  * assertThrows(() => new Lexer([{ name: "word", pattern: "[a-z" }]), LexerDefinitionError);
  * ```
+ *
+ * @category Lexers and parsers
  */
 export class LexerDefinitionError extends Error {
   /** Always `"LexerDefinitionError"`. */

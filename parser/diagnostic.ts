@@ -2,10 +2,18 @@ import { unicodeWidth } from "@std/cli/unicode-width";
 import { checkOptions, numeric, truthy } from "../_internal/options.ts";
 import { SourceText, type Span } from "./span.ts";
 
-/** The severity of a {@linkcode Diagnostic}. */
+/**
+ * The severity of a {@linkcode Diagnostic}.
+ *
+ * @category Source text and errors
+ */
 export type Severity = "error" | "warning" | "note";
 
-/** A marked range of the source with a note on how it relates to the problem. */
+/**
+ * A marked range of the source with a note on how it relates to the problem.
+ *
+ * @category Source text and errors
+ */
 export interface DiagnosticLabel {
   /** The range to underline. */
   readonly span: Span;
@@ -13,7 +21,11 @@ export interface DiagnosticLabel {
   readonly message: string;
 }
 
-/** One finding about a source text. */
+/**
+ * One finding about a source text.
+ *
+ * @category Source text and errors
+ */
 export interface Diagnostic {
   /** The severity. */
   readonly severity: Severity;
@@ -31,7 +43,11 @@ export interface Diagnostic {
   readonly help?: string;
 }
 
-/** Options of {@linkcode renderDiagnostic}. */
+/**
+ * Options of {@linkcode renderDiagnostic}.
+ *
+ * @category Source text and errors
+ */
 export interface RenderDiagnosticOptions {
   /** Use ANSI colours. Default false. */
   color?: boolean;
@@ -73,6 +89,8 @@ const CODES: Record<Severity, string> = { error: "31", warning: "33", note: "36"
  *   "  |                  ^",
  * ].join("\n"));
  * ```
+ *
+ * @category Source text and errors
  */
 export function renderDiagnostic(
   diagnostic: Diagnostic,

@@ -5,7 +5,11 @@ import { LexerDefinitionError, parsePattern } from "./_lexer_pattern.ts";
 import { buildTable, type DfaTable, type RegexpNode, wideClass } from "./regexp/internal.ts";
 export { LexerDefinitionError } from "./_lexer_pattern.ts";
 
-/** One row of a {@linkcode Lexer}'s table. Give exactly one of `pattern` and `literal`. */
+/**
+ * One row of a {@linkcode Lexer}'s table. Give exactly one of `pattern` and `literal`.
+ *
+ * @category Lexers and parsers
+ */
 export interface TokenRule<K extends string = string> {
   /** Kind of the token; several rules may share one. */
   readonly name: K;
@@ -28,7 +32,11 @@ export interface TokenRule<K extends string = string> {
   readonly pop?: boolean;
 }
 
-/** Options of a {@linkcode Lexer}. */
+/**
+ * Options of a {@linkcode Lexer}.
+ *
+ * @category Lexers and parsers
+ */
 export interface LexerOptions {
   /** Modes that nest deeper than this stop nesting: the token is reported as an error. Default 10,000. */
   maxModeDepth?: number;
@@ -41,9 +49,17 @@ export interface LexerOptions {
   allowUnreachable?: boolean;
 }
 
-/** Kind of a run of characters that no rule matches. */
+/**
+ * Kind of a run of characters that no rule matches.
+ *
+ * @category Lexers and parsers
+ */
 export const ERROR_TOKEN = 0;
-/** Kind of the token that ends every buffer. */
+/**
+ * Kind of the token that ends every buffer.
+ *
+ * @category Lexers and parsers
+ */
 export const END_TOKEN = 1;
 
 const RETRY_LIMIT = 256;
@@ -53,6 +69,8 @@ const RETRY_LIMIT = 256;
  * token is always {@linkcode END_TOKEN}.
  *
  * @see {@linkcode Lexer} for an example.
+ *
+ * @category Lexers and parsers
  */
 export class TokenBuffer {
   /** Kind of each token. */
@@ -110,6 +128,8 @@ export class TokenBuffer {
  * const seen = Array.from({ length: tokens.length }, (_, i) => lexer.nameOf(tokens.kinds[i]!));
  * assertEquals(seen, ["let", "name", "=", "number", "end"]);
  * ```
+ *
+ * @category Start here
  */
 export class Lexer<K extends string = string> {
   /** Name of every kind, by number; 0 is `error`, 1 is `end`, also where rules have these names for kinds of their own. */

@@ -2,7 +2,11 @@ import { checkOptions } from "../_internal/options.ts";
 import { POLICY } from "./_options.ts";
 import type { TokenStream } from "./token_stream.ts";
 
-/** An operator before its operand. */
+/**
+ * An operator before its operand.
+ *
+ * @category Lexers and parsers
+ */
 export interface PrefixRule<N> {
   /** Binding power: a higher one binds tighter. */
   readonly power: number;
@@ -10,7 +14,11 @@ export interface PrefixRule<N> {
   readonly build: (operator: number, operand: N) => N | undefined;
 }
 
-/** An operator between two operands. */
+/**
+ * An operator between two operands.
+ *
+ * @category Lexers and parsers
+ */
 export interface InfixRule<N> {
   /** Binding power, above 0: a higher one binds tighter. */
   readonly power: number;
@@ -20,7 +28,11 @@ export interface InfixRule<N> {
   readonly build: (left: N, operator: number, right: N) => N | undefined;
 }
 
-/** An operator after its operand, or any construct that starts with one token after an operand. */
+/**
+ * An operator after its operand, or any construct that starts with one token after an operand.
+ *
+ * @category Lexers and parsers
+ */
 export interface PostfixRule<N> {
   /** Binding power: a higher one binds tighter. */
   readonly power: number;
@@ -28,7 +40,12 @@ export interface PostfixRule<N> {
   readonly build: (operand: N, operator: number) => N | undefined;
 }
 
-/** Brackets around expressions: a group, a list, a call, an index. They nest without using the host's stack. */
+/**
+ * Brackets around expressions: a group, a list, a call, an index. They nest without using the
+ * host's stack.
+ *
+ * @category Lexers and parsers
+ */
 export interface BracketRule<K extends string, N> {
   /** The closing token. */
   readonly close: K;
@@ -47,7 +64,11 @@ export interface BracketRule<K extends string, N> {
   ) => N | undefined;
 }
 
-/** The tables of a {@linkcode PrattParser}, by the name of the token kind. */
+/**
+ * The tables of a {@linkcode PrattParser}, by the name of the token kind.
+ *
+ * @category Lexers and parsers
+ */
 export interface PrattGrammar<K extends string, N> {
   /** The parsers of operands, by first token; each consumes at least that token. Return undefined after reporting an error. */
   readonly atoms: { readonly [name in K]?: (stream: TokenStream<K>) => N | undefined };
@@ -63,7 +84,11 @@ export interface PrattGrammar<K extends string, N> {
   readonly calls?: { readonly [name in K]?: BracketRule<K, N> };
 }
 
-/** Options of a {@linkcode PrattParser}. */
+/**
+ * Options of a {@linkcode PrattParser}.
+ *
+ * @category Lexers and parsers
+ */
 export interface PrattOptions {
   /** The most prefixes, right operands and brackets that may be open at once. Beyond it the expression is an error. Default 1,000,000. */
   maxDepth?: number;
@@ -118,6 +143,8 @@ interface Frame<K extends string, N> {
  * });
  * assertEquals(parser.parseAll(stream), "((-(2 ^ (3 ^ 2))) + ((4!) * (5 - 6)))");
  * ```
+ *
+ * @category Start here
  */
 export class PrattParser<K extends string, N> {
   readonly #atoms: ((stream: TokenStream<K>) => N | undefined)[];

@@ -6,10 +6,16 @@ import { unicodeWidth } from "@std/cli/unicode-width";
  * A document for {@linkcode printDocument}: text, a line break that may become a space, or documents combined. Made by
  * {@linkcode line}, {@linkcode group}, {@linkcode indent} and {@linkcode join}; a plain string is text, an array is a
  * sequence.
+ *
+ * @category Formatting
  */
 export type Document = string | readonly Document[] | DocumentNode;
 
-/** A combined document; opaque. */
+/**
+ * A combined document; opaque.
+ *
+ * @category Formatting
+ */
 export interface DocumentNode {
   /** @ignore */
   readonly type: "line" | "group" | "indent" | "choice";
@@ -23,17 +29,31 @@ export interface DocumentNode {
   readonly otherwise?: Document;
 }
 
-/** A line break, or one space where the group around it fits on a line. */
+/**
+ * A line break, or one space where the group around it fits on a line.
+ *
+ * @category Formatting
+ */
 export const line: DocumentNode = { type: "line", flat: " " };
-/** A line break, or nothing where the group around it fits on a line. */
+/**
+ * A line break, or nothing where the group around it fits on a line.
+ *
+ * @category Formatting
+ */
 export const softLine: DocumentNode = { type: "line", flat: "" };
-/** An unconditional line break; the groups around it break too. */
+/**
+ * An unconditional line break; the groups around it break too.
+ *
+ * @category Formatting
+ */
 export const hardLine: DocumentNode = { type: "line", hard: true };
 
 /**
  * Prints on one line if that fits, else breaks every line of its own (not those of inner groups).
  *
  * @see {@linkcode printDocument} for an example.
+ *
+ * @category Formatting
  */
 export function group(...body: Document[]): DocumentNode {
   return { type: "group", body };
@@ -43,6 +63,8 @@ export function group(...body: Document[]): DocumentNode {
  * Moves the lines inside one level to the right.
  *
  * @see {@linkcode printDocument} for an example.
+ *
+ * @category Formatting
  */
 export function indent(...body: Document[]): DocumentNode {
   return { type: "indent", body };
@@ -61,6 +83,8 @@ export function indent(...body: Document[]): DocumentNode {
  * assertEquals(printDocument(list), "[first]");
  * assertEquals(printDocument(list, { width: 4 }), "[\n  first,\n]");
  * ```
+ *
+ * @category Formatting
  */
 export function ifBroken(broken: Document, flat: Document = ""): DocumentNode {
   return { type: "choice", body: broken, otherwise: flat };
@@ -70,12 +94,18 @@ export function ifBroken(broken: Document, flat: Document = ""): DocumentNode {
  * Puts a separator between documents.
  *
  * @see {@linkcode printDocument} for an example.
+ *
+ * @category Formatting
  */
 export function join(separator: Document, items: readonly Document[]): Document {
   return items.flatMap((item, index) => index === 0 ? [item] : [separator, item]);
 }
 
-/** Options of {@linkcode printDocument}. */
+/**
+ * Options of {@linkcode printDocument}.
+ *
+ * @category Formatting
+ */
 export interface PrintOptions {
   /** Columns to fit into. Default 80. */
   width?: number;
@@ -97,6 +127,8 @@ export interface PrintOptions {
  * assertEquals(printDocument(list(["one", "two"])), "[one, two]");
  * assertEquals(printDocument(list(["one", "two"]), { width: 8 }), "[\n  one,\n  two\n]");
  * ```
+ *
+ * @category Formatting
  */
 export function printDocument(document: Document, options: PrintOptions = {}): string {
   const { width = 80, indentation = "  " } = checkOptions(

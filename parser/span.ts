@@ -1,6 +1,10 @@
 import { partitionPoint } from "../_internal/partition_point.ts";
 
-/** A half-open range `[start, end)` of offsets into a source text, in UTF-16 code units. */
+/**
+ * A half-open range `[start, end)` of offsets into a source text, in UTF-16 code units.
+ *
+ * @category Source text and errors
+ */
 export interface Span {
   /** Offset of the first code unit, 0-based. */
   readonly start: number;
@@ -8,7 +12,11 @@ export interface Span {
   readonly end: number;
 }
 
-/** A position in a source text, as a line and column. */
+/**
+ * A position in a source text, as a line and column.
+ *
+ * @category Source text and errors
+ */
 export interface SourcePosition {
   /** Line, 1-based. `\n`, `\r\n` and a lone `\r` each end one line. */
   readonly line: number;
@@ -30,6 +38,8 @@ export interface SourcePosition {
  * assertEquals(source.position(19), { line: 2, column: 7 });
  * assertEquals(source.lineText(2), "let 🙂 = 2;");
  * ```
+ *
+ * @category Source text and errors
  */
 export class SourceText {
   /** The whole text. */

@@ -4,7 +4,11 @@ import type { Diagnostic } from "./diagnostic.ts";
 import { END_TOKEN, ERROR_TOKEN, type Lexer, TokenBuffer } from "./lexer.ts";
 import { SourceText, type Span } from "./span.ts";
 
-/** Options of a {@linkcode TokenStream}. */
+/**
+ * Options of a {@linkcode TokenStream}.
+ *
+ * @category Lexers and parsers
+ */
 export interface TokenStreamOptions<K extends string> {
   /** Diagnostics beyond this many are counted and not kept. Default 100. */
   maxDiagnostics?: number;
@@ -14,7 +18,11 @@ export interface TokenStreamOptions<K extends string> {
   describe?: (kind: string, text: string) => string;
 }
 
-/** The details that {@linkcode TokenStream.error} takes besides the message. */
+/**
+ * The details that {@linkcode TokenStream.error} takes besides the message.
+ *
+ * @category Lexers and parsers
+ */
 export interface ErrorDetails {
   /** Stable identifier. Default `"syntax"`. */
   code?: string;
@@ -62,6 +70,8 @@ export interface ErrorDetails {
  *   "expected 'word', found ';'",
  * ]);
  * ```
+ *
+ * @category Start here
  */
 export class TokenStream<K extends string = string> {
   /** The text that is parsed. */

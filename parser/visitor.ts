@@ -1,7 +1,15 @@
-/** The next action of a {@linkcode walk} after entering a node. */
+/**
+ * The next action of a {@linkcode walk} after entering a node.
+ *
+ * @category Lexers and parsers
+ */
 export type WalkDecision = "skip" | "stop" | void;
 
-/** Callbacks of {@linkcode walk}. */
+/**
+ * Callbacks of {@linkcode walk}.
+ *
+ * @category Lexers and parsers
+ */
 export interface Visitor<N> {
   /** Called before the children. Return `"skip"` to leave them out, `"stop"` to end the walk. */
   enter?(node: N, parent: N | undefined, depth: number): WalkDecision;
@@ -27,6 +35,8 @@ export interface Visitor<N> {
  * });
  * assertEquals(seen, ["a", "b", "/b", "c", "/c", "/a"]);
  * ```
+ *
+ * @category Lexers and parsers
  */
 export function walk<N>(
   root: N,
@@ -79,6 +89,8 @@ export function walk<N>(
  * });
  * assertEquals(sum, 6);
  * ```
+ *
+ * @category Lexers and parsers
  */
 export function fold<N, R>(
   root: N,

@@ -1,7 +1,11 @@
 import { RaftError } from "./errors.ts";
 import type { Settled } from "./_replica.ts";
 
-/** Bounds the time of an operation. */
+/**
+ * Bounds the time of an operation.
+ *
+ * @category Members and state machines
+ */
 export interface OperationOptions {
   /** Ends the waiting; what was proposed may still be committed. */
   signal?: AbortSignal;

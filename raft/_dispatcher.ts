@@ -15,7 +15,11 @@ import {
   type SoftState,
 } from "./types.ts";
 
-/** Work for the caller, in the order of the fields: persist, then send, then apply. */
+/**
+ * Work for the caller, in the order of the fields: persist, then send, then apply.
+ *
+ * @category Protocol core
+ */
 export interface Ready {
   /** Present where the leader or the role changed. */
   softState: SoftState | undefined;

@@ -9,7 +9,11 @@ import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import type { Entry } from "./types.ts";
 
-/** The outcome of a repair. */
+/**
+ * The outcome of a repair.
+ *
+ * @category Disk and repair
+ */
 export interface RaftRepairReport {
   /** The last entry of the log whose effect is kept. */
   lastIndex: number;

@@ -26,7 +26,11 @@ import {
   type Snapshot,
 } from "./types.ts";
 
-/** Where an entry stands in the log. */
+/**
+ * Where an entry stands in the log.
+ *
+ * @category Members and state machines
+ */
 export interface Position {
   /** Its index. */
   index: number;
@@ -34,7 +38,11 @@ export interface Position {
   term: number;
 }
 
-/** The outcome of a proposal. */
+/**
+ * The outcome of a proposal.
+ *
+ * @category Members and state machines
+ */
 export interface Outcome<Result> extends Position {
   /** The state machine's result for it. */
   result: Result;

@@ -33,6 +33,8 @@ const TRANSITIONS: readonly ConfChangeTransition[] = [
  * const data = encodeConfChange(change);
  * assertEquals(decodeConfChange({ type: "EntryConfChangeV2", data }), change);
  * ```
+ *
+ * @category Protocol core
  */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   const out = new ProtobufWriter();
@@ -52,6 +54,8 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
  * uses.
  *
  * @see {@linkcode encodeConfChange} for an example.
+ *
+ * @category Protocol core
  */
 export function encodeConfChangeV1(
   change: ConfChangeSingle,
@@ -70,6 +74,8 @@ export function encodeConfChangeV1(
  * (`corrupted`).
  *
  * @see {@linkcode encodeConfChange} for an example.
+ *
+ * @category Protocol core
  */
 export function decodeConfChange(entry: Pick<Entry, "type" | "data">): ConfChange {
   const reader = new ProtoReader(entry.data);

@@ -19,7 +19,11 @@ import {
 
 export type { CoreOptions, Ready };
 
-/** A member as it sees itself. */
+/**
+ * A member as it sees itself.
+ *
+ * @category Protocol core
+ */
 export interface CoreStatus extends SoftState, HardState {
   /** Its id. */
   id: MemberId;
@@ -88,6 +92,8 @@ export interface CoreStatus extends SoftState, HardState {
  * work();
  * assertEquals(applied, ["", "hello"]); // a term begins with an empty entry
  * ```
+ *
+ * @category Protocol core
  */
 export class RaftCore {
   readonly #member: Member;

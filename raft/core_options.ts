@@ -7,6 +7,8 @@ import type { MemberId } from "./types.ts";
 /**
  * Settings of a {@linkcode RaftCore}. Times are counted in ticks, whose length is the caller's
  * choice.
+ *
+ * @category Protocol core
  */
 export interface CoreOptions {
   /** The member's id. */

@@ -13,7 +13,11 @@ import {
   type Snapshot,
 } from "./types.ts";
 
-/** Turns an entry's data into text. */
+/**
+ * Turns an entry's data into text.
+ *
+ * @category Protocol core
+ */
 export type EntryFormatter = (data: Uint8Array) => string;
 
 const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true });
@@ -58,6 +62,8 @@ function quoteByte(byte: number): string {
  * assertEquals(describeEntry(entry), 'entry 2 of term 1, EntryNormal: "hi"');
  * assertEquals(describeEntries([entry]), `${describeEntry(entry)}\n`);
  * ```
+ *
+ * @category Protocol core
  */
 export function describeEntry(entry: Entry, format: EntryFormatter = quoteBytes): string {
   const { index, term, type, data } = entry;
@@ -79,6 +85,8 @@ function describeChange(entry: Entry): string {
  * A line for each entry.
  *
  * @see {@linkcode describeEntry} for an example.
+ *
+ * @category Protocol core
  */
 export function describeEntries(entries: readonly Entry[], format?: EntryFormatter): string {
   return entries.map((entry) => `${describeEntry(entry, format)}\n`).join("");
@@ -94,6 +102,8 @@ export function describeEntries(entries: readonly Entry[], format?: EntryFormatt
  *
  * assertStringIncludes(describeConfState({ ...EMPTY_CONF_STATE, voters: [1n, 2n] }), "voters");
  * ```
+ *
+ * @category Protocol core
  */
 export function describeConfState(state: ConfState): string {
   const groups = [
@@ -113,6 +123,8 @@ export function describeConfState(state: ConfState): string {
  * Describes a message in a line, and in further ones what it carries.
  *
  * @see {@linkcode describeReady} for an example.
+ *
+ * @category Protocol core
  */
 export function describeMessage(message: Message, format?: EntryFormatter, indent = ""): string {
   const { type, from, to, snapshot, entries, responses } = message;
@@ -155,6 +167,8 @@ export function describeMessage(message: Message, format?: EntryFormatter, inden
  * const ready = core.ready();
  * assertStringIncludes(describeReady(ready), describeMessage(ready.messages[0]!));
  * ```
+ *
+ * @category Protocol core
  */
 export function describeReady(ready: Ready, format?: EntryFormatter): string {
   const { softState, hardState, snapshot } = ready;

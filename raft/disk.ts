@@ -6,10 +6,18 @@ import { immediate, microtask, systemClock } from "../_internal/time.ts";
 import { isWindows } from "../_internal/platform.ts";
 import { RaftError } from "./errors.ts";
 
-/** Called when something is durable, or with the error that prevented it. */
+/**
+ * Called when something is durable, or with the error that prevented it.
+ *
+ * @category Disk and repair
+ */
 export type Synced = (error?: Error) => void;
 
-/** A file that is written at positions. */
+/**
+ * A file that is written at positions.
+ *
+ * @category Disk and repair
+ */
 export interface DiskFile {
   /** Writes all the bytes. */
   write(bytes: Uint8Array, position: number): void;
@@ -21,7 +29,11 @@ export interface DiskFile {
   close(): void;
 }
 
-/** Releases a lock when it is called. */
+/**
+ * Releases a lock when it is called.
+ *
+ * @category Disk and repair
+ */
 export interface DiskLock {
   (): void;
   /**
@@ -31,7 +43,11 @@ export interface DiskLock {
   isLost?(): boolean;
 }
 
-/** The file operations that a member needs. Simulations replace it with one that fails. */
+/**
+ * The file operations that a member needs. Simulations replace it with one that fails.
+ *
+ * @category Disk and repair
+ */
 export interface Disk {
   /** Creates a directory and its parents. */
   makeDirectory(path: string): void;
@@ -154,6 +170,8 @@ class RealDiskFile implements DiskFile {
  * assertEquals(disk.list(folder), ["node"]);
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category Disk and repair
  */
 export class RealDisk implements Disk {
   readonly #files = new RealFileSystem();

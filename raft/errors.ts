@@ -20,6 +20,8 @@ import { CodedError } from "../_internal/coded_error.ts";
  * - `compacted`: the changes that a watch has not seen are gone.
  * - `not_held`: a lock or leadership was lost.
  * - `removed`: this member was removed from its group; the operation had no effect.
+ *
+ * @category Members and state machines
  */
 export type RaftErrorCode =
   | "proposal_dropped"
@@ -54,6 +56,8 @@ export type RaftErrorCode =
  * const decode = () => decodeConfChange({ type: "EntryConfChangeV2", data: Uint8Array.of(0xff) });
  * assertEquals(assertThrows(decode, RaftError).code, "corrupted");
  * ```
+ *
+ * @category Start here
  */
 export class RaftError extends CodedError {
   /** The name of this class. */

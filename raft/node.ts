@@ -74,7 +74,11 @@ function etcdMember(id: MemberId, address: string): Uint8Array {
   return new TextEncoder().encode(`{"id":${id},"peerURLs":[${url}],"name":"${name}"}`);
 }
 
-/** Options of {@linkcode RaftNode.propose}. */
+/**
+ * Options of {@linkcode RaftNode.propose}.
+ *
+ * @category Members and state machines
+ */
 export interface ProposeOptions extends OperationOptions {
   /** Rejects with `no_leader`, rather than forward the proposal, unless this member leads in this term. */
   leaderTerm?: number;
@@ -82,7 +86,11 @@ export interface ProposeOptions extends OperationOptions {
   copy?: boolean;
 }
 
-/** Options of {@linkcode RaftNode.readIndex}. */
+/**
+ * Options of {@linkcode RaftNode.readIndex}.
+ *
+ * @category Members and state machines
+ */
 export interface ReadOptions extends OperationOptions {
   /**
    * Accepts a state that misses writes of the last so many milliseconds, by this member's clock alone. A distant
@@ -91,7 +99,11 @@ export interface ReadOptions extends OperationOptions {
   maxStalenessMs?: number;
 }
 
-/** A change for {@linkcode RaftNode.changeMembership}. */
+/**
+ * A change for {@linkcode RaftNode.changeMembership}.
+ *
+ * @category Members and state machines
+ */
 export interface MemberChange extends ConfChangeSingle {
   /** Where the member is, as in the option `members`. Every member learns it, and keeps it over restarts. */
   address?: string;
@@ -178,6 +190,8 @@ interface Request {
  * await three.readIndex(); // now the third has all that was committed
  * assertEquals(counter.total, 42);
  * ```
+ *
+ * @category Start here
  */
 export class RaftNode<Result = unknown> implements AsyncDisposable {
   /** The member's id. */

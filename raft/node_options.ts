@@ -8,7 +8,11 @@ import type { DurableStateMachine, StateMachine } from "./state_machine.ts";
 import type { Transport } from "./transport.ts";
 import type { ConfState, MemberId } from "./types.ts";
 
-/** A member as it sees itself. */
+/**
+ * A member as it sees itself.
+ *
+ * @category Members and state machines
+ */
 export interface NodeStatus {
   /** Its id. */
   id: MemberId;
@@ -32,7 +36,11 @@ export interface NodeStatus {
   diskError: Error | undefined;
 }
 
-/** An entry of the log. The protocol's messages are in etcd's words. */
+/**
+ * An entry of the log. The protocol's messages are in etcd's words.
+ *
+ * @category Members and state machines
+ */
 export interface NodeLogEntry extends LogEntry {
   /** The severity. */
   level: "debug" | "info" | "warn" | "error";
@@ -40,7 +48,11 @@ export interface NodeLogEntry extends LogEntry {
   message: string;
 }
 
-/** Settings of a {@linkcode RaftNode}. */
+/**
+ * Settings of a {@linkcode RaftNode}.
+ *
+ * @category Start here
+ */
 export interface RaftNodeOptions<Result> {
   /** The member's id, from 1 to 2^64 - 3. */
   id: MemberId;

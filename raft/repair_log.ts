@@ -19,7 +19,11 @@ import { decodeConfChange } from "./conf_change.ts";
 import { RealDisk } from "./disk.ts";
 import { type Entry, type MemberId, NO_BYTES, NO_MEMBER, type Snapshot } from "./types.ts";
 
-/** Options of {@linkcode repairLog}. */
+/**
+ * Options of {@linkcode repairLog}.
+ *
+ * @category Disk and repair
+ */
 export interface RepairLogOptions {
   /**
    * The last entry that a `DurableStateMachine` has in its own storage. The log is filled up to there with empty
@@ -67,6 +71,8 @@ function membersAfter(snapshot: Snapshot | undefined, entries: readonly Entry[])
  * assertEquals((await repairLog(dataDir)).lastIndex, index);
  * await Deno.remove(dataDir, { recursive: true });
  * ```
+ *
+ * @category Disk and repair
  */
 export async function repairLog(
   dataDir: string,

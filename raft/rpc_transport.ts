@@ -24,16 +24,28 @@ const CONNECT_TIMEOUT_MS = 2000;
 /** A connection that is silent for this long is probed, and closed after twice the time. */
 const KEEP_ALIVE_MS = 5000;
 
-/** Limits of the connections between members. */
+/**
+ * Limits of the connections between members.
+ *
+ * @category Transports
+ */
 export interface TransportLimits {
   /** Bytes that wait for a member before more frames are dropped. No frame can be longer. */
   maxQueuedBytes: number;
 }
 
-/** The defaults of {@linkcode TransportLimits}. */
+/**
+ * The defaults of {@linkcode TransportLimits}.
+ *
+ * @category Transports
+ */
 export const DEFAULT_TRANSPORT_LIMITS: TransportLimits = { maxQueuedBytes: 64 * 2 ** 20 };
 
-/** Options of an {@linkcode RpcTransport}. */
+/**
+ * Options of an {@linkcode RpcTransport}.
+ *
+ * @category Transports
+ */
 export interface RpcTransportOptions {
   /** The member's own id. */
   id: MemberId;
@@ -93,6 +105,8 @@ function placeOf(address: string): Address {
  * });
  * assert(transport.port! > 0);
  * ```
+ *
+ * @category Transports
  */
 export class RpcTransport implements Transport {
   readonly #options: RpcTransportOptions;

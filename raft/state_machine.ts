@@ -1,6 +1,10 @@
 import type { ConfChange, ConfState, Entry, Snapshot } from "./types.ts";
 
-/** Where a snapshot stands in the log. */
+/**
+ * Where a snapshot stands in the log.
+ *
+ * @category Members and state machines
+ */
 export interface SnapshotPosition {
   /** The last entry that it covers. */
   index: number;
@@ -14,6 +18,8 @@ export interface SnapshotPosition {
  * The replicated state. All members apply the same entries in the same order, so `apply` may depend
  * on nothing else: clocks and randomness belong into the proposal. Calls never overlap. An exception
  * stops the member, since it would differ from the others.
+ *
+ * @category Start here
  */
 export interface StateMachine<Result = unknown> {
   /**
@@ -34,13 +40,20 @@ export interface StateMachine<Result = unknown> {
   restore(data: Uint8Array, at: SnapshotPosition): void;
 }
 
-/** A state that was frozen to be sent, as chunks of up to a few megabytes. It is released when disposed. */
+/**
+ * A state that was frozen to be sent, as chunks of up to a few megabytes. It is released when
+ * disposed.
+ *
+ * @category Members and state machines
+ */
 export interface StateExport extends Iterable<Uint8Array>, Disposable {}
 
 /**
  * A state machine with storage of its own, whose state need not fit in memory. Its snapshots hold only a note of its
  * choice. It may be ahead of the log, after a start or an import: it keeps the index of its last entry with the state,
  * and `apply()` and `changeMembership()` pass over entries up to there.
+ *
+ * @category Members and state machines
  */
 export interface DurableStateMachine<Result = unknown>
   extends Pick<StateMachine<Result>, "apply" | "changeMembership"> {

@@ -51,7 +51,11 @@ export function sliceWithin(
   return taken;
 }
 
-/** The core's view of the log on disk. It never writes: `Ready` says what to write. */
+/**
+ * The core's view of the log on disk. It never writes: `Ready` says what to write.
+ *
+ * @category Protocol core
+ */
 export interface Storage {
   /** What was persisted before the start. */
   initialState(): { hardState: HardState | undefined; confState: ConfState };
@@ -74,6 +78,8 @@ export interface Storage {
  * A log in memory: the whole of it in tests, and the part behind the last snapshot in a node.
  *
  * @see {@linkcode RaftCore} for an example.
+ *
+ * @category Protocol core
  */
 export class MemoryStorage implements Storage {
   #hardState: HardState | undefined;

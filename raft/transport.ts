@@ -4,7 +4,11 @@ import { kindOf } from "./_frames.ts";
 import { RaftError } from "./errors.ts";
 import type { MemberId } from "./types.ts";
 
-/** Takes what arrives. */
+/**
+ * Takes what arrives.
+ *
+ * @category Transports
+ */
 export interface TransportHandler {
   /** A frame of another member. */
   receive(from: MemberId, frame: Uint8Array): void;
@@ -18,7 +22,11 @@ export interface TransportHandler {
   unreachable(to: MemberId, unsent: readonly Uint8Array[]): void;
 }
 
-/** Carries frames between members. Frames can get lost, but those of one sender arrive in order. */
+/**
+ * Carries frames between members. Frames can get lost, but those of one sender arrive in order.
+ *
+ * @category Transports
+ */
 export interface Transport {
   /** Begins to listen; resolves when others can connect. */
   start(handler: TransportHandler): Promise<void>;
@@ -44,6 +52,8 @@ export interface Transport {
  * const network = new MemoryNetwork();
  * const transports = [1n, 2n, 3n].map((id) => network.transport(id));
  * ```
+ *
+ * @category Start here
  */
 export class MemoryNetwork {
   readonly #handlers = new Map<MemberId, TransportHandler>();

@@ -7,10 +7,18 @@
  * 64-bit values in etcd, hence `bigint`.
  */
 
-/** The id of a member: an unsigned 64-bit value other than zero. */
+/**
+ * The id of a member: an unsigned 64-bit value other than zero.
+ *
+ * @category Protocol core
+ */
 export type MemberId = bigint;
 
-/** No member: no leader is known, or no vote was cast. */
+/**
+ * No member: no leader is known, or no vote was cast.
+ *
+ * @category Protocol core
+ */
 export const NO_MEMBER: MemberId = 0n;
 /**
  * The address of the local log writer, when storage writes are asynchronous.
@@ -25,10 +33,19 @@ export const LOCAL_APPEND_THREAD: MemberId = 0xffff_ffff_ffff_ffffn;
  */
 export const LOCAL_APPLY_THREAD: MemberId = 0xffff_ffff_ffff_fffen;
 
-/** The kind of data in an entry: the program's own, or a change of membership (old and new form). */
+/**
+ * The kind of data in an entry: the program's own, or a change of membership (old and new form).
+ *
+ * @category Protocol core
+ */
 export type EntryType = "EntryNormal" | "EntryConfChange" | "EntryConfChangeV2";
 
-/** One position of the replicated log. Entries are shared between messages and logs: never change one. */
+/**
+ * One position of the replicated log. Entries are shared between messages and logs: never change
+ * one.
+ *
+ * @category Protocol core
+ */
 export interface Entry {
   /** The term of the leader that appended it. */
   readonly term: number;
@@ -40,7 +57,11 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** The members of a group, as snapshots store them. */
+/**
+ * The members of a group, as snapshots store them.
+ *
+ * @category Protocol core
+ */
 export interface ConfState {
   /** Members that vote (in a joint configuration: in the incoming half). */
   readonly voters: readonly MemberId[];
@@ -54,7 +75,11 @@ export interface ConfState {
   readonly autoLeave: boolean;
 }
 
-/** The state after the entry at `index`, in place of the log up to there. */
+/**
+ * The state after the entry at `index`, in place of the log up to there.
+ *
+ * @category Protocol core
+ */
 export interface Snapshot {
   /** The last entry that it covers. */
   readonly index: number;
@@ -66,7 +91,11 @@ export interface Snapshot {
   readonly data: Uint8Array;
 }
 
-/** The state that a member must have on disk before it responds. */
+/**
+ * The state that a member must have on disk before it responds.
+ *
+ * @category Protocol core
+ */
 export interface HardState {
   /** The latest term that it has seen. */
   readonly term: number;
@@ -76,10 +105,18 @@ export interface HardState {
   readonly commit: number;
 }
 
-/** The role of a member. */
+/**
+ * The role of a member.
+ *
+ * @category Protocol core
+ */
 export type StateType = "StateFollower" | "StateCandidate" | "StateLeader" | "StatePreCandidate";
 
-/** A member's view of its group, lost at a restart. */
+/**
+ * A member's view of its group, lost at a restart.
+ *
+ * @category Protocol core
+ */
 export interface SoftState {
   /** The leader, or {@linkcode NO_MEMBER}. */
   readonly lead: MemberId;
@@ -87,7 +124,11 @@ export interface SoftState {
   readonly state: StateType;
 }
 
-/** The answer to a request for a linearizable read. */
+/**
+ * The answer to a request for a linearizable read.
+ *
+ * @category Protocol core
+ */
 export interface ReadState {
   /** Reads are linearizable once the entry at this index is applied. */
   readonly index: number;
@@ -127,10 +168,19 @@ export const MESSAGE_TYPES = [
   "MsgForgetLeader",
 ] as const;
 
-/** The kind of a message. */
+/**
+ * The kind of a message.
+ *
+ * @category Protocol core
+ */
 export type MessageType = typeof MESSAGE_TYPES[number];
 
-/** A message between members, or between a member and its own storage. Fields a kind has no use for are zero. */
+/**
+ * A message between members, or between a member and its own storage. Fields a kind has no use for
+ * are zero.
+ *
+ * @category Protocol core
+ */
 export interface Message {
   /** Its kind. */
   type: MessageType;
@@ -190,6 +240,8 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
  * assertEquals(isLocalMessage(type), false);
  * assertEquals(isLocalTarget(to), false);
  * ```
+ *
+ * @category Protocol core
  */
 export function createMessage(type: MessageType, to: MemberId): Message {
   return {
@@ -210,14 +262,22 @@ export function createMessage(type: MessageType, to: MemberId): Message {
   };
 }
 
-/** The effect of a single change on one member. */
+/**
+ * The effect of a single change on one member.
+ *
+ * @category Protocol core
+ */
 export type ConfChangeType =
   | "ConfChangeAddNode"
   | "ConfChangeRemoveNode"
   | "ConfChangeUpdateNode"
   | "ConfChangeAddLearnerNode";
 
-/** A change to one member. */
+/**
+ * A change to one member.
+ *
+ * @category Protocol core
+ */
 export interface ConfChangeSingle {
   /** What to do. */
   readonly type: ConfChangeType;
@@ -229,13 +289,19 @@ export interface ConfChangeSingle {
  * How several changes take effect. `Auto` uses a joint configuration only where more than one
  * member changes; `JointImplicit` always does, and leaves it by itself; `JointExplicit` stays in it
  * until a change without members is proposed.
+ *
+ * @category Protocol core
  */
 export type ConfChangeTransition =
   | "ConfChangeTransitionAuto"
   | "ConfChangeTransitionJointImplicit"
   | "ConfChangeTransitionJointExplicit";
 
-/** A change of membership. */
+/**
+ * A change of membership.
+ *
+ * @category Protocol core
+ */
 export interface ConfChange {
   /** How it takes effect. */
   readonly transition: ConfChangeTransition;
@@ -245,7 +311,11 @@ export interface ConfChange {
   readonly context: Uint8Array;
 }
 
-/** A configuration without members. */
+/**
+ * A configuration without members.
+ *
+ * @category Protocol core
+ */
 export const EMPTY_CONF_STATE: ConfState = Object.freeze({
   voters: [],
   learners: [],

@@ -15,6 +15,8 @@
  * router.add("GET", "/files/:name", "file");
  * assertThrows(() => router.match("GET", "/files/%ff"), MalformedPathError);
  * ```
+ *
+ * @category Routing
  */
 export class MalformedPathError extends Error {
   /** The stable name of the class. */

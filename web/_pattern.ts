@@ -64,6 +64,8 @@ export interface LiteralForm {
  * const again = () => app.get("/users/:id", (c) => c.text("second"));
  * assertEquals(assertThrows(again, RoutePatternError).code, "ERR_ROUTE_CONFLICT");
  * ```
+ *
+ * @category Routing
  */
 export class RoutePatternError extends Error {
   /** The stable name of the class. */

@@ -16,10 +16,18 @@ export const MAX_SPAN_SEGMENTS = 64;
 /** Longest value in UTF-16 units of a parameter that takes several segments. */
 export const MAX_SPAN_LENGTH = 2_048;
 
-/** Captured parameters by name. */
+/**
+ * Captured parameters by name.
+ *
+ * @category Routing
+ */
 export type Params = Readonly<Record<string, string>>;
 
-/** A registered route. */
+/**
+ * A registered route.
+ *
+ * @category Routing
+ */
 export interface Route<T> {
   /** The method, or `"*"` for every method. */
   readonly method: string;
@@ -29,7 +37,11 @@ export interface Route<T> {
   readonly value: T;
 }
 
-/** The route that a path matched. */
+/**
+ * The route that a path matched.
+ *
+ * @category Routing
+ */
 export interface RouteMatch<T> {
   /** The route. */
   readonly route: Route<T>;

@@ -53,7 +53,11 @@ const POLICY = {
   },
 };
 
-/** Options of an {@linkcode App}. */
+/**
+ * Options of an {@linkcode App}.
+ *
+ * @category Application
+ */
 export interface AppOptions extends CoreAppOptions, RouterOptions {
   /** Takes each error that became a 500 or broke a stream, in place of `log`. */
   logError?: (error: unknown, context: Context) => void;
@@ -142,6 +146,8 @@ function featuresOf(
  * @typeParam Variables The variables that middleware sets with {@linkcode Context.set}.
  * @typeParam Base The prefix that {@linkcode RouteGroup.route} will give it, if its handlers read the
  * parameters in there: `"/teams/:team"`.
+ *
+ * @category Start here
  */
 export class App<Variables extends object = Record<string, unknown>, Base extends string = "">
   extends CoreApp<Variables, Base> {

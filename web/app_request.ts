@@ -1,6 +1,10 @@
 /** The members that `c.req` has beyond those of the platform's `Request`. They are named as in Hono. */
 
-/** Options of {@linkcode AppRequest.parseBody}. */
+/**
+ * Options of {@linkcode AppRequest.parseBody}.
+ *
+ * @category Application
+ */
 export interface ParseBodyOptions {
   /** Gives an array for a field that occurs several times, instead of its last value. */
   all?: boolean;
@@ -8,13 +12,21 @@ export interface ParseBodyOptions {
   dot?: boolean;
 }
 
-/** The fields of a form by name. */
+/**
+ * The fields of a form by name.
+ *
+ * @category Application
+ */
 export interface ParsedBody {
   /** The value of a field. */
   [name: string]: string | File | (string | File)[] | ParsedBody;
 }
 
-/** The request of a {@linkcode Context}: the platform's `Request`, with shortcuts as in Hono. */
+/**
+ * The request of a {@linkcode Context}: the platform's `Request`, with shortcuts as in Hono.
+ *
+ * @category Application
+ */
 // deno-lint-ignore no-explicit-any
 export interface AppRequest<PathParameters = any> extends Request {
   /** The request itself. Setting it replaces `c.req`. */

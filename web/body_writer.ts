@@ -3,7 +3,11 @@ export const MAX_BUFFERED_BYTES = 64 * 1024;
 
 const encoder = new TextEncoder();
 
-/** The sources of a streamed body. */
+/**
+ * The sources of a streamed body.
+ *
+ * @category Streams and events
+ */
 export type StreamSource =
   | ReadableStream<Uint8Array>
   | AsyncIterable<string | Uint8Array>
@@ -33,6 +37,8 @@ interface Pipe {
  *   }));
  * assertEquals(await (await app.request("/")).text(), "one\ntwo\n");
  * ```
+ *
+ * @category Streams and events
  */
 export class BodyWriter {
   readonly #abort: AbortController;

@@ -27,12 +27,20 @@ const RULES: OptionRules<ClientOptions> = {
   fetch: "function",
 };
 
-/** The routes that the type of an application remembers. */
+/**
+ * The routes that the type of an application remembers.
+ *
+ * @category Clients
+ */
 export type RoutesOf<Application> = Application extends { readonly "~routes"?: infer Routes }
   ? NonNullable<Routes>
   : never;
 
-/** The patterns of the routes for a method. */
+/**
+ * The patterns of the routes for a method.
+ *
+ * @category Clients
+ */
 export type PatternsOf<Routes, Method extends string> = {
   [Key in keyof Routes]: Key extends `${Method} ${infer Pattern}` ? Pattern : never;
 }[keyof Routes];
@@ -40,6 +48,8 @@ export type PatternsOf<Routes, Method extends string> = {
 /**
  * A value as it comes back from JSON: dates, bigints and bytes are text, functions are gone. `Absent`
  * is added to the type of a property that may be `undefined`.
+ *
+ * @category Clients
  */
 export type Jsonified<Value, Absent = never> = Value extends { toJSON(): infer Json }
   ? Jsonified<Json, Absent>
@@ -57,10 +67,18 @@ export type Jsonified<Value, Absent = never> = Value extends { toJSON(): infer J
     }
   : Value;
 
-/** The content of a route's JSON responses. */
+/**
+ * The content of a route's JSON responses.
+ *
+ * @category Clients
+ */
 export type OutputOf<Output> = Output extends JsonResponse<infer Value> ? Jsonified<Value> : never;
 
-/** A response whose content is known; `unknown` where the route did not use `c.json()`. */
+/**
+ * A response whose content is known; `unknown` where the route did not use `c.json()`.
+ *
+ * @category Clients
+ */
 export interface ClientResponse<Value> extends Response {
   /**
    * Reads the content.
@@ -151,12 +169,20 @@ type AllResponsesOf<Output, Shared> =
     readonly status: Exclude<StatusesFrom<2>, StatusesOf<Output> | keyof Shared>;
   };
 
-/** The parameters of a path: they may be numbers here. */
+/**
+ * The parameters of a path: they may be numbers here.
+ *
+ * @category Clients
+ */
 export type ParamValues<Pattern extends string> = {
   readonly [Name in keyof PathParams<Pattern>]: string | number;
 };
 
-/** The contents of a request: the parameters of the path, and what the route validates. */
+/**
+ * The contents of a request: the parameters of the path, and what the route validates.
+ *
+ * @category Clients
+ */
 export type ClientRequest<Pattern extends string, Input> =
   & (keyof PathParams<Pattern> extends never ? { readonly params?: Record<never, never> }
     : { readonly params: ParamValues<Pattern> })
@@ -174,11 +200,19 @@ export type ClientRequest<Pattern extends string, Input> =
     readonly signal?: AbortSignal;
   };
 
-/** Arguments that may be left out where nothing in them is needed. */
+/**
+ * Arguments that may be left out where nothing in them is needed.
+ *
+ * @category Clients
+ */
 export type Optional<Request> = Record<never, never> extends Request ? [request?: Request]
   : [request: Request];
 
-/** Sends requests of one method to the routes that there are. */
+/**
+ * Sends requests of one method to the routes that there are.
+ *
+ * @category Clients
+ */
 export type ClientMethod<Routes, Method extends string, Shared = never> = <
   Pattern extends PatternsOf<Routes, Method> & string,
   Route extends Routes[`${Method} ${Pattern}` & keyof Routes],
@@ -197,7 +231,11 @@ export type ClientMethod<Routes, Method extends string, Shared = never> = <
     : ClientResponse<unknown>
 >;
 
-/** A client that knows the routes of an application; see {@linkcode client}. */
+/**
+ * A client that knows the routes of an application; see {@linkcode client}.
+ *
+ * @category Clients
+ */
 export interface Client<Routes, Shared = never> {
   /** Sends a `GET`. */
   readonly get: ClientMethod<Routes, "GET", Shared>;
@@ -211,7 +249,11 @@ export interface Client<Routes, Shared = never> {
   readonly delete: ClientMethod<Routes, "DELETE", Shared>;
 }
 
-/** Options of {@linkcode client}. */
+/**
+ * Options of {@linkcode client}.
+ *
+ * @category Clients
+ */
 export interface ClientOptions {
   /** Headers of every request, or a function that is asked for them before each. */
   headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);

@@ -13,6 +13,8 @@
  *   `attachment; filename="Rechnung M_rz.pdf"; filename*=UTF-8''Rechnung%20M%C3%A4rz.pdf`,
  * );
  * ```
+ *
+ * @category Files and uploads
  */
 export function contentDisposition(type: "attachment" | "inline", filename?: string): string {
   if (filename === undefined) return type;

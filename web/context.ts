@@ -16,18 +16,34 @@ import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
 
-/** Headers of a response, as a plain record: the cheapest form. */
+/**
+ * Headers of a response, as a plain record: the cheapest form.
+ *
+ * @category Application
+ */
 export type HeaderRecord = Readonly<Record<string, string>>;
 
-/** The status of a response, or its status and headers. Without one, that of `c.status()` or 200. */
+/**
+ * The status of a response, or its status and headers. Without one, that of `c.status()` or 200.
+ *
+ * @category Application
+ */
 export type StatusOrInit<Status extends number = number> =
   | Status
   | (Omit<ResponseInit, "status"> & { readonly status?: Status });
 
-/** Headers of a response, where an array gives a header several times. */
+/**
+ * Headers of a response, where an array gives a header several times.
+ *
+ * @category Application
+ */
 export type ResponseHeaders = Readonly<Record<string, string | readonly string[]>>;
 
-/** The application as a {@linkcode Context} needs it. */
+/**
+ * The application as a {@linkcode Context} needs it.
+ *
+ * @category Application
+ */
 export interface ContextHost {
   /** Makes the answer for an error. */
   errorResponse(error: unknown, context: Context): Promise<Response>;
@@ -44,15 +60,23 @@ export interface ContextHost {
 /**
  * The result of a middleware: the response, or nothing if it awaited `next()` and the response is to
  * stay as it is.
+ *
+ * @category Application
  */
 export type MiddlewareResult = Response | void | Promise<Response | void>;
 
-/** Runs the rest of the chain and resolves to its response. May be called once. */
+/**
+ * Runs the rest of the chain and resolves to its response. May be called once.
+ *
+ * @category Application
+ */
 export type Next = () => Promise<Response>;
 
 /**
  * A layer around the handlers below it. It may answer itself, or await `next()` and return the
  * answer, another one, or nothing, which stands for {@linkcode Context.res}.
+ *
+ * @category Application
  */
 export type Middleware<
   // Middleware that does not care about variables fits every application.
@@ -67,6 +91,8 @@ export type Middleware<
 /**
  * A middleware that sets variables and reads none, so it fits every application. The handlers behind
  * it know their types, unless the application declares variables of the same names.
+ *
+ * @category Application
  */
 export type MiddlewareWith<Provided> =
   & Middleware
@@ -77,7 +103,11 @@ export type MiddlewareWith<Provided> =
     ]?: Provided[Name];
   };
 
-/** The end of a chain: answers a request. */
+/**
+ * The end of a chain: answers a request.
+ *
+ * @category Application
+ */
 export type RouteHandler<
   // deno-lint-ignore no-explicit-any
   PathParameters = any,
@@ -85,7 +115,11 @@ export type RouteHandler<
   Variables extends object = any,
 > = (context: Context<PathParameters, Variables>) => Response | Promise<Response>;
 
-/** A response whose content the type checker knows; see {@linkcode client}. */
+/**
+ * A response whose content the type checker knows; see {@linkcode client}.
+ *
+ * @category Application
+ */
 export interface JsonResponse<Value> extends Response {
   /** Exists for the type checker only. */
   readonly "~json": Value;
@@ -94,18 +128,28 @@ export interface JsonResponse<Value> extends Response {
 /**
  * A JSON response whose status the type checker knows. The mark is optional, so that responses of
  * different statuses can be assigned to each other but stay apart in a union.
+ *
+ * @category Application
  */
 export type StatusResponse<Value, Status extends number> = number extends Status
   ? JsonResponse<Value>
   : JsonResponse<Value> & { readonly [Mark in `~${Status}`]?: true };
 
-/** A response that is not JSON. Unlike `Response`, it does not absorb those in a union. */
+/**
+ * A response that is not JSON. Unlike `Response`, it does not absorb those in a union.
+ *
+ * @category Application
+ */
 export interface PlainResponse extends Response {
   /** Exists for the type checker only. */
   readonly "~plain"?: true;
 }
 
-/** How {@linkcode Context.header} treats a header that is there already. */
+/**
+ * How {@linkcode Context.header} treats a header that is there already.
+ *
+ * @category Application
+ */
 export type HeaderMode = "set" | "append" | "default";
 
 /**
@@ -174,6 +218,8 @@ const NO_BINDINGS: Bindings = new Proxy(Object.freeze({}), {
  *
  * @typeParam PathParameters The parameters that the route's pattern captures.
  * @typeParam Variables The variables that middleware sets.
+ *
+ * @category Start here
  */
 export class Context<
   // deno-lint-ignore no-explicit-any

@@ -7,7 +7,11 @@ import {
 } from "../_internal/options.ts";
 import { trimBlanks } from "./_headers.ts";
 
-/** How a cookie is set: RFC 6265 and its successor, 6265bis. */
+/**
+ * How a cookie is set: RFC 6265 and its successor, 6265bis.
+ *
+ * @category Cookies and logins
+ */
 export interface CookieOptions {
   /** How long the browser keeps it, in seconds; without it until the browser ends. */
   maxAgeSeconds?: number;
@@ -99,6 +103,8 @@ export function cookieName(name: string, prefix: CookieOptions["prefix"]): strin
  *
  * assertEquals(parseCookies('theme=dark; name=%C3%A4; q="x"').get("name"), "ä");
  * ```
+ *
+ * @category Cookies and logins
  */
 export function parseCookies(header: string): Map<string, string> {
   const cookies = new Map<string, string>();
@@ -144,6 +150,8 @@ function decode(text: string): string {
  *
  * @throws {TypeError} If the name, the path or the domain cannot stand there, the cookie is too long for
  * browsers, or its options contradict each other, so that browsers would drop it.
+ *
+ * @category Cookies and logins
  */
 export function formatCookie(name: string, value: string, options: CookieOptions = {}): string {
   const fail = (why: string): never => {

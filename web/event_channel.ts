@@ -6,7 +6,11 @@ const RULES: OptionRules<EventChannelOptions> = {
   maxQueued: numeric("nonNegative"),
 };
 
-/** Options of an {@linkcode EventChannel}. */
+/**
+ * Options of an {@linkcode EventChannel}.
+ *
+ * @category Streams and events
+ */
 export interface EventChannelOptions {
   /**
    * How many events are kept for clients that connect again.
@@ -49,6 +53,8 @@ interface Listener {
  * assertEquals((await reader.read()).value, "id: 1\ndata: missed\n\n");
  * await reader.cancel();
  * ```
+ *
+ * @category Streams and events
  */
 export class EventChannel {
   readonly #history: SseEvent[] = [];

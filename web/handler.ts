@@ -4,6 +4,8 @@ import type { ByteStream } from "../_internal/net/byte_stream.ts";
 /**
  * A connection that left HTTP/1: bytes both ways, from the first one after the request's head on.
  * Writes that run at the same time go out one after another.
+ *
+ * @category Server
  */
 export interface UpgradedConnection extends ByteStream {
   /** The client's address. */
@@ -22,11 +24,19 @@ export interface UpgradedConnection extends ByteStream {
   close(): void;
 }
 
-/** The settings and services that a host passes to a handler, by name. Cast it to your own type. */
+/**
+ * The settings and services that a host passes to a handler, by name. Cast it to your own type.
+ *
+ * @category Server
+ */
 // deno-lint-ignore no-explicit-any
 export type Bindings = Record<string, any>;
 
-/** The lifetime of a request on a host such as Cloudflare Workers. */
+/**
+ * The lifetime of a request on a host such as Cloudflare Workers.
+ *
+ * @category Server
+ */
 export interface ExecutionContext {
   /** Keeps the program running until the promise settles. */
   waitUntil(work: Promise<unknown>): void;
@@ -37,6 +47,8 @@ export interface ExecutionContext {
 /**
  * The connection that a request came over, as far as it is known. `Deno.serve` gives its handlers an
  * object that fits, with the optional members left out; the project's own servers give all of it.
+ *
+ * @category Server
  */
 export interface ConnectionInfo {
   /** The client's address. */
@@ -74,10 +86,18 @@ export interface ConnectionInfo {
   ): Response;
 }
 
-/** A fetch-style handler: the same function runs on the project's servers and on `Deno.serve`. */
+/**
+ * A fetch-style handler: the same function runs on the project's servers and on `Deno.serve`.
+ *
+ * @category Server
+ */
 export type Handler = (request: Request, info: ConnectionInfo) => Response | Promise<Response>;
 
-/** The HTTP/1 request with which a client asked for HTTP/2: RFC 7540, section 3.2. */
+/**
+ * The HTTP/1 request with which a client asked for HTTP/2: RFC 7540, section 3.2.
+ *
+ * @category Server
+ */
 export interface UpgradedRequest {
   /** The client's `HTTP2-Settings`, as it came. */
   readonly settings: string;
@@ -95,6 +115,8 @@ export interface UpgradedRequest {
  * Serves a connection in another protocol than HTTP/1, such as HTTP/2. Resolves when it has ended;
  * the server closes the stream then. `first` is there where the connection began with HTTP/1: it has
  * been promised a response in the new protocol.
+ *
+ * @category Server
  */
 export type ProtocolHandler = (
   stream: UpgradedConnection,
@@ -102,7 +124,11 @@ export type ProtocolHandler = (
   first?: UpgradedRequest,
 ) => Promise<void>;
 
-/** The server that handed a connection to a {@linkcode ProtocolHandler}. */
+/**
+ * The server that handed a connection to a {@linkcode ProtocolHandler}.
+ *
+ * @category Server
+ */
 export interface ProtocolHost {
   /** The application. */
   readonly handler: Handler;
@@ -123,13 +149,21 @@ export interface ProtocolHost {
   requestEnded(): void;
 }
 
-/** A protocol on the UDP port beside a server's TLS port: the result of `http3()`. */
+/**
+ * A protocol on the UDP port beside a server's TLS port: the result of `http3()`.
+ *
+ * @category Server
+ */
 export interface QuicProtocol {
   /** Binds the port, and throws a `ListenError` if it is taken. */
   listen(host: QuicHost): QuicListener;
 }
 
-/** The server that a {@linkcode QuicProtocol} belongs to. */
+/**
+ * The server that a {@linkcode QuicProtocol} belongs to.
+ *
+ * @category Server
+ */
 export interface QuicHost extends ProtocolHost {
   /** The IP address that it listens on. */
   readonly hostname: string;
@@ -143,7 +177,11 @@ export interface QuicHost extends ProtocolHost {
   admit(remoteAddr: Deno.Addr, close: () => void): (() => void) | undefined;
 }
 
-/** The UDP port of a {@linkcode QuicProtocol}. */
+/**
+ * The UDP port of a {@linkcode QuicProtocol}.
+ *
+ * @category Server
+ */
 export interface QuicListener {
   /** The value of `Alt-Svc` that announces it. */
   readonly altSvc: string;

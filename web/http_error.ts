@@ -6,7 +6,11 @@ const RULES: OptionRules<HttpErrorOptions> = { cause: "any", headers: HEADERS, e
 
 const INIT_RULES: OptionRules<HttpErrorInit> = { ...RULES, message: "string", res: "object" };
 
-/** Options of an {@linkcode HttpError}. */
+/**
+ * Options of an {@linkcode HttpError}.
+ *
+ * @category Application
+ */
 export interface HttpErrorOptions extends ErrorOptions {
   /** Headers of the response, e.g. `Retry-After`. */
   headers?: HeadersInit;
@@ -18,7 +22,11 @@ export interface HttpErrorOptions extends ErrorOptions {
   expose?: boolean;
 }
 
-/** The second argument of an {@linkcode HttpError} as Hono's `HTTPException` takes it. */
+/**
+ * The second argument of an {@linkcode HttpError} as Hono's `HTTPException` takes it.
+ *
+ * @category Application
+ */
 export interface HttpErrorInit extends HttpErrorOptions {
   /** The message. Unless `expose` says otherwise, the client sees it with any status. */
   message?: string;
@@ -44,6 +52,8 @@ export interface HttpErrorInit extends HttpErrorOptions {
  * assertEquals(response.status, 404);
  * assertEquals(await response.text(), "No such user");
  * ```
+ *
+ * @category Start here
  */
 export class HttpError extends Error {
   /** The stable name of the class. */

@@ -17,7 +17,11 @@ import { HttpError } from "./http_error.ts";
 
 const SAVE_RULES = { overwrite: truthy } as const;
 
-/** Bounds on what a form may hold. */
+/**
+ * Bounds on what a form may hold.
+ *
+ * @category Files and uploads
+ */
 export interface MultipartLimits {
   /** The number of parts; 413 beyond. @default {1000} */
   parts: number;
@@ -33,7 +37,11 @@ export interface MultipartLimits {
   partBytes: number;
 }
 
-/** The {@linkcode MultipartLimits} unless told otherwise. */
+/**
+ * The {@linkcode MultipartLimits} unless told otherwise.
+ *
+ * @category Files and uploads
+ */
 export const DEFAULT_MULTIPART_LIMITS: Readonly<MultipartLimits> = {
   parts: 1_000,
   urlencodedFields: 100_000,
@@ -43,7 +51,11 @@ export const DEFAULT_MULTIPART_LIMITS: Readonly<MultipartLimits> = {
   partBytes: Infinity,
 };
 
-/** The source of a form: a request, or a body with its content type. */
+/**
+ * The source of a form: a request, or a body with its content type.
+ *
+ * @category Files and uploads
+ */
 export interface MultipartSource {
   /** The headers; the content type names the boundary. */
   readonly headers: Headers;
@@ -189,6 +201,8 @@ class Splitter {
  * One field or file of a form. Its content can be read once, and only until the next part is taken.
  *
  * @see {@linkcode readMultipart} for an example.
+ *
+ * @category Files and uploads
  */
 export class MultipartPart {
   /** The field's name. */
@@ -357,6 +371,8 @@ export class MultipartPart {
  *
  * @throws {HttpError} 415 if the body is of another type, 400 if it is malformed or ends early, 413 and
  * 431 beyond the limits.
+ *
+ * @category Files and uploads
  */
 export async function* readMultipart(
   source: MultipartSource,
@@ -521,6 +537,8 @@ class UrlencodedDecoder {
  * const form = await readForm(new Request("http://localhost/", { method: "POST", body }));
  * assertEquals(form.get("name"), "Ada");
  * ```
+ *
+ * @category Files and uploads
  */
 export async function readForm(
   source: MultipartSource,

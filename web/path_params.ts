@@ -1,16 +1,28 @@
-/** A pattern without the expressions in braces, as far as the type level needs it. */
+/**
+ * A pattern without the expressions in braces, as far as the type level needs it.
+ *
+ * @category Routing
+ */
 export type WithoutConstraints<Pattern extends string> = Pattern extends
   `${infer Before}{${string}}${infer After}` ? WithoutConstraints<`${Before}${After}`>
   : Pattern;
 
-/** The parameter of a name: `id`, `id?` or, after a constraint with nested braces, `id}`. */
+/**
+ * The parameter of a name: `id`, `id?` or, after a constraint with nested braces, `id}`.
+ *
+ * @category Routing
+ */
 export type NamedParam<Name extends string> = Name extends `${infer Optional}?` ? {
     [Key in Optional]?: string;
   }
   : Name extends `${infer Head}}${string}` ? NamedParam<Head>
   : { [Key in Name]: string };
 
-/** The parameters of one segment. */
+/**
+ * The parameters of one segment.
+ *
+ * @category Routing
+ */
 export type SegmentParams<Segment extends string> = Segment extends `:${infer Name}`
   ? NamedParam<Name>
   : Segment extends `*${infer Name}` ? { [Key in Name extends "" ? "*" : Name]: string }
@@ -18,12 +30,20 @@ export type SegmentParams<Segment extends string> = Segment extends `:${infer Na
   : Segment extends `${string}*` ? { "*": string }
   : unknown;
 
-/** The parameters of segments with slashes between them. */
+/**
+ * The parameters of segments with slashes between them.
+ *
+ * @category Routing
+ */
 export type SegmentsParams<Path extends string> = Path extends `${infer Segment}/${infer Rest}`
   ? (Segment extends `${string}*` ? unknown : SegmentParams<Segment>) & SegmentsParams<Rest>
   : SegmentParams<Path>;
 
-/** An intersection written as one object. */
+/**
+ * An intersection written as one object.
+ *
+ * @category Routing
+ */
 export type Flat<Type> = { [Key in keyof Type]: Type[Key] };
 
 /**
@@ -38,6 +58,8 @@ export type Flat<Type> = { [Key in keyof Type]: Type[Key] };
  *
  * const params: PathParams<"/users/:id/files/*path"> = { id: "7", path: "a/b.txt" };
  * ```
+ *
+ * @category Routing
  */
 export type PathParams<Pattern extends string> = string extends Pattern
   ? Record<string, string | undefined>
@@ -45,6 +67,8 @@ export type PathParams<Pattern extends string> = string extends Pattern
 
 /**
  * The parameters of a route in a group: those of the group's prefix and its own.
+ *
+ * @category Routing
  */
 export type JoinedPathParams<Prefix extends string, Pattern extends string> = string extends Prefix
   ? PathParams<string>

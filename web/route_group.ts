@@ -55,6 +55,8 @@ type Registered = Middleware | readonly Middleware[] | RouteHandler;
  * admin.get("/users", (c) => c.json([]));
  * assertEquals((await app.request("/admin/users")).status, 401);
  * ```
+ *
+ * @category Application
  */
 export class RouteGroup<
   Prefix extends string = "",

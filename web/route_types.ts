@@ -4,6 +4,8 @@ import type { JoinedPathParams, PathParams } from "./path_params.ts";
 /**
  * The type of a route, remembered so that a {@linkcode client} knows it: `GET /users/:id` and
  * what goes in and comes out. Nothing of it exists at run time.
+ *
+ * @category Routing
  */
 export interface RouteRecord<Key extends string, Input, Output> {
   /** The route. */
@@ -12,17 +14,29 @@ export interface RouteRecord<Key extends string, Input, Output> {
   };
 }
 
-/** A handler of a route, with what the type checker can tell of it. */
+/**
+ * A handler of a route, with what the type checker can tell of it.
+ *
+ * @category Routing
+ */
 export type TypedHandler<PathParameters, Variables extends object, Input, Result> =
   & ((context: Context<PathParameters, Variables>) => Result)
   & { readonly "~input"?: Input };
 
-/** The pattern of a route with its group's prefix. */
+/**
+ * The pattern of a route with its group's prefix.
+ *
+ * @category Routing
+ */
 export type JoinedPattern<Prefix extends string, Pattern extends string> = Pattern extends "/"
   ? Prefix extends "" ? "/" : Prefix
   : `${Prefix}${Pattern}`;
 
-/** The result of a {@linkcode RouteMethod}: the same object, which knows one route more. */
+/**
+ * The result of a {@linkcode RouteMethod}: the same object, which knows one route more.
+ *
+ * @category Routing
+ */
 export type WithRoute<
   Self,
   Method extends string,
@@ -40,12 +54,20 @@ export type WithRoute<
  */
 type BaseOf<Child> = Child extends { readonly "~base"?: infer Base extends string } ? Base : "";
 
-/** An application whose handlers read no parameter of a prefix other than those of this one. */
+/**
+ * An application whose handlers read no parameter of a prefix other than those of this one.
+ *
+ * @category Routing
+ */
 export type Joinable<Child, Prefix extends string> = PathParams<Prefix> extends
   PathParams<BaseOf<Child>> ? { readonly "~base"?: string; readonly routes: unknown }
   : { readonly "needs the parameters of the prefix": BaseOf<Child> };
 
-/** The routes of an application after `route()` has put them below a prefix. */
+/**
+ * The routes of an application after `route()` has put them below a prefix.
+ *
+ * @category Routing
+ */
 export interface JoinedRoutes<Child, Prefix extends string> {
   /** The routes. */
   readonly "~routes"?: Child extends { readonly "~routes"?: infer Routes } ? {
@@ -122,6 +144,8 @@ export type UnlessGeneric<Variables> = [Variables] extends [infer _Known] ? unkn
 /**
  * Registers a route: a pattern, any middleware of its own, and the handler. The unions with
  * `Middleware<Variables>` let a generic middleware infer the application's variables.
+ *
+ * @category Routing
  */
 export interface RouteMethod<
   Prefix extends string,
@@ -227,6 +251,8 @@ export interface RouteMethod<
 /**
  * A middleware of ours or of Hono. No type of ours can be assigned to Hono's context, which has private
  * members. A method's parameters are compared in both directions, so one member is enough to recognize it.
+ *
+ * @category Routing
  */
 export type EitherMiddleware<Variables extends object> =
   | Middleware<Variables>

@@ -8,7 +8,11 @@ export { MalformedPathError } from "./_path.ts";
 export { RoutePatternError } from "./_pattern.ts";
 export type { Params, Route, RouteMatch } from "./_route_tree.ts";
 
-/** Options of a {@linkcode Router}. */
+/**
+ * Options of a {@linkcode Router}.
+ *
+ * @category Routing
+ */
 export interface RouterOptions {
   /**
    * The meaning of a trailing slash. `"strict"`: `/a` and `/a/` are two paths. `"redirect"`: a path
@@ -75,6 +79,8 @@ export interface RouterOptions {
  * assertEquals(router.match("GET", "/users/me"), undefined);
  * assertEquals(router.allowedMethods("/users/42"), ["GET", "HEAD", "OPTIONS"]);
  * ```
+ *
+ * @category Routing
  */
 export class Router<T> {
   readonly #routes: RouteSet<T>;

@@ -5,7 +5,11 @@ import { bodyFrom, type BodyWriter, forEachUntilAborted } from "./body_writer.ts
 
 const RULES: OptionRules<SseOptions> = { keepAliveMs: numeric("number") };
 
-/** One server-sent event (WHATWG HTML, section 9.2). */
+/**
+ * One server-sent event (WHATWG HTML, section 9.2).
+ *
+ * @category Streams and events
+ */
 export interface SseEvent {
   /**
    * The payload: text as it is (each of its lines becomes a `data` field), all else as JSON. An event
@@ -20,7 +24,11 @@ export interface SseEvent {
   retryMs?: number;
 }
 
-/** Options of {@linkcode Context.sse}. */
+/**
+ * Options of {@linkcode Context.sse}.
+ *
+ * @category Streams and events
+ */
 export interface SseOptions {
   /**
    * How long the stream may be silent before a comment keeps it open, in milliseconds; 0 for never.
@@ -45,6 +53,8 @@ const LINE_BREAK = /\r\n|\r|\n/;
  *
  * assertEquals(formatSseEvent({ event: "tick", data: "1" }), "event: tick\ndata: 1\n\n");
  * ```
+ *
+ * @category Streams and events
  */
 export function formatSseEvent(event: SseEvent): string {
   let text = "";
@@ -88,6 +98,8 @@ function checkField(field: string, value: string): string {
  * );
  * assertStringIncludes(await (await app.request("/")).text(), "data: hello\n\n");
  * ```
+ *
+ * @category Streams and events
  */
 export class SseStream {
   readonly #writer: BodyWriter;

@@ -10,6 +10,8 @@ import { STATUS_TEXT } from "@std/http";
  *
  * assertEquals(statusText(404), "Not Found");
  * ```
+ *
+ * @category Application
  */
 export function statusText(status: number): string {
   return STATUS_TEXT[status as keyof typeof STATUS_TEXT] ?? `Status ${status}`;

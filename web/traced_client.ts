@@ -20,6 +20,8 @@ import { traceRequest } from "./telemetry/trace.ts";
  * const response = await client<typeof app>(server.url).get("/users/:id", { params: { id: 7 } });
  * assertEquals(await response.json(), { id: "7" });
  * ```
+ *
+ * @category Clients
  */
 export function client<Application, Shared extends object = never>(
   url: string | URL,

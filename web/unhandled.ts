@@ -21,6 +21,8 @@ const RULES = { log: "log" } as const;
  * await using server = serve({ port: 0 }, new App());
  * using _listeners = drainOnUnhandled(server);
  * ```
+ *
+ * @category Server
  */
 export function drainOnUnhandled(
   server: { shutdown(): Promise<void> },

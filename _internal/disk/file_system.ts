@@ -7,7 +7,11 @@ import { skipsSyncs } from "./throwaway.ts";
 
 export type { StorageLock };
 
-/** An open file: reads are positioned, writes go to its end. */
+/**
+ * An open file: reads are positioned, writes go to its end.
+ *
+ * @category File systems
+ */
 export interface StorageFile {
   /** Reads up to `target.length` bytes from `position` on; gives the number read. */
   read(target: Uint8Array, position: number): number;
@@ -28,7 +32,11 @@ export interface StorageFile {
   close(): void;
 }
 
-/** The file operations of a store. Calls are synchronous: Deno's cost 2 µs, awaited ones 50. */
+/**
+ * The file operations of a store. Calls are synchronous: Deno's cost 2 µs, awaited ones 50.
+ *
+ * @category File systems
+ */
 export interface FileSystem {
   /** Creates a directory and its parents. */
   makeDirectory(path: string): void;
@@ -120,6 +128,8 @@ class NodeFile implements StorageFile {
  * assert(new RealFileSystem().list(folder).includes("CURRENT"));
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category File systems
  */
 export class RealFileSystem implements FileSystem {
   /** Workers see the same files. */

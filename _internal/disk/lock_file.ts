@@ -17,7 +17,11 @@ import { absolutePath } from "../platform.ts";
 import { isWindows } from "../platform_rules.ts";
 import { PRIVATE_FILE_MODE } from "./private_files.ts";
 
-/** A held lock. */
+/**
+ * A held lock.
+ *
+ * @category File systems
+ */
 export interface StorageLock {
   /** Releases the lock. */
   release(): void;

@@ -1,10 +1,18 @@
 /** A file system in memory that records every change and can lose what a power cut would. */
 import type { FileSystem, StorageFile, StorageLock } from "./file_system.ts";
 
-/** How a call is made to fail: `"short"` writes half and then reports a full disk. */
+/**
+ * How a call is made to fail: `"short"` writes half and then reports a full disk.
+ *
+ * @category File systems
+ */
 export type FileFailure = "EIO" | "ENOSPC" | "short";
 
-/** One call, as {@linkcode MemoryFileSystem.fail} sees it. */
+/**
+ * One call, as {@linkcode MemoryFileSystem.fail} sees it.
+ *
+ * @category File systems
+ */
 export interface FileCall {
   /** Counts the calls from 0. */
   readonly index: number;
@@ -75,6 +83,8 @@ function place(
  * assertEquals(reopened.getSync(bytes("a")), bytes("1"));
  * await db.close();
  * ```
+ *
+ * @category File systems
  */
 export class MemoryFileSystem implements FileSystem {
   /** Asked at each call whether it shall fail. */

@@ -7,6 +7,8 @@ export { writeAll } from "./write_all.ts";
 /**
  * Bytes both ways: what a server needs of a connection, and no more. `Deno.Conn` fits as it is;
  * {@linkcode fromNodeSocket} and {@linkcode streamPair} make others.
+ *
+ * @category Server
  */
 export interface ByteStream {
   /** The other end's address. */
@@ -178,6 +180,8 @@ class PairEnd implements ByteStream {
  * client.close();
  * await served;
  * ```
+ *
+ * @category Server
  */
 export function streamPair(): [ByteStream, ByteStream] {
   const [there, back] = [new Pipe(), new Pipe()];
@@ -299,6 +303,8 @@ function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
  * assertEquals(await response.text(), "hello");
  * await new Promise((resolve) => server.close(resolve));
  * ```
+ *
+ * @category Server
  */
 export function fromNodeSocket(socket: Socket): ByteStream {
   return new NodeStream(socket);

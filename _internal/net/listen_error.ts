@@ -18,6 +18,8 @@ function codeOf(cause: unknown): ListenError["code"] {
  * const second = () => serve({ port: first.port, hostname: "127.0.0.1" }, () => new Response());
  * assertEquals(assertThrows(second, ListenError).code, "in_use");
  * ```
+ *
+ * @category Server
  */
 export class ListenError extends CodedError {
   /** `ListenError`. */

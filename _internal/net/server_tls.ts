@@ -17,7 +17,11 @@ export interface TlsCertificate {
   key: string;
 }
 
-/** A certificate and its key in files, which are read again when they change. */
+/**
+ * A certificate and its key in files, which are read again when they change.
+ *
+ * @category Server
+ */
 export interface TlsFiles {
   /** File with the certificate chain in PEM form, the server's own first. */
   certFile: string | URL;
@@ -69,6 +73,8 @@ export type ListenerTls = ServerTls & TlsVersions;
  *   );
  * assertEquals(assertThrows(start, CertificateError).code, "not_readable");
  * ```
+ *
+ * @category Server
  */
 export class CertificateError extends Error {
   /** Always `CertificateError`. */

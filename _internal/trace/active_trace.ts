@@ -91,6 +91,8 @@ const OTEL_TRACER: SpanStarter = {
  * be a span that was made with OpenTelemetry's API.
  *
  * @see {@linkcode Span} for an example.
+ *
+ * @category Metrics, tracing and logs
  */
 export function activeSpan(): Span | undefined {
   const api = otelApi();

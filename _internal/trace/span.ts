@@ -2,13 +2,25 @@ import { callSafely } from "../call_safely.ts";
 import { systemClock } from "../time.ts";
 import { SAMPLED_FLAG, type TraceContext } from "./trace_context.ts";
 
-/** Attributes of a span, an event or a service. Those that are `undefined` are left out. */
+/**
+ * Attributes of a span, an event or a service. Those that are `undefined` are left out.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type Attributes = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** The role of a span in its trace. */
+/**
+ * The role of a span in its trace.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type SpanKind = "internal" | "server" | "client" | "producer" | "consumer";
 
-/** Something that happened during a span. */
+/**
+ * Something that happened during a span.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface SpanEvent {
   /** The event's name. */
   readonly name: string;
@@ -18,7 +30,11 @@ export interface SpanEvent {
   readonly attributes: Attributes;
 }
 
-/** The properties that a span has from its start. */
+/**
+ * The properties that a span has from its start.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface SpanStart extends TraceContext {
   /** The operation, from a small set: `GET /users/:id`. */
   readonly name: string;
@@ -28,7 +44,11 @@ export interface SpanStart extends TraceContext {
   readonly parentSpanId: string | undefined;
 }
 
-/** A span that has ended. */
+/**
+ * A span that has ended.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface FinishedSpan extends SpanStart {
   /** Its start, in epoch milliseconds with a fraction. */
   readonly startMs: number;
@@ -44,7 +64,11 @@ export interface FinishedSpan extends SpanStart {
   readonly isOk?: true;
 }
 
-/** The destination of sampled spans, such as an {@linkcode OtlpExporter}. */
+/**
+ * The destination of sampled spans, such as an {@linkcode OtlpExporter}.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface SpanExporter {
   /** Takes a span. It must neither throw nor wait. */
   export(span: FinishedSpan): void;
@@ -102,6 +126,8 @@ function bounded(attributes: Attributes): Attributes {
  * await tracer.run("checkout", () => activeSpan()?.setAttributes({ items: 3 }));
  * assertEquals(spans[0]!.attributes, { items: 3 });
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class Span implements TraceContext, Disposable {
   /** The trace's id. */

@@ -1,4 +1,8 @@
-/** The span in which a value was measured. A {@linkcode Span} fits. */
+/**
+ * The span in which a value was measured. A {@linkcode Span} fits.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface SpanIds {
   /** The trace's id: 32 hexadecimal digits. */
   readonly traceId: string;
@@ -6,7 +10,11 @@ export interface SpanIds {
   readonly spanId: string;
 }
 
-/** The part of a span that travels between services: W3C Trace Context. */
+/**
+ * The part of a span that travels between services: W3C Trace Context.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface TraceContext extends SpanIds {
   /** The trace flags: 1 for sampled, 2 for a random trace id. */
   readonly flags: number;
@@ -34,6 +42,8 @@ const MAX_STATE_MEMBERS = 32;
  * const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
  * assertEquals(readTraceContext(new Headers({ traceparent }))?.spanId, "00f067aa0ba902b7");
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export function readTraceContext(
   headers: { get(name: string): string | null | undefined },
@@ -69,6 +79,8 @@ function readTraceState(field: string): string {
  * writeTraceContext(outgoing, readTraceContext(new Headers({ traceparent }))!);
  * assertEquals(outgoing.get("traceparent"), traceparent);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export function writeTraceContext(
   headers: Pick<Headers, "set" | "delete">,

@@ -9,7 +9,11 @@ import { RANDOM_FLAG, SAMPLED_FLAG, type TraceContext } from "./trace_context.ts
 
 export { activeSpan, activeTracer, inClientSpan, outsideTrace } from "./active_trace.ts";
 
-/** Options of a {@linkcode Tracer}. */
+/**
+ * Options of a {@linkcode Tracer}.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface TracerOptions {
   /**
    * Takes sampled spans. Without one, they go to OpenTelemetry's tracer provider if the program has
@@ -25,7 +29,11 @@ export interface TracerOptions {
   sample?: number | ((name: string) => boolean);
 }
 
-/** Options of one span. */
+/**
+ * Options of one span.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface SpanOptions {
   /** Its role; `"internal"` by default. */
   kind?: SpanKind;
@@ -75,6 +83,8 @@ function withObserver(exporter: SpanExporter | undefined): SpanExporter | undefi
  * assertEquals(spans.map(({ name }) => name), ["load user", "GET /users/:id"]);
  * assertEquals(spans[0]!.parentSpanId, spans[1]!.spanId);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class Tracer {
   readonly #exporter: SpanExporter | undefined;

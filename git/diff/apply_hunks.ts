@@ -11,7 +11,11 @@ import { GitError } from "../errors.ts";
 import type { PatchHunk } from "./apply_patch.ts";
 import { withoutIgnoredSpace } from "./line_diff.ts";
 
-/** Options of {@linkcode applyHunks}. */
+/**
+ * Options of {@linkcode applyHunks}.
+ *
+ * @category Diffs and merges
+ */
 export interface ApplyOptions {
   /** Fewest lines of context that must match (`-C`). Default all. */
   context?: number;
@@ -31,6 +35,8 @@ export interface ApplyOptions {
  * A hunk that does not apply: the line at which it should have. Its code is "conflict".
  *
  * @see {@linkcode applyHunks} for an example.
+ *
+ * @category Diffs and merges
  */
 export class PatchConflict extends GitError {
   /** Where the hunk should have applied. */
@@ -79,6 +85,8 @@ interface Attempt {
  * assertEquals(toByteString(applyHunks(fromByteString("one\n"), patch!.hunks)), "two\n");
  * assertThrows(() => applyHunks(fromByteString("three\n"), patch!.hunks), PatchConflict);
  * ```
+ *
+ * @category Diffs and merges
  */
 export function applyHunks(
   data: Uint8Array,

@@ -8,7 +8,11 @@ import { applyDelta } from "../objects/delta.ts";
 import { MAX_BINARY_BYTES } from "./_binary_patch.ts";
 import { parseSections } from "./_patch_parser.ts";
 
-/** A group of changed lines. */
+/**
+ * A group of changed lines.
+ *
+ * @category Diffs and merges
+ */
 export interface PatchHunk {
   /** First line before, from 1 (0 for none). */
   readonly oldStart: number;
@@ -30,7 +34,11 @@ export interface PatchHunk {
   readonly line: number;
 }
 
-/** A binary change. */
+/**
+ * A binary change.
+ *
+ * @category Diffs and merges
+ */
 export interface BinaryHunk {
   /** The content itself, or a delta against what is there. */
   readonly kind: "literal" | "delta";
@@ -38,7 +46,11 @@ export interface BinaryHunk {
   readonly data: Uint8Array;
 }
 
-/** The changes that a patch makes to one file. */
+/**
+ * The changes that a patch makes to one file.
+ *
+ * @category Diffs and merges
+ */
 export interface FilePatch {
   /** Path before; `undefined` for a new file. */
   oldName: ByteString | undefined;
@@ -70,7 +82,11 @@ export interface FilePatch {
   line: number;
 }
 
-/** How names in a patch become paths. */
+/**
+ * How names in a patch become paths.
+ *
+ * @category Diffs and merges
+ */
 export interface ParseOptions {
   /** How many leading parts of a path are dropped. Default 1, or 0 for names without a directory. */
   strip?: number | undefined;
@@ -80,6 +96,8 @@ export interface ParseOptions {
  * Parses all patches in a text. Throws `GitError` ("invalid").
  *
  * @see {@linkcode applyHunks} for an example.
+ *
+ * @category Diffs and merges
  */
 export function parsePatches(text: ByteString, options: ParseOptions = {}): FilePatch[] {
   return parseSections(text, options.strip);

@@ -39,7 +39,11 @@ import { diffWords } from "./word_diff.ts";
 import { formatBlock } from "./_binary_patch.ts";
 import { halvesOf } from "./break_rewrites.ts";
 
-/** How differences are shown. */
+/**
+ * How differences are shown.
+ *
+ * @category Diffs and merges
+ */
 export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   /** Shortens an id for `index` lines. */
   abbrev: (id: ObjectId) => string;
@@ -103,7 +107,11 @@ export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   submodule?: ((pair: DiffPair) => ByteString | undefined) | undefined;
 }
 
-/** The diff settings of a path, from its attributes and `diff.<driver>.*`. */
+/**
+ * The diff settings of a path, from its attributes and `diff.<driver>.*`.
+ *
+ * @category Diffs and merges
+ */
 export interface DiffDriver {
   /** Whether files are binary, text, or what their content says. */
   binary?: boolean | undefined;
@@ -170,6 +178,8 @@ export function percent(score: number): number {
  * The patch of one pair; nothing when contents agree under the options.
  *
  * @see {@linkcode diffTrees} for an example.
+ *
+ * @category Diffs and merges
  */
 export function formatPatch(
   store: ObjectStore,
@@ -552,7 +562,11 @@ function binaryPatch(before: Uint8Array, after: Uint8Array, level: number): Byte
   }`;
 }
 
-/** Lines added and removed; `undefined` counts for binary files. */
+/**
+ * Lines added and removed; `undefined` counts for binary files.
+ *
+ * @category Diffs and merges
+ */
 export interface FileStat {
   /** The pair. */
   pair: DiffPair;
@@ -570,6 +584,8 @@ export interface FileStat {
  * Counts the lines of each pair.
  *
  * @see {@linkcode diffTrees} for an example.
+ *
+ * @category Diffs and merges
  */
 export function diffStats(
   store: ObjectStore,

@@ -7,7 +7,11 @@ import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
 import type { LineChange } from "./line_diff.ts";
 import { isBlankLine, type Lines } from "./lines.ts";
 
-/** How hunks are cut and labelled. */
+/**
+ * How hunks are cut and labelled.
+ *
+ * @category Diffs and merges
+ */
 export interface HunkOptions {
   /** Lines of context. Default 3. */
   context?: number;

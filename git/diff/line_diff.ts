@@ -12,7 +12,11 @@ import { align, UNMATCHED } from "./_alignment.ts";
 import { placeChanges, type TextPair } from "./_placement.ts";
 import { bytesOfLines, equalLines, Lines, linesWithin, wordsOf } from "./lines.ts";
 
-/** The rules for comparing lines and placing changes. */
+/**
+ * The rules for comparing lines and placing changes.
+ *
+ * @category Diffs and merges
+ */
 export interface LineDiffOptions {
   /** `-w` */
   ignoreAllSpace?: boolean;
@@ -48,7 +52,11 @@ interface ComparisonOptions extends LineDiffOptions {
   traces?: boolean;
 }
 
-/** One change: `oldCount` lines at `oldStart` become `newCount` lines at `newStart` (0-based). */
+/**
+ * One change: `oldCount` lines at `oldStart` become `newCount` lines at `newStart` (0-based).
+ *
+ * @category Diffs and merges
+ */
 export interface LineChange {
   /** First line removed. */
   oldStart: number;
@@ -77,6 +85,8 @@ const LANDMARK_OCCURRENCES = { myers: 0, patience: 1, histogram: 4 };
  * const [change] = diffLines(fromByteString("one\ntwo\nthree\n"), after);
  * assertEquals(new Lines(after).text(change!.newStart), "2\n");
  * ```
+ *
+ * @category Diffs and merges
  */
 export function diffLines(
   before: Uint8Array,

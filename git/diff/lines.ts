@@ -11,6 +11,8 @@ const LINE_FEED = 10;
  * A text cut into lines.
  *
  * @see {@linkcode diffLines} for an example.
+ *
+ * @category Diffs and merges
  */
 export class Lines {
   /** The bytes. */

@@ -8,7 +8,11 @@ import type { ByteString } from "../_bytes.ts";
 import { looksBinary } from "./diff_format.ts";
 import { mergeFile, type MergeFileOptions } from "./merge_file.ts";
 
-/** The input of a merge driver. */
+/**
+ * The input of a merge driver.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeDriverInput {
   /** The path, as the merge knows it. */
   readonly path: ByteString;
@@ -22,10 +26,18 @@ export interface MergeDriverInput {
   readonly markerSize: number;
 }
 
-/** Merges contents; not `clean` means that the result holds conflicts. */
+/**
+ * Merges contents; not `clean` means that the result holds conflicts.
+ *
+ * @category Diffs and merges
+ */
 export type MergeDriver = (input: MergeDriverInput) => { data: Uint8Array; clean: boolean };
 
-/** The attributes that control how a path is merged. */
+/**
+ * The attributes that control how a path is merged.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeAttributes {
   /** The `merge` attribute. Default `text`. */
   driver?: "text" | "binary" | "union" | MergeDriver;

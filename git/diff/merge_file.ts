@@ -13,7 +13,11 @@ import { widenDoubtfulChanges } from "./_merge_doubts.ts";
 import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";
 import { bytesOfLines, Lines } from "./lines.ts";
 
-/** Options of {@linkcode mergeFile}. */
+/**
+ * Options of {@linkcode mergeFile}.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeFileOptions extends LineDiffOptions {
   /** Labels behind the markers: ours, base, theirs. */
   labels?: { ours?: ByteString; base?: ByteString; theirs?: ByteString };
@@ -38,7 +42,11 @@ export interface MergeFileOptions extends LineDiffOptions {
   level?: "minimal" | "eager" | "zealous" | "zealous-alnum";
 }
 
-/** The result of merging a file. */
+/**
+ * The result of merging a file.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeFileResult {
   /** The merged text, with markers where it conflicts. */
   data: Uint8Array;
@@ -85,6 +93,8 @@ const CARRIAGE_RETURN = 13;
  * const { data, conflicts } = mergeFile(base!, ours!, theirs!);
  * assertEquals([toByteString(data), conflicts], ["one\n2\nthree\n", 0]);
  * ```
+ *
+ * @category Diffs and merges
  */
 export function mergeFile(
   base: Uint8Array,

@@ -50,6 +50,8 @@ export type {
  * const { tree } = mergeTrees(repository.objects, undefined, treeOf(ours), treeOf(theirs));
  * assertEquals(readTree(repository.objects, tree).map(({ name }) => name), [ours, theirs]);
  * ```
+ *
+ * @category Diffs and merges
  */
 export function mergeTrees(
   store: ObjectStore,
@@ -91,6 +93,8 @@ export function mergeTrees(
  *   "CONFLICT (content): Merge conflict in a.txt",
  * ]);
  * ```
+ *
+ * @category Diffs and merges
  */
 export function mergeCommits(
   store: ObjectStore,

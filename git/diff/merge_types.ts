@@ -9,7 +9,11 @@ import type { ObjectStore } from "../objects/object_store.ts";
 import type { LineDiffOptions } from "./line_diff.ts";
 import type { MergeAttributes } from "./merge_content.ts";
 
-/** One version of a path. */
+/**
+ * One version of a path.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeSide {
   /** File mode. */
   readonly mode: number;
@@ -17,7 +21,11 @@ export interface MergeSide {
   readonly id: ObjectId;
 }
 
-/** A path that could not be merged. */
+/**
+ * A path that could not be merged.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeConflict {
   /** Its path. */
   readonly path: ByteString;
@@ -25,7 +33,11 @@ export interface MergeConflict {
   readonly stages: readonly [MergeSide | undefined, MergeSide | undefined, MergeSide | undefined];
 }
 
-/** Something to tell about a merge. */
+/**
+ * Something to tell about a merge.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeMessage {
   /** Its type, in the stable terms of `git merge-tree -z`. */
   readonly kind:
@@ -57,7 +69,11 @@ export interface MergeMessage {
   readonly text: ByteString;
 }
 
-/** A submodule that has to be merged by hand. */
+/**
+ * A submodule that has to be merged by hand.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeSubmodule {
   /** Its path. */
   readonly path: ByteString;
@@ -65,7 +81,11 @@ export interface MergeSubmodule {
   readonly commit: ByteString | undefined;
 }
 
-/** A submodule's repository, as a merge needs it. */
+/**
+ * A submodule's repository, as a merge needs it.
+ *
+ * @category Diffs and merges
+ */
 export interface SubmoduleRepository {
   /** Its objects. */
   readonly objects: ObjectStore;
@@ -75,7 +95,11 @@ export interface SubmoduleRepository {
   abbreviate(id: ObjectId): ByteString;
 }
 
-/** Options of {@linkcode mergeTrees}. */
+/**
+ * Options of {@linkcode mergeTrees}.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeTreesOptions {
   /** Label of our side in markers and messages. Default `ours`. */
   ours?: ByteString;
@@ -112,7 +136,11 @@ export interface MergeTreesOptions {
   abbreviate?: (id: ObjectId) => ByteString;
 }
 
-/** The result of merging trees. */
+/**
+ * The result of merging trees.
+ *
+ * @category Diffs and merges
+ */
 export interface MergeTreesResult {
   /** The tree, conflicts with markers included. */
   readonly tree: ObjectId;

@@ -6,7 +6,11 @@
 import { type ByteString, trimSpaceStart } from "../_bytes.ts";
 import { type LineDiffOptions, withoutIgnoredSpace } from "./line_diff.ts";
 
-/** How lines that moved are shown. */
+/**
+ * How lines that moved are shown.
+ *
+ * @category Diffs and merges
+ */
 export interface MovedOptions {
   /** `plain` shows every one; `blocks` and `zebra` only blocks that say something. */
   mode: "plain" | "blocks" | "zebra" | "dimmed-zebra";

@@ -13,7 +13,11 @@ import {
 } from "./moved_lines.ts";
 import { paintWhitespace, type WhitespaceRule } from "./whitespace.ts";
 
-/** Escape sequences of the parts of a diff. */
+/**
+ * Escape sequences of the parts of a diff.
+ *
+ * @category Diffs and merges
+ */
 export interface DiffColors {
   /** Headers. */
   meta: string;
@@ -37,7 +41,11 @@ export interface DiffColors {
   newMoved?: readonly string[];
 }
 
-/** In which lines whitespace errors are shown. */
+/**
+ * In which lines whitespace errors are shown.
+ *
+ * @category Diffs and merges
+ */
 export interface WhitespaceHighlight {
   /** Removed ones. */
   old: boolean;
@@ -192,7 +200,11 @@ export function marked(color: string, mark: string, text: ByteString, reset: str
   return color + mark + text.slice(0, cut) + reset + text.slice(cut);
 }
 
-/** How words are marked. */
+/**
+ * How words are marked.
+ *
+ * @category Diffs and merges
+ */
 export type WordDiffStyle = "plain" | "color" | "porcelain";
 
 const SIGNS = { old: "-", new: "+", context: " " };

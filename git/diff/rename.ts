@@ -19,7 +19,11 @@ import {
   idOf,
 } from "./tree_diff.ts";
 
-/** Options of {@linkcode detectRenames}. */
+/**
+ * Options of {@linkcode detectRenames}.
+ *
+ * @category Diffs and merges
+ */
 export interface RenameOptions {
   /** Least similarity, 0 to 60000. Default half. */
   minimumScore?: number;
@@ -72,6 +76,8 @@ const MAX_PROPOSALS = 10;
  * const [pair] = detectRenames(objects, diffTrees(objects, before, repository.writeTree()));
  * assertEquals([pair?.status, pair?.old.path, pair?.new.path], ["R", "old.txt", "new.txt"]);
  * ```
+ *
+ * @category Diffs and merges
  */
 export function detectRenames(
   store: ObjectStore,

@@ -19,7 +19,11 @@ import {
 } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 
-/** One side of a difference. */
+/**
+ * One side of a difference.
+ *
+ * @category Diffs and merges
+ */
 export interface DiffFile {
   /** Path from the top. */
   path: ByteString;
@@ -39,7 +43,11 @@ export interface DiffFile {
   submodule?: { commits: boolean; modified: boolean; untracked: boolean };
 }
 
-/** A difference between two files. */
+/**
+ * A difference between two files.
+ *
+ * @category Diffs and merges
+ */
 export interface DiffPair {
   /** Before. */
   old: DiffFile;
@@ -58,7 +66,11 @@ export interface DiffPair {
 /** Largest score: the files are the same. */
 export const FULL_SCORE = 60000;
 
-/** Options of {@linkcode diffTrees}. */
+/**
+ * Options of {@linkcode diffTrees}.
+ *
+ * @category Diffs and merges
+ */
 export interface TreeDiffOptions {
   /** Compare inside directories. Default true. */
   recursive?: boolean;
@@ -140,6 +152,8 @@ function parseEntry(data: Uint8Array, start: number, rawSize: number): ParsedEnt
  * });
  * assertEquals([stat?.added, stat?.deleted], [1, 1]);
  * ```
+ *
+ * @category Diffs and merges
  */
 export function diffTrees(
   store: ObjectStore,

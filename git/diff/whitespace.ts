@@ -6,7 +6,11 @@
 import type { ByteString } from "../_bytes.ts";
 import { bytesOfLines, type Lines, linesWithin } from "./lines.ts";
 
-/** Which whitespace is an error. */
+/**
+ * Which whitespace is an error.
+ *
+ * @category Diffs and merges
+ */
 export interface WhitespaceRule {
   /** At the end of a line. */
   blankAtEol: boolean;

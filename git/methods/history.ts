@@ -15,7 +15,11 @@ import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import { literal, nameOf } from "./names.ts";
 import { misuse } from "./signatures.ts";
 
-/** A commit, as text. */
+/**
+ * A commit, as text.
+ *
+ * @category The class Git
+ */
 export interface CommitSummary {
   /** Its id. */
   id: ObjectId;
@@ -27,13 +31,21 @@ export interface CommitSummary {
   message: string;
 }
 
-/** A commit of {@linkcode Git.log}. */
+/**
+ * A commit of {@linkcode Git.log}.
+ *
+ * @category The class Git
+ */
 export interface LoggedCommit extends CommitSummary {
   /** Its committer and commit date. */
   committer: { name: string; email: string; date: Date };
 }
 
-/** Options of {@linkcode Git.log}. */
+/**
+ * Options of {@linkcode Git.log}.
+ *
+ * @category The class Git
+ */
 export interface GitLogOptions {
   /** The largest number of commits. */
   limit?: number;

@@ -8,7 +8,11 @@ import { GitError } from "../errors.ts";
 import { literal, nameOf } from "./names.ts";
 import { misuse } from "./signatures.ts";
 
-/** Options of {@linkcode Git.diff}. */
+/**
+ * Options of {@linkcode Git.diff}.
+ *
+ * @category The class Git
+ */
 export interface GitDiffOptions {
   /** The revision on the old side. Default: the index, or `HEAD` with `staged`. */
   from?: string;

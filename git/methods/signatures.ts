@@ -16,7 +16,11 @@ import {
 } from "../../_internal/options.ts";
 import { GitError } from "../errors.ts";
 
-/** A value of a setting or a variable. It is stored as text. */
+/**
+ * A value of a setting or a variable. It is stored as text.
+ *
+ * @category The class Git
+ */
 export type ConfigValue = string | number | boolean;
 
 interface Signature {

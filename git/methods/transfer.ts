@@ -11,7 +11,12 @@ import type { Context } from "../verbs/context.ts";
 import { pushRefs } from "../verbs/push.ts";
 import { nameOf } from "./names.ts";
 
-/** Options of the methods of {@linkcode Git} that talk to a remote. `onProgress` does not count submodules. */
+/**
+ * Options of the methods of {@linkcode Git} that talk to a remote. `onProgress` does not count
+ * submodules.
+ *
+ * @category The class Git
+ */
 export interface GitTransferOptions {
   /** Cancels the transfer. The method then rejects with the signal's reason. */
   signal?: AbortSignal | undefined;

@@ -23,7 +23,11 @@ import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { type ByteSource, MemorySource, WindowedFile } from "./pack_file.ts";
 
-/** A commit as the commit-graph records it. */
+/**
+ * A commit as the commit-graph records it.
+ *
+ * @category Objects and packs
+ */
 export interface GraphEntry {
   /** Its tree. */
   readonly tree: ObjectId;

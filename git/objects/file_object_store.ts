@@ -60,6 +60,8 @@ import { PackIndex } from "./pack_index.ts";
  * A pack with its index, opened when first needed.
  *
  * @see {@linkcode Repository} for an example.
+ *
+ * @category Objects and packs
  */
 export class Pack {
   /** Path without the extension. */
@@ -123,7 +125,11 @@ export class Pack {
   }
 }
 
-/** Options of {@linkcode FileObjectStore}. */
+/**
+ * Options of {@linkcode FileObjectStore}.
+ *
+ * @category Objects and packs
+ */
 export interface FileObjectStoreOptions {
   /** Flush what is written to disk before it counts as written. Default `true`. */
   fsync?: boolean;
@@ -198,6 +204,8 @@ type Locator = (id: ObjectId) => { pack: Pack; offset: number } | undefined;
  * Objects in files.
  *
  * @see {@linkcode Repository} for an example.
+ *
+ * @category Objects and packs
  */
 export class FileObjectStore implements ObjectStore {
   readonly algorithm: HashAlgorithm;

@@ -66,10 +66,18 @@ interface NameVerdict {
   readonly dotFiles: readonly typeof DOT_FILES[number][];
 }
 
-/** Problems whose severity nobody set go by these; the rest by what they are found with. */
+/**
+ * Problems whose severity nobody set go by these; the rest by what they are found with.
+ *
+ * @category Objects and packs
+ */
 export type FsckSeverity = "error" | "warn" | "info" | "ignore";
 
-/** Options of a check of objects. */
+/**
+ * Options of a check of objects.
+ *
+ * @category Objects and packs
+ */
 export interface ObjectCheckerOptions {
   /** Warnings are errors. */
   strict?: boolean;

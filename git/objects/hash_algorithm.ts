@@ -7,13 +7,25 @@ import { fromByteString, toHex } from "../_bytes.ts";
 import { cryptoLoaded, nodeCrypto } from "../_builtins.ts";
 import { Sha1, sha1Detecting } from "./_sha1.ts";
 
-/** An object id: lower-case hexadecimal, 40 digits (SHA-1) or 64 (SHA-256). */
+/**
+ * An object id: lower-case hexadecimal, 40 digits (SHA-1) or 64 (SHA-256).
+ *
+ * @category Objects and packs
+ */
 export type ObjectId = string;
 
-/** The four kinds of objects. */
+/**
+ * The four kinds of objects.
+ *
+ * @category Objects and packs
+ */
 export type ObjectType = "commit" | "tree" | "blob" | "tag";
 
-/** An incremental hash. */
+/**
+ * An incremental hash.
+ *
+ * @category Objects and packs
+ */
 export interface Hasher {
   /** Adds bytes. */
   update(data: Uint8Array): unknown;
@@ -21,7 +33,11 @@ export interface Hasher {
   digest(): Uint8Array;
 }
 
-/** The hash function of a repository (`extensions.objectFormat`). */
+/**
+ * The hash function of a repository (`extensions.objectFormat`).
+ *
+ * @category Objects and packs
+ */
 export interface HashAlgorithm {
   /** Its name in configuration files. */
   readonly name: "sha1" | "sha256";
@@ -44,7 +60,11 @@ export interface HashAlgorithm {
   create(sizeHint?: number, detectsCollisions?: boolean): Hasher;
 }
 
-/** SHA-1, Git's default. */
+/**
+ * SHA-1, Git's default.
+ *
+ * @category Objects and packs
+ */
 export const SHA1: HashAlgorithm = {
   name: "sha1",
   rawSize: 20,
@@ -60,7 +80,11 @@ export const SHA1: HashAlgorithm = {
   },
 };
 
-/** SHA-256 (`extensions.objectFormat = sha256`). */
+/**
+ * SHA-256 (`extensions.objectFormat = sha256`).
+ *
+ * @category Objects and packs
+ */
 export const SHA256: HashAlgorithm = {
   name: "sha256",
   rawSize: 32,
@@ -86,6 +110,8 @@ export const SHA256: HashAlgorithm = {
  * assertEquals(isObjectId(sha256, "a".repeat(64)), true);
  * assertEquals(isObjectId(sha256, "a".repeat(40)), false);
  * ```
+ *
+ * @category Objects and packs
  */
 export function hashAlgorithm(name: string): HashAlgorithm | undefined {
   return name === "sha1" ? SHA1 : name === "sha256" ? SHA256 : undefined;
@@ -105,6 +131,8 @@ export function hashAlgorithm(name: string): HashAlgorithm | undefined {
  * ```
  *
  * @throws {GitError} Of code `unsafe`, where asked to detect them, for one side of a SHA-1 collision.
+ *
+ * @category Objects and packs
  */
 export function hashObject(
   algorithm: HashAlgorithm,
@@ -134,6 +162,8 @@ export function hashObjectRaw(
  * Whether `text` is a whole object id of this algorithm, in lower case.
  *
  * @see {@linkcode hashAlgorithm} for an example.
+ *
+ * @category Objects and packs
  */
 export function isObjectId(algorithm: HashAlgorithm, text: string): boolean {
   return text.length === algorithm.hexSize && /^[0-9a-f]+$/.test(text);

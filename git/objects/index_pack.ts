@@ -32,7 +32,11 @@ import {
 } from "./pack_file.ts";
 import { formatPackIndexColumns, type PackIndexEntry } from "./pack_index.ts";
 
-/** Options of {@linkcode indexPack}. */
+/**
+ * Options of {@linkcode indexPack}.
+ *
+ * @category Objects and packs
+ */
 export interface IndexPackOptions {
   /** Where bases of a thin pack are. */
   store?: ObjectStore;
@@ -54,7 +58,11 @@ export interface IndexPackOptions {
   cacheSize?: number;
 }
 
-/** An object of the repository that a thin pack lacks. */
+/**
+ * An object of the repository that a thin pack lacks.
+ *
+ * @category Objects and packs
+ */
 export interface AppendedObject {
   /** Its id. */
   readonly id: ObjectId;
@@ -68,6 +76,8 @@ export interface AppendedObject {
  * The objects of a pack, as columns in pack order.
  *
  * @see {@linkcode indexPack} for an example.
+ *
+ * @category Objects and packs
  */
 export class IndexedPack {
   /** Raw ids, one after another. */
@@ -536,6 +546,8 @@ class PackIndexer {
  * const object = new PackFile(source, SHA1).read(indexed.offsets[0]!, () => undefined);
  * assertEquals(toByteString(object.data), "hello\n");
  * ```
+ *
+ * @category Objects and packs
  */
 export function indexPack(
   source: ByteSource,

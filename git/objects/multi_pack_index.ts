@@ -22,7 +22,11 @@ import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { type ByteSource, WindowedFile } from "./pack_file.ts";
 
-/** An object for {@linkcode formatMultiPackIndex}. */
+/**
+ * An object for {@linkcode formatMultiPackIndex}.
+ *
+ * @category Objects and packs
+ */
 export interface MultiPackEntry {
   /** Its id. */
   readonly id: ObjectId;

@@ -24,7 +24,11 @@ import {
   type TreeEntry,
 } from "./objects.ts";
 
-/** A store of immutable objects by id. Calls are synchronous: a store answers from disk or memory. */
+/**
+ * A store of immutable objects by id. Calls are synchronous: a store answers from disk or memory.
+ *
+ * @category Objects and packs
+ */
 export interface ObjectStore {
   /** The hash that names objects. */
   readonly algorithm: HashAlgorithm;
@@ -55,6 +59,8 @@ export interface ObjectStore {
  * assertEquals(id, "8ab686eafeb1f44702738c8b0f24f2567c36da6d");
  * assertEquals(store.describe(id), { type: "blob", size: 14 });
  * ```
+ *
+ * @category Objects and packs
  */
 export class MemoryObjectStore implements ObjectStore {
   readonly algorithm: HashAlgorithm;
@@ -145,6 +151,8 @@ export function readTyped(store: ObjectStore, id: ObjectId, type: ObjectType): U
  * const file = flattenTree(objects, tree).get("src/a.txt")!;
  * assertEquals(toByteString(readBlob(objects, file.id)), "hello\n");
  * ```
+ *
+ * @category Objects and packs
  */
 export function readCommit(store: ObjectStore, id: ObjectId): Commit {
   return parseCommit(readTyped(store, id, "commit"), store.algorithm);
@@ -154,6 +162,8 @@ export function readCommit(store: ObjectStore, id: ObjectId): Commit {
  * Reads a tree; the empty tree is always there.
  *
  * @see {@linkcode readCommit} for an example.
+ *
+ * @category Objects and packs
  */
 export function readTree(store: ObjectStore, id: ObjectId): TreeEntry[] {
   if (id === store.algorithm.emptyTree) return [];
@@ -163,9 +173,15 @@ export function readTree(store: ObjectStore, id: ObjectId): TreeEntry[] {
 /**
  * The deepest directory that is walked into (Git calls it `core.maxTreeDepth`): some walks recurse, and
  * the stack must do for them.
+ *
+ * @category Objects and packs
  */
 export const MAX_TREE_DEPTH = 1024;
-/** The most files of one tree: directories that hold each other many times over make more. */
+/**
+ * The most files of one tree: directories that hold each other many times over make more.
+ *
+ * @category Objects and packs
+ */
 export const MAX_TREE_FILES = 5_000_000;
 
 /** Throws `GitError` ("limit") for a directory deeper than {@linkcode MAX_TREE_DEPTH}. */
@@ -180,6 +196,8 @@ export function checkTreeDepth(depth: number): void {
  * ("limit") for more than {@linkcode MAX_TREE_FILES}, or deeper than {@linkcode MAX_TREE_DEPTH}.
  *
  * @see {@linkcode readCommit} for an example.
+ *
+ * @category Objects and packs
  */
 export function flattenTree(
   store: ObjectStore,
@@ -210,6 +228,8 @@ export function flattenTree(
  * Reads a blob; the empty blob is always there.
  *
  * @see {@linkcode readCommit} for an example.
+ *
+ * @category Objects and packs
  */
 export function readBlob(store: ObjectStore, id: ObjectId): Uint8Array {
   if (id === store.algorithm.emptyBlob) return new Uint8Array(0);
@@ -220,6 +240,8 @@ export function readBlob(store: ObjectStore, id: ObjectId): Uint8Array {
  * Reads a tag.
  *
  * @see {@linkcode parseTag} for an example.
+ *
+ * @category Objects and packs
  */
 export function readTag(store: ObjectStore, id: ObjectId): Tag {
   return parseTag(readTyped(store, id, "tag"), store.algorithm);
@@ -229,6 +251,8 @@ export function readTag(store: ObjectStore, id: ObjectId): Tag {
  * Follows tags, and a commit to its tree when a tree is wanted; `undefined` if it cannot be.
  *
  * @see {@linkcode parseTag} for an example.
+ *
+ * @category Objects and packs
  */
 export function peelTo(
   store: ObjectStore,

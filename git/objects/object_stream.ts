@@ -11,7 +11,11 @@ import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";
 import type { ObjectStore } from "./object_store.ts";
 import type { ByteSource } from "./pack_file.ts";
 
-/** An object that is read as its pieces are taken. */
+/**
+ * An object that is read as its pieces are taken.
+ *
+ * @category Objects and packs
+ */
 export interface ObjectStream {
   /** The kind. */
   readonly type: ObjectType;
@@ -40,7 +44,11 @@ export const STREAMED_SIZE = 4 << 20;
 /** The longest piece that is read or inflated at a time (bytes). */
 const BLOCK_SIZE = 1 << 20;
 
-/** An object that is read synchronously, piece by piece. */
+/**
+ * An object that is read synchronously, piece by piece.
+ *
+ * @category Objects and packs
+ */
 export interface BigObject {
   /** The kind. */
   readonly type: ObjectType;
@@ -126,6 +134,8 @@ export function* verified(
  * for await (const piece of stream.pieces) length += piece.length;
  * assertEquals([stream.type, stream.size, length], ["blob", 100_000, 100_000]);
  * ```
+ *
+ * @category Objects and packs
  */
 export function openObjectStream(store: ObjectStore, id: ObjectId): ObjectStream | undefined {
   const streaming = (store as ObjectStore & StreamingStore).openStream;

@@ -17,7 +17,11 @@ import {
 import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";
 
-/** An object as it is stored: its kind and content. */
+/**
+ * An object as it is stored: its kind and content.
+ *
+ * @category Objects and packs
+ */
 export interface GitObject {
   /** The kind. */
   readonly type: ObjectType;
@@ -25,21 +29,43 @@ export interface GitObject {
   readonly data: Uint8Array;
 }
 
-/** File mode of a directory entry. */
+/**
+ * File mode of a directory entry.
+ *
+ * @category Objects and packs
+ */
 export const MODE_TREE = 0o40000;
-/** File mode of a plain file. */
+/**
+ * File mode of a plain file.
+ *
+ * @category Objects and packs
+ */
 export const MODE_FILE = 0o100644;
-/** File mode of an executable file. */
+/**
+ * File mode of an executable file.
+ *
+ * @category Objects and packs
+ */
 export const MODE_EXECUTABLE = 0o100755;
-/** File mode of a symbolic link. */
+/**
+ * File mode of a symbolic link.
+ *
+ * @category Objects and packs
+ */
 export const MODE_SYMLINK = 0o120000;
-/** File mode of a submodule's commit. */
+/**
+ * File mode of a submodule's commit.
+ *
+ * @category Objects and packs
+ */
 export const MODE_GITLINK = 0o160000;
 
 /**
  * Whether a mode says directory.
  *
  * @see {@linkcode parseTree} for an example.
+ *
+ * @category Objects and packs
  */
 export function isTreeMode(mode: number): boolean {
   return (mode & 0o170000) === 0o40000;
@@ -48,6 +74,8 @@ export function isTreeMode(mode: number): boolean {
  * Whether a mode says symbolic link.
  *
  * @see {@linkcode parseTree} for an example.
+ *
+ * @category Objects and packs
  */
 export function isLinkMode(mode: number): boolean {
   return (mode & 0o170000) === 0o120000;
@@ -56,6 +84,8 @@ export function isLinkMode(mode: number): boolean {
  * Whether a mode says submodule.
  *
  * @see {@linkcode parseTree} for an example.
+ *
+ * @category Objects and packs
  */
 export function isGitlinkMode(mode: number): boolean {
   return (mode & 0o170000) === 0o160000;
@@ -64,6 +94,8 @@ export function isGitlinkMode(mode: number): boolean {
  * Whether a mode says regular file.
  *
  * @see {@linkcode parseTree} for an example.
+ *
+ * @category Objects and packs
  */
 export function isFileMode(mode: number): boolean {
   return (mode & 0o170000) === 0o100000;
@@ -76,7 +108,11 @@ export function recordedMode(mode: number): number {
   return mode & 0o100 ? MODE_EXECUTABLE : MODE_FILE;
 }
 
-/** One entry of a tree. */
+/**
+ * One entry of a tree.
+ *
+ * @category Objects and packs
+ */
 export interface TreeEntry {
   /** File mode. */
   readonly mode: number;
@@ -110,6 +146,8 @@ export interface TreeEntry {
  * const kinds = [isFileMode, isTreeMode, isLinkMode, isGitlinkMode];
  * assertEquals(kinds.map((is) => is(entry!.mode)), [true, false, false, false]);
  * ```
+ *
+ * @category Objects and packs
  */
 export function parseTree(data: Uint8Array, algorithm: HashAlgorithm): TreeEntry[] {
   const entries: TreeEntry[] = [];
@@ -156,6 +194,8 @@ export function compareTreeNames(
  * Serialises a tree; `entries` are put in order.
  *
  * @see {@linkcode parseTree} for an example.
+ *
+ * @category Objects and packs
  */
 export function formatTree(entries: readonly TreeEntry[]): Uint8Array {
   const sorted = [...entries].sort((a, b) =>
@@ -169,7 +209,11 @@ export function formatTree(entries: readonly TreeEntry[]): Uint8Array {
   return out.view().slice();
 }
 
-/** A person and a time, as a commit or tag records them. */
+/**
+ * A person and a time, as a commit or tag records them.
+ *
+ * @category Objects and packs
+ */
 export interface Signature {
   /** Name, one byte per code unit. */
   readonly name: ByteString;
@@ -185,6 +229,8 @@ export interface Signature {
  * Parses `Name <mail> seconds zone`; lenient as Git's readers are.
  *
  * @see {@linkcode parseCommit} for an example.
+ *
+ * @category Objects and packs
  */
 export function parseSignature(line: ByteString): Signature {
   const open = line.indexOf("<");
@@ -204,12 +250,18 @@ export function parseSignature(line: ByteString): Signature {
  * Writes a signature line.
  *
  * @see {@linkcode parseCommit} for an example.
+ *
+ * @category Objects and packs
  */
 export function formatSignature(signature: Signature): ByteString {
   return `${signature.name} <${signature.email}> ${signature.time} ${signature.zone}`;
 }
 
-/** A parsed commit. */
+/**
+ * A parsed commit.
+ *
+ * @category Objects and packs
+ */
 export interface Commit {
   /** The tree. */
   readonly tree: ObjectId;
@@ -279,6 +331,8 @@ export function parseHeaders(text: ByteString): { headers: [string, string][]; b
  *
  * assertEquals(parseSignature(parseCommit(data, SHA1).author).name, "Ada");
  * ```
+ *
+ * @category Objects and packs
  */
 export function parseCommit(data: Uint8Array, algorithm: HashAlgorithm): Commit {
   const text = toByteString(data);
@@ -320,6 +374,8 @@ export function isHex(text: string, size: number): boolean {
  * Serialises a commit.
  *
  * @see {@linkcode parseCommit} for an example.
+ *
+ * @category Objects and packs
  */
 export function formatCommit(commit: Commit): Uint8Array {
   let text = `tree ${commit.tree}\n`;
@@ -329,7 +385,11 @@ export function formatCommit(commit: Commit): Uint8Array {
   return fromByteString(`${text}\n${commit.message}`);
 }
 
-/** A parsed annotated tag. */
+/**
+ * A parsed annotated tag.
+ *
+ * @category Objects and packs
+ */
 export interface Tag {
   /** The object that it points at. */
   readonly object: ObjectId;
@@ -374,6 +434,8 @@ export function isObjectType(word: string): word is ObjectType {
  * assertEquals(readTag(store, id).message, "First\n");
  * assertEquals(peelTo(store, id, "blob"), object);
  * ```
+ *
+ * @category Objects and packs
  */
 export function parseTag(data: Uint8Array, algorithm: HashAlgorithm): Tag {
   const text = toByteString(data);
@@ -396,6 +458,8 @@ export function parseTag(data: Uint8Array, algorithm: HashAlgorithm): Tag {
  * Serialises a tag.
  *
  * @see {@linkcode parseTag} for an example.
+ *
+ * @category Objects and packs
  */
 export function formatTag(tag: Tag): Uint8Array {
   const tagger = tag.tagger === "" ? "" : `tagger ${tag.tagger}\n`;

@@ -39,7 +39,11 @@ export function packTypeNumber(type: ObjectType): number {
 /** The largest object this module will hold in memory (bytes). */
 export const MAX_OBJECT_SIZE = 0x7fffffff - 64;
 
-/** Anything that can be read at a position: a file or bytes in memory. */
+/**
+ * Anything that can be read at a position: a file or bytes in memory.
+ *
+ * @category Objects and packs
+ */
 export interface ByteSource {
   /** Length in bytes. */
   readonly size: number;
@@ -136,7 +140,11 @@ export class MemorySource implements ByteSource {
   close(): void {}
 }
 
-/** The head of a packed entry. */
+/**
+ * The head of a packed entry.
+ *
+ * @category Objects and packs
+ */
 export interface PackEntryHeader {
   /** 1 to 4 for plain objects, 6 or 7 for deltas. */
   readonly type: number;
@@ -229,13 +237,19 @@ class BaseCache {
 const SLOT_COST = 128;
 const baseCache = new BaseCache(96 * 1024 * 1024);
 
-/** Finds a base by id outside the chain being read: another offset of the pack, or an object. */
+/**
+ * Finds a base by id outside the chain being read: another offset of the pack, or an object.
+ *
+ * @category Objects and packs
+ */
 export type BaseResolver = (id: ObjectId) => number | GitObject | undefined;
 
 /**
  * An open pack.
  *
  * @see {@linkcode indexPack} for an example.
+ *
+ * @category Objects and packs
  */
 export class PackFile {
   /** How many objects the header announces. */

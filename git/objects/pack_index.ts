@@ -17,7 +17,11 @@ import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 /** After so many probes a search bisects, which bounds it for IDs that are not spread evenly. */
 const MAX_GUESSES = 8;
 
-/** One object in a pack, for writing an index. */
+/**
+ * One object in a pack, for writing an index.
+ *
+ * @category Objects and packs
+ */
 export interface PackIndexEntry {
   /** Object id. */
   readonly id: ObjectId;

@@ -41,7 +41,11 @@ import { type GitObject, isGitlinkMode, isTreeMode } from "./objects.ts";
 import { OFS_DELTA, PACK_TYPES, packTypeNumber, REF_DELTA } from "./pack_file.ts";
 import { formatPackIndex, formatPackIndexV1, type PackIndexEntry } from "./pack_index.ts";
 
-/** An object to be packed; the path it was found at helps to find a delta base. */
+/**
+ * An object to be packed; the path it was found at helps to find a delta base.
+ *
+ * @category Objects and packs
+ */
 export interface PackCandidate {
   /** Its id. */
   readonly id: ObjectId;
@@ -49,7 +53,11 @@ export interface PackCandidate {
   readonly path?: ByteString;
 }
 
-/** Options of {@linkcode packChunks}, {@linkcode packStream}, and {@linkcode writePack}. */
+/**
+ * Options of {@linkcode packChunks}, {@linkcode packStream}, and {@linkcode writePack}.
+ *
+ * @category Objects and packs
+ */
 export interface PackWriterOptions {
   /** How many earlier objects each one is tried against; 0 for no new deltas. Default 10. */
   window?: number;
@@ -80,7 +88,11 @@ export interface PackWriterOptions {
   progress?: (done: number, total: number, phase: "compress" | "write") => void;
 }
 
-/** A summary of a written pack. */
+/**
+ * A summary of a written pack.
+ *
+ * @category Objects and packs
+ */
 export interface PackSummary {
   /** The pack's checksum, which is its last bytes. */
   readonly checksum: Uint8Array;
@@ -897,6 +909,8 @@ export function packChunks(
  * cancelled.
  *
  * @see {@linkcode indexPack} for an example.
+ *
+ * @category Objects and packs
  */
 export function packStream(
   store: ObjectStore,
@@ -949,6 +963,8 @@ export function packStream(
  * const index = new PackIndex(file, file.length, SHA1);
  * assertEquals(index.offset(index.find(id)), 12); // after the pack's header
  * ```
+ *
+ * @category Objects and packs
  */
 export function writePack(
   store: ObjectStore,

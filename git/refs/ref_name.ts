@@ -5,7 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 
-/** Options of {@linkcode isRefName}. */
+/**
+ * Options of {@linkcode isRefName}.
+ *
+ * @category Repositories
+ */
 export interface RefNameOptions {
   /** Accept a single component such as `main`. Default false. */
   oneLevel?: boolean;
@@ -27,6 +31,8 @@ const FORBIDDEN = /[\x00-\x20\x7f~^:?[\\]|\.\.|@\{/;
  * assertEquals(isRefName("refs/heads/main"), true);
  * assertEquals(isRefName("refs/heads/a..b"), false);
  * ```
+ *
+ * @category Repositories
  */
 export function isRefName(name: ByteString, options: RefNameOptions = {}): boolean {
   if (name === "" || name === "@" || name.endsWith(".") || name.length > 65536) return false;

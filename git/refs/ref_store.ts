@@ -32,12 +32,20 @@ import { deadEnd, trailFrom } from "./ref_trail.ts";
 import { parseRefText, readRefText } from "./loose_ref.ts";
 import { transferRef } from "./ref_transfer.ts";
 
-/** The value of a ref, without following symbolic refs. */
+/**
+ * The value of a ref, without following symbolic refs.
+ *
+ * @category Repositories
+ */
 export type RefValue =
   | { readonly kind: "id"; readonly id: ObjectId }
   | { readonly kind: "symbolic"; readonly target: ByteString };
 
-/** A ref after following symbolic ones. */
+/**
+ * A ref after following symbolic ones.
+ *
+ * @category Repositories
+ */
 export interface ResolvedRef {
   /** The name that was asked for. */
   readonly name: ByteString;
@@ -49,7 +57,11 @@ export interface ResolvedRef {
   readonly symbolic: boolean;
 }
 
-/** One entry of a listing. */
+/**
+ * One entry of a listing.
+ *
+ * @category Repositories
+ */
 export interface RefEntry {
   /** Full name. */
   readonly name: ByteString;
@@ -63,7 +75,11 @@ export interface RefEntry {
   readonly peeled?: ObjectId;
 }
 
-/** One change in a transaction. */
+/**
+ * One change in a transaction.
+ *
+ * @category Repositories
+ */
 export interface RefUpdate {
   /** The ref. */
   name: ByteString;
@@ -81,7 +97,11 @@ export interface RefUpdate {
   skipReflog?: boolean;
 }
 
-/** How a {@linkcode FileRefStore} behaves. */
+/**
+ * How a {@linkcode FileRefStore} behaves.
+ *
+ * @category Repositories
+ */
 export interface RefStoreOptions {
   /** When reflogs are written by default: never, for branches and such, for all. */
   logAllRefUpdates?: "false" | "true" | "always";
@@ -110,7 +130,11 @@ interface Packed {
   sorted: ByteString[];
 }
 
-/** The lock of one ref; disposing of it gives it up. */
+/**
+ * The lock of one ref; disposing of it gives it up.
+ *
+ * @category Repositories
+ */
 export interface RefLock extends Disposable {
   /** Makes the next value ready. */
   prepare(value: RefValue | undefined): void;
@@ -122,6 +146,8 @@ export interface RefLock extends Disposable {
  * Refs as files below a Git directory.
  *
  * @see {@linkcode Repository} for an example.
+ *
+ * @category Repositories
  */
 export class FileRefStore {
   /** The directory of this worktree's refs. */

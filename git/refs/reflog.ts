@@ -7,7 +7,11 @@ import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isHex } from "../objects/objects.ts";
 
-/** A line of a reflog. */
+/**
+ * A line of a reflog.
+ *
+ * @category Repositories
+ */
 export interface ReflogEntry {
   /** Before. */
   readonly oldId: ObjectId;

@@ -22,7 +22,11 @@ import { addShallowRoots } from "./shallow_roots.ts";
 import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
 
-/** A ref of another repository. */
+/**
+ * A ref of another repository.
+ *
+ * @category Remotes
+ */
 export interface RemoteRef {
   /** Full name. */
   readonly name: ByteString;
@@ -37,7 +41,11 @@ export interface RemoteRef {
 /** Depth that stands for all of history. */
 export const FULL_DEPTH = 0x7fffffff;
 
-/** The objects to fetch, and the options of the transfer. */
+/**
+ * The objects to fetch, and the options of the transfer.
+ *
+ * @category Remotes
+ */
 export interface FetchRequest {
   /** Objects that are wanted. */
   wants: readonly ObjectId[];
@@ -79,7 +87,11 @@ export interface FetchRequest {
   signal?: AbortSignal;
 }
 
-/** The result of a fetch. */
+/**
+ * The result of a fetch.
+ *
+ * @category Remotes
+ */
 export interface FetchResult {
   /** The pack, or `undefined` when nothing came. */
   readonly pack: ReceivedPack | undefined;
@@ -91,7 +103,11 @@ export interface FetchResult {
   readonly offeredRoots: readonly ObjectId[];
 }
 
-/** Options of {@linkcode FetchSession.open}. */
+/**
+ * Options of {@linkcode FetchSession.open}.
+ *
+ * @category Remotes
+ */
 export interface SessionOptions {
   /** Protocol version to ask for. Default 2. */
   version?: number;
@@ -105,6 +121,8 @@ export interface SessionOptions {
  * A conversation with the serving side of fetch.
  *
  * @see {@linkcode openTransport} for an example.
+ *
+ * @category Remotes
  */
 export class FetchSession {
   /** The connection. */

@@ -13,7 +13,11 @@ import { type HttpClient, httpClient, httpSettings } from "./http_client.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { bodyChunks, type GitService, type RequestBody, type Transport } from "./transport.ts";
 
-/** A user name and a password. */
+/**
+ * A user name and a password.
+ *
+ * @category Remotes
+ */
 export interface Credential {
   /** User name. */
   readonly username: string;
@@ -21,7 +25,11 @@ export interface Credential {
   readonly password: string;
 }
 
-/** Where credentials come from and go to. */
+/**
+ * Where credentials come from and go to.
+ *
+ * @category Remotes
+ */
 export interface CredentialSource {
   /** Asks for them; `undefined` when there are none. */
   fill(url: URL, username: string | undefined): Promise<Credential | undefined>;
@@ -31,7 +39,11 @@ export interface CredentialSource {
   reject(url: URL, credential: Credential): Promise<void>;
 }
 
-/** Settings of an {@linkcode HttpTransport}. */
+/**
+ * Settings of an {@linkcode HttpTransport}.
+ *
+ * @category Remotes
+ */
 export interface HttpTransportOptions {
   /** Configuration, for `http.*`. */
   config?: Config;
@@ -126,6 +138,8 @@ async function* paced(body: ReadableStream<Uint8Array>, pace: Pace): AsyncGenera
  * await session.close();
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Remotes
  */
 export class HttpTransport implements Transport {
   readonly stateless = true;

@@ -7,7 +7,11 @@ import { AncestryWalk, commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 
-/** How commits are chosen (`fetch.negotiationAlgorithm`). */
+/**
+ * How commits are chosen (`fetch.negotiationAlgorithm`).
+ *
+ * @category Remotes
+ */
 export type NegotiationAlgorithm = "consecutive" | "skipping" | "noop";
 
 /** Whether an algorithm offers a commit that lies `distance` commits below a tip. */

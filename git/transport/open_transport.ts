@@ -8,7 +8,11 @@ import { type CredentialSource, HttpTransport } from "./http_transport.ts";
 import { parseRemoteAddress } from "./remote.ts";
 import { DaemonTransport, LocalTransport, ProcessTransport, type Transport } from "./transport.ts";
 
-/** Options of {@linkcode openTransport}. */
+/**
+ * Options of {@linkcode openTransport}.
+ *
+ * @category Remotes
+ */
 export interface TransportOptions {
   /** Credentials for HTTP. */
   credentials?: CredentialSource | undefined;
@@ -45,6 +49,8 @@ export interface TransportOptions {
  * await pushing.close();
  * await Deno.remove(root, { recursive: true });
  * ```
+ *
+ * @category Remotes
  */
 export function openTransport(url: string, options: TransportOptions = {}): Transport {
   const address = parseRemoteAddress(encodeText(url));

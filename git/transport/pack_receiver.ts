@@ -66,7 +66,11 @@ export interface PackReceiverOptions {
   signal?: AbortSignal;
 }
 
-/** A summary of a received pack. */
+/**
+ * A summary of a received pack.
+ *
+ * @category Remotes
+ */
 export interface ReceivedPack {
   /** Checksum of the pack, or `undefined` when it was unpacked. */
   readonly name: string | undefined;

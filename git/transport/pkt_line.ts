@@ -40,7 +40,11 @@ export interface PacketSource {
   line(): ByteString | "flush" | "delimiter" | "end" | undefined;
 }
 
-/** A packet as read: a payload, or which special packet it was. */
+/**
+ * A packet as read: a payload, or which special packet it was.
+ *
+ * @category Remotes
+ */
 export type Packet = Uint8Array | "flush" | "delimiter" | "end";
 
 /** Reads packets from bytes in memory. */

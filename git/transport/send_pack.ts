@@ -19,7 +19,11 @@ import { thinBases } from "./thin_bases.ts";
 import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
 
-/** One change asked of the other side. */
+/**
+ * One change asked of the other side.
+ *
+ * @category Remotes
+ */
 export interface PushUpdate {
   /** The ref there. */
   readonly name: ByteString;
@@ -29,7 +33,11 @@ export interface PushUpdate {
   readonly newId: ObjectId;
 }
 
-/** Options of {@linkcode PushSession.push}. */
+/**
+ * Options of {@linkcode PushSession.push}.
+ *
+ * @category Remotes
+ */
 export interface PushOptions {
   /** All updates or none. */
   atomic?: boolean;
@@ -49,7 +57,11 @@ export interface PushOptions {
   signal?: AbortSignal;
 }
 
-/** The remote's response to a push. */
+/**
+ * The remote's response to a push.
+ *
+ * @category Remotes
+ */
 export interface PushReport {
   /** `ok`, or why the objects were refused. */
   readonly unpack: ByteString;
@@ -105,6 +117,8 @@ class Spool {
  * A conversation with the serving side of push.
  *
  * @see {@linkcode openTransport} for an example.
+ *
+ * @category Remotes
  */
 export class PushSession {
   /** The connection. */

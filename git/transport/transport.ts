@@ -18,15 +18,27 @@ import { receivePack, type ReceivePackOptions } from "./receive_pack.ts";
 import { pushOffers } from "./service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2, type UploadPackOptions } from "./upload_pack.ts";
 
-/** The two services of a repository. */
+/**
+ * The two services of a repository.
+ *
+ * @category Remotes
+ */
 export type GitService = "git-upload-pack" | "git-receive-pack";
 
-/** Bytes of a request: at hand, or read from somewhere each time they are needed. */
+/**
+ * Bytes of a request: at hand, or read from somewhere each time they are needed.
+ *
+ * @category Remotes
+ */
 export type RequestBody =
   | Uint8Array
   | { readonly size: number; chunks(): AsyncIterable<Uint8Array> };
 
-/** A connection to one repository. */
+/**
+ * A connection to one repository.
+ *
+ * @category Remotes
+ */
 export interface Transport {
   /** Every request starts anew, and has to say again what was said before. */
   readonly stateless: boolean;

@@ -8,6 +8,8 @@
  *
  * assertEquals(assertThrows(() => new JsonPath("$.books["), JsonPathError).code, "syntax");
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class JsonPathError extends Error {
   /** Always `"JsonPathError"`. */

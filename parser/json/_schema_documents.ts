@@ -20,6 +20,8 @@ import { indexOf } from "./pointer.ts";
  * const check = () => new JsonSchema({ $ref: "#/$defs/user" }).isValid({});
  * assertEquals(assertThrows(check, JsonSchemaError).code, "not-found");
  * ```
+ *
+ * @category JSON Schema
  */
 export class JsonSchemaError extends Error {
   /** Always `"JsonSchemaError"`. */

@@ -5,7 +5,11 @@
 import { show } from "./_schema_values.ts";
 import { JsonPointer } from "./pointer.ts";
 
-/** One way in which a value breaks a schema. */
+/**
+ * One way in which a value breaks a schema.
+ *
+ * @category JSON Schema
+ */
 export interface SchemaIssue {
   /** A JSON Pointer to the part of the value. */
   readonly path: string;

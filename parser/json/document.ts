@@ -47,6 +47,8 @@ const TYPES: Record<number, JsonTypeName> = {
  * assertEquals(document.keys(""), ["items", "total"]);
  * assertEquals(document.length("/items"), 2);
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class JsonDocument {
   readonly #bytes: Uint8Array;

@@ -8,7 +8,11 @@ import { stringify } from "./stringify.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { type JsonToken, tokenize } from "./tokenize.ts";
 
-/** Options for editing; every field is optional. */
+/**
+ * Options for editing; every field is optional.
+ *
+ * @category JSON
+ */
 export interface EditOptions {
   /** The grammar of the text. `jsonc` by default, which JSON is part of. */
   dialect?: JsonDialect;
@@ -21,7 +25,11 @@ export interface EditOptions {
   insert?: boolean;
 }
 
-/** One change for `edit()`. */
+/**
+ * One change for `edit()`.
+ *
+ * @category JSON
+ */
 export interface Edit {
   /** As the path of `edit()`. */
   path: string | JsonPointer | readonly (string | number)[];
@@ -91,6 +99,8 @@ interface Route {
  * assertEquals(edit(text, ["hosts", "-"], "b"), text.replace('["a"]', '["a", "b"]'));
  * assertEquals(edit(text, "/hosts/0", "b", { insert: true }), text.replace('["a"]', '["b", "a"]'));
  * ```
+ *
+ * @category JSON
  */
 export function edit(
   text: string,
@@ -116,6 +126,8 @@ export function edit(
  * const edits = [{ path: "/host", value: "b" }, { path: "/port", value: 443 }];
  * assertEquals(editAll('{ "host": "a", "port": 80 }', edits), '{ "host": "b", "port": 443 }');
  * ```
+ *
+ * @category JSON
  */
 export function editAll(text: string, edits: Iterable<Edit>, options: EditOptions = {}): string {
   let changed = text;
@@ -138,6 +150,8 @@ export function editAll(text: string, edits: Iterable<Edit>, options: EditOption
  *
  * assertEquals(locate('{"a": [1, 22]}', "/a/1"), { start: 10, end: 12 });
  * ```
+ *
+ * @category JSON
  */
 export function locate(
   text: string,

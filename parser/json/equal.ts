@@ -13,6 +13,8 @@ import { JsonNumber, RepeatedMembers } from "./value.ts";
  * assertEquals(equal({ a: 1, b: [2] }, { b: [2], a: 1 }), true);
  * assertEquals(equal([1, 2], [2, 1]), false);
  * ```
+ *
+ * @category JSON queries and patches
  */
 export function equal(left: unknown, right: unknown): boolean {
   const pending: unknown[] = [left, right];

@@ -14,6 +14,8 @@ import { unicodeWidth } from "@std/cli/unicode-width";
  * - `duplicate-key`: a repeated key where the `duplicateKeys` option refuses it
  * - `too-deep`: more levels than the `maxDepth` option allows
  * - `too-long`: a string or number longer than a stream may hold
+ *
+ * @category JSON
  */
 export type JsonErrorCode =
   | "unexpected-token"
@@ -28,7 +30,11 @@ export type JsonErrorCode =
   | "too-deep"
   | "too-long";
 
-/** A position in a JSON text. */
+/**
+ * A position in a JSON text.
+ *
+ * @category JSON
+ */
 export interface JsonLocation {
   /** From 0: UTF-16 code units where the input was a string, bytes where it was bytes. */
   offset: number;
@@ -55,6 +61,8 @@ export interface JsonLocation {
  *   "           ^",
  * ].join("\n"));
  * ```
+ *
+ * @category JSON
  */
 export class JsonSyntaxError extends SyntaxError implements JsonLocation {
   /** Always `"JsonSyntaxError"`. */

@@ -5,7 +5,11 @@ import { parse, type ParseOptions } from "./parse.ts";
 import { stringify, type StringifyOptions } from "./stringify.ts";
 import { type JsonToken, tokenize } from "./tokenize.ts";
 
-/** Options for formatting; every field is optional. */
+/**
+ * Options for formatting; every field is optional.
+ *
+ * @category JSON
+ */
 export interface FormatOptions extends Pick<ParseOptions, "dialect" | "bom"> {
   /** Spaces per level (at most 100), or the text that indents one level. Default 2; 0 for one line. */
   indent?: number | string;
@@ -42,6 +46,8 @@ interface Item {
  * const text = '{"port":80, // for the web\n "hosts":[],}';
  * assertEquals(format(text, { dialect: "jsonc" }), '{\n  "port": 80, // for the web\n  "hosts": []\n}\n');
  * ```
+ *
+ * @category JSON
  */
 export function format(text: string, options: FormatOptions = {}): string {
   options = checkOptions("format()", options, FORMAT, POLICY);

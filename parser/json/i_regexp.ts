@@ -17,6 +17,8 @@ import {
  *
  * assertEquals(assertThrows(() => new IRegexp("(a"), IRegexpError).code, "syntax");
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class IRegexpError extends Error {
   /** Always `"IRegexpError"`. */
@@ -247,6 +249,8 @@ class Parser {
  * assertEquals(date.isFoundIn("on 2025-01-15"), true);
  * assertEquals(new IRegexp("(a*)*b").matches("a".repeat(100_000)), false);
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class IRegexp {
   /** The expression's text. */

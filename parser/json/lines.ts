@@ -8,7 +8,11 @@ import { parse, type ParseOptions } from "./parse.ts";
 import { BYTES_PER_UNIT, checkChunk } from "./_push.ts";
 import { stringify, type StringifyOptions } from "./stringify.ts";
 
-/** Options of a `JsonLinesParseStream`. */
+/**
+ * Options of a `JsonLinesParseStream`.
+ *
+ * @category JSON streams
+ */
 export interface JsonLinesParseOptions extends Omit<ParseOptions, "dialect"> {
   /** Longest line in bytes; 67,108,864 by default. */
   maxLineBytes?: number;
@@ -31,6 +35,8 @@ const DEFAULT_MAX_LINE_BYTES = 64 << 20;
  * const values = await Array.fromAsync(source.pipeThrough(new JsonLinesParseStream()));
  * assertEquals(values, [{ a: 1 }, { a: 2 }]);
  * ```
+ *
+ * @category JSON streams
  */
 export class JsonLinesParseStream extends TransformStream<Uint8Array, unknown> {
   /**
@@ -129,6 +135,8 @@ const BATCH_UNITS = 16_384;
  * const lines = ReadableStream.from([{ a: 1 }, [2]]).pipeThrough(new JsonLinesStringifyStream());
  * assertEquals(await new Response(lines).text(), '{"a":1}\n[2]\n');
  * ```
+ *
+ * @category JSON streams
  */
 export class JsonLinesStringifyStream extends TransformStream<unknown, Uint8Array> {
   /** Makes a stream; it fails with a `JsonValueError` for a value without a JSON form. */

@@ -11,10 +11,16 @@ import { decodeUtf8, encodedLength, encodeInto, paddedCopy } from "./_utf8.ts";
 /**
  * The grammar that a text follows: `json` is RFC 8259 to the letter, `jsonc` adds comments and a trailing comma, `json5` is
  * the JSON5 specification 1.0.
+ *
+ * @category JSON
  */
 export type JsonDialect = "json" | "jsonc" | "json5";
 
-/** Options for parsing a JSON text; every field is optional. */
+/**
+ * Options for parsing a JSON text; every field is optional.
+ *
+ * @category JSON
+ */
 export interface ParseOptions {
   /** The grammar. `json` by default. */
   dialect?: JsonDialect;
@@ -71,6 +77,8 @@ export interface ParseOptions {
  * assertEquals(parse("9007199254740993", { numbers: "bigint" }), 9007199254740993n);
  * assertEquals(parse("[1, 3,] // two", { dialect: "jsonc" }), [1, 3]);
  * ```
+ *
+ * @category Start here
  */
 export function parse(input: string | Uint8Array, options: ParseOptions = {}): unknown {
   options = checkOptions("parse()", options, PARSE, POLICY);
@@ -116,6 +124,8 @@ const IGNORE_TOKENS: TokenHandler = { onToken() {} };
  * validate("[1, 2]");
  * assertThrows(() => validate("[1, 2"), JsonSyntaxError);
  * ```
+ *
+ * @category JSON
  */
 export function validate(input: string | Uint8Array, options: ParseOptions = {}): void {
   options = checkOptions("validate()", options, PARSE, POLICY);

@@ -23,7 +23,11 @@ import { PathEvaluator } from "./_path_eval.ts";
 import { JsonPath, JsonPathError } from "./path.ts";
 import { JsonPointer } from "./pointer.ts";
 
-/** Options of a `JsonParseStream`. */
+/**
+ * Options of a `JsonParseStream`.
+ *
+ * @category JSON streams
+ */
 export interface JsonParseStreamOptions extends ParseOptions {
   /**
    * The values to take out of the document: a JSON Pointer (`/items/3`, one value), or a JSONPath (`$.items[*]`, its values
@@ -335,6 +339,8 @@ function firstUnstreamed(segments: readonly Segment[]): number {
  * }
  * assertEquals(ids, [1, 2]);
  * ```
+ *
+ * @category JSON streams
  */
 export class JsonParseStream implements TransformStream<Uint8Array, unknown> {
   /** The values. */
@@ -467,6 +473,8 @@ const PIECE_BYTES = 16_384;
  * await validateStream(new Response("[1, 2]").body!);
  * await assertRejects(() => validateStream(new Response("[1, 2").body!), JsonSyntaxError);
  * ```
+ *
+ * @category JSON streams
  */
 export async function validateStream(
   source: ReadableStream<Uint8Array>,

@@ -5,13 +5,21 @@ import { POLICY } from "../internal.ts";
 import { equal } from "./equal.ts";
 import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";
 
-/** One operation of a JSON Patch; `path` and `from` are JSON Pointers. */
+/**
+ * One operation of a JSON Patch; `path` and `from` are JSON Pointers.
+ *
+ * @category JSON queries and patches
+ */
 export type PatchOperation =
   | { readonly op: "add" | "replace" | "test"; readonly path: string; readonly value: unknown }
   | { readonly op: "remove"; readonly path: string }
   | { readonly op: "move" | "copy"; readonly path: string; readonly from: string };
 
-/** Options of {@linkcode applyPatch}. */
+/**
+ * Options of {@linkcode applyPatch}.
+ *
+ * @category JSON queries and patches
+ */
 export interface PatchOptions {
   /** The most values that all `copy` operations may create; each one can double the document. Default 1,000,000. */
   maxCopiedNodes?: number;
@@ -28,6 +36,8 @@ export interface PatchOptions {
  * const apply = () => applyPatch({ a: 1 }, [{ op: "test", path: "/a", value: 2 }]);
  * assertEquals(assertThrows(apply, JsonPatchError).code, "test_failed");
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class JsonPatchError extends Error {
   /** Always `"JsonPatchError"`. */
@@ -75,6 +85,8 @@ function clone(value: unknown, count?: () => void): unknown {
  *
  * assertEquals(applyPatch({ a: [2] }, [{ op: "add", path: "/a/0", value: 1 }]), { a: [1, 2] });
  * ```
+ *
+ * @category JSON queries and patches
  */
 export function applyPatch(
   value: unknown,
@@ -193,6 +205,8 @@ class Patcher {
  *
  * assertEquals(diff({ a: [1, 2, 3] }, { a: [1, 3] }), [{ op: "remove", path: "/a/1" }]);
  * ```
+ *
+ * @category JSON queries and patches
  */
 export function diff(before: unknown, after: unknown): PatchOperation[] {
   const patch: PatchOperation[] = [];
@@ -244,6 +258,8 @@ function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown]
  *
  * assertEquals(mergePatch({ a: 1, b: { c: 2 } }, { a: null, b: { d: 3 } }), { b: { c: 2, d: 3 } });
  * ```
+ *
+ * @category JSON queries and patches
  */
 export function mergePatch(value: unknown, patch: unknown): unknown {
   if (!isPlainObject(patch)) return clone(patch);

@@ -5,7 +5,11 @@ import { type Location, PathEvaluator } from "./_path_eval.ts";
 
 export { JsonPathError };
 
-/** A value that a query selected, and where it is. */
+/**
+ * A value that a query selected, and where it is.
+ *
+ * @category JSON queries and patches
+ */
 export interface JsonPathNode {
   /** The value itself, not a copy. */
   value: unknown;
@@ -15,7 +19,11 @@ export interface JsonPathNode {
   keys: (string | number)[];
 }
 
-/** Limits of a query. */
+/**
+ * Limits of a query.
+ *
+ * @category JSON queries and patches
+ */
 export interface JsonPathOptions {
   /**
    * Most nodes that one step of the query may hold; twice as many may be visited in all, filters included. 10,000,000
@@ -40,6 +48,8 @@ export interface JsonPathOptions {
  * assertEquals(cheap.values(store), ["C"]);
  * assertEquals(cheap.nodes(store)[0]?.path, "$['books'][1]['title']");
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class JsonPath {
   /** The query's text. */
@@ -116,6 +126,8 @@ class PathNode implements JsonPathNode {
  *
  * assertEquals(normalizedPath(["books", 1, "title"]), "$['books'][1]['title']");
  * ```
+ *
+ * @category JSON queries and patches
  */
 export function normalizedPath(keys: readonly (string | number)[]): string {
   let path = "$";

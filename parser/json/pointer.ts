@@ -10,6 +10,8 @@ import { setMember } from "../../_internal/records.ts";
  *
  * assertEquals(assertThrows(() => new JsonPointer("tags"), JsonPointerError).code, "syntax");
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class JsonPointerError extends Error {
   /** Always `"JsonPointerError"`. */
@@ -43,6 +45,8 @@ const INDEX = /^(?:0|[1-9][0-9]{0,15})$/;
  * assertEquals(JsonPointer.from(["a/b", "m~n"]).toString(), "/a~1b/m~0n");
  * assertEquals(new JsonPointer("#/a%20b").tokens, ["a b"]);
  * ```
+ *
+ * @category JSON queries and patches
  */
 export class JsonPointer {
   /** The keys and indices on the way, unescaped. */

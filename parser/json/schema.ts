@@ -30,7 +30,11 @@ import { JsonPointer } from "./pointer.ts";
 export { JsonSchemaError } from "./_schema_documents.ts";
 export type { SchemaIssue } from "./_schema_problems.ts";
 
-/** Options of a {@linkcode JsonSchema}. */
+/**
+ * Options of a {@linkcode JsonSchema}.
+ *
+ * @category JSON Schema
+ */
 export interface JsonSchemaOptions {
   /** Other schemas that references lead to, by URI. Nothing is fetched. */
   documents?: Readonly<Record<string, unknown>>;
@@ -54,6 +58,8 @@ export interface JsonSchemaOptions {
  * A value that {@linkcode JsonSchema.parse} has refused.
  *
  * @see {@linkcode JsonSchema.parse} for an example.
+ *
+ * @category JSON Schema
  */
 export class SchemaValidationError extends Error {
   /** Always `"SchemaValidationError"`. */
@@ -134,6 +140,8 @@ type Instance<Source, Filled = false> = Source extends { const: infer Value } ? 
  *   { path: "/port", keyword: "type", message: 'must be an integer, not "80"' },
  * ]);
  * ```
+ *
+ * @category Start here
  */
 export class JsonSchema<Value = unknown, Output = Value> {
   /** Exists for the type checker only. */

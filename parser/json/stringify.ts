@@ -4,7 +4,11 @@ import { STRINGIFY } from "./_option_rules.ts";
 import { quote } from "./_quote.ts";
 import { JSON_NUMBER, JsonNumber, RepeatedMembers } from "./value.ts";
 
-/** Options for writing a JSON text; every field is optional. */
+/**
+ * Options for writing a JSON text; every field is optional.
+ *
+ * @category JSON
+ */
 export interface StringifyOptions {
   /** Spaces per level (at most 100), or the text that indents one level. None by default: one line. */
   indent?: number | string;
@@ -32,6 +36,8 @@ export interface StringifyOptions {
  * list.push(list);
  * assertEquals(assertThrows(() => stringify(list), JsonValueError).code, "cycle");
  * ```
+ *
+ * @category JSON
  */
 export class JsonValueError extends TypeError {
   /** Always `"JsonValueError"`. */
@@ -83,6 +89,8 @@ interface Frame {
  * assertEquals(stringify({ b: 1n, a: [true, null] }), '{"b":1,"a":[true,null]}');
  * assertEquals(stringify({ b: 1, a: 2 }, { indent: 2, keyOrder: "sorted" }), '{\n  "a": 2,\n  "b": 1\n}');
  * ```
+ *
+ * @category JSON
  */
 export function stringify(value: unknown, options: StringifyOptions = {}): string {
   options = checkOptions("stringify()", options, STRINGIFY, POLICY);

@@ -24,7 +24,11 @@ import {
 import { decodeUtf8, validUtf8Prefix } from "./_utf8.ts";
 import type { JsonDialect } from "./parse.ts";
 
-/** The kind of a token. */
+/**
+ * The kind of a token.
+ *
+ * @category JSON streams
+ */
 export type JsonTokenKind =
   | "LEFT_BRACE"
   | "RIGHT_BRACE"
@@ -40,7 +44,11 @@ export type JsonTokenKind =
   | "COMMENT"
   | "EOF";
 
-/** A token of a JSON text. */
+/**
+ * A token of a JSON text.
+ *
+ * @category JSON streams
+ */
 export interface JsonToken {
   /** The kind of the token. */
   kind: JsonTokenKind;
@@ -56,7 +64,11 @@ export interface JsonToken {
   end: number;
 }
 
-/** Options for tokenizing; every field is optional. */
+/**
+ * Options for tokenizing; every field is optional.
+ *
+ * @category JSON streams
+ */
 export interface TokenizeOptions {
   /** The grammar. `json` by default. */
   dialect?: JsonDialect;
@@ -68,7 +80,11 @@ export interface TokenizeOptions {
   maxDepth?: number;
 }
 
-/** Options of a `JsonTokenStream`. */
+/**
+ * Options of a `JsonTokenStream`.
+ *
+ * @category JSON streams
+ */
 export interface JsonTokenStreamOptions extends TokenizeOptions {
   /** Longest string, number or comment in UTF-16 units; 67,108,864 by default. */
   maxTokenLength?: number;
@@ -160,6 +176,8 @@ const PIECE_UNITS = 8_192;
  * const tokens = [...tokenize('{"x": 1}')].map(({ kind, lexeme }) => `${kind} ${lexeme}`);
  * assertEquals(tokens, ["LEFT_BRACE {", 'STRING "x"', "COLON :", "NUMBER 1", "RIGHT_BRACE }", "EOF "]);
  * ```
+ *
+ * @category JSON streams
  */
 export function* tokenize(
   input: string | Uint8Array,
@@ -216,6 +234,8 @@ export function* tokenize(
  * for await (const token of source.pipeThrough(new JsonTokenStream())) kinds.push(token.kind);
  * assertEquals(kinds, ["LEFT_BRACKET", "TRUE", "RIGHT_BRACKET", "EOF"]);
  * ```
+ *
+ * @category JSON streams
  */
 export class JsonTokenStream extends TransformStream<Uint8Array, JsonToken> {
   /** Makes a stream; errors of the text are `JsonSyntaxError`s with offsets in bytes. */

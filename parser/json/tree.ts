@@ -2,7 +2,11 @@ import { checkOptions } from "../../_internal/options.ts";
 import { quote } from "./_quote.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 
-/** The type of a JSON value as people call it. */
+/**
+ * The type of a JSON value as people call it.
+ *
+ * @category JSON
+ */
 export type JsonTypeName = "Object" | "Array" | "String" | "Number" | "Boolean" | "Null";
 
 /**
@@ -26,10 +30,18 @@ export function typeName(value: unknown): JsonTypeName {
   }
 }
 
-/** The kind of a part of a printed tree. */
+/**
+ * The kind of a part of a printed tree.
+ *
+ * @category JSON
+ */
 export type TreePart = "key" | "type" | "string" | "number" | "boolean" | "null" | "punctuation";
 
-/** Options for printing a tree. */
+/**
+ * Options for printing a tree.
+ *
+ * @category JSON
+ */
 export interface TreeOptions {
   /** Wraps each part, for colours; text comes out as it is by default. */
   paint?: (part: TreePart, text: string) => string;

@@ -18,6 +18,8 @@ export const JSON_NUMBER: RegExp = /^-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]
  * assertEquals(Number(price), 1.1);
  * assertEquals(stringify(price), "1.10");
  * ```
+ *
+ * @category JSON
  */
 export class JsonNumber {
   /** The characters of the number. */
@@ -67,6 +69,8 @@ export class JsonNumber {
  * assertEquals<unknown>(value, { a: new RepeatedMembers([1, 2]) });
  * assertEquals(stringify(value), '{"a":1,"a":2}');
  * ```
+ *
+ * @category JSON
  */
 export class RepeatedMembers {
   /** Two or more values. */

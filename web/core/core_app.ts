@@ -41,13 +41,21 @@ const RULES: OptionRules<CoreAppOptions> = {
   logError: "function",
 };
 
-/** Makes the response for a failure that nothing below an {@linkcode App} handled. */
+/**
+ * Makes the response for a failure that nothing below an {@linkcode App} handled.
+ *
+ * @category Application
+ */
 export type ErrorHandler<Variables extends object> = (
   error: unknown,
   context: Context<Record<string, string | undefined>, Variables>,
 ) => Response | Promise<Response>;
 
-/** Options of a {@linkcode CoreApp}. */
+/**
+ * Options of a {@linkcode CoreApp}.
+ *
+ * @category Application
+ */
 export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
   /**
    * Takes each error that became a 500 or broke a stream; with its trace, which the client never
@@ -75,6 +83,8 @@ export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
  *
  * @typeParam Variables The variables that middleware sets with {@linkcode Context.set}.
  * @typeParam Base The prefix that {@linkcode RouteGroup.route} will give it.
+ *
+ * @category Application
  */
 export class CoreApp<Variables extends object = Record<string, unknown>, Base extends string = "">
   extends RouteGroup<Base, Variables>

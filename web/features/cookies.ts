@@ -35,7 +35,11 @@ export function withCookies(c: Context): Context {
   return c;
 }
 
-/** Options of {@linkcode cookies}. */
+/**
+ * Options of {@linkcode cookies}.
+ *
+ * @category Middleware
+ */
 export interface CookiesOptions {
   /** Keys for signed cookies, of at least 16 characters. The first signs, and all of them verify. */
   keys?: readonly string[];
@@ -55,6 +59,8 @@ export interface CookiesOptions {
  * const response = await app.request("/", { headers: { cookie: "theme=dark" } });
  * assertEquals(await response.text(), "dark");
  * ```
+ *
+ * @category Middleware
  */
 export function cookies(options: CookiesOptions = {}): Middleware {
   const { keys } = checkOptions("cookies()", options, { keys: "array" }, { guards: ["keys"] });

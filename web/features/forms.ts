@@ -61,6 +61,8 @@ function nested(fields: ParsedBody): ParsedBody {
  * const response = await app.request("/", { method: "POST", body: new URLSearchParams("a=1") });
  * assertEquals(await response.json(), { a: "1" });
  * ```
+ *
+ * @category Middleware
  */
 export function forms(): Middleware {
   return adding(FORMS);

@@ -57,6 +57,8 @@ function reporterOf({ report }: Exchange): (error: unknown) => void {
  * app.get("/", (c) => c.sse((stream) => stream.send({ data: "hello" })));
  * assertEquals(await (await app.request("/")).text(), "data: hello\n\n");
  * ```
+ *
+ * @category Middleware
  */
 export function streaming(): Middleware {
   return adding(STREAMING);

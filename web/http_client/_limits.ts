@@ -1,4 +1,8 @@
-/** Bounds on what servers may make a client hold or wait for. `Infinity` takes one off. */
+/**
+ * Bounds on what servers may make a client hold or wait for. `Infinity` takes one off.
+ *
+ * @category Clients
+ */
 export interface HttpClientLimits {
   /** Connections to one origin; further requests queue. @default {1024} */
   maxConnections: number;
@@ -27,7 +31,11 @@ export interface HttpClientLimits {
   idleTimeoutMs: number;
 }
 
-/** The default {@linkcode HttpClientLimits}. */
+/**
+ * The default {@linkcode HttpClientLimits}.
+ *
+ * @category Clients
+ */
 export const DEFAULT_HTTP_CLIENT_LIMITS: Readonly<HttpClientLimits> = {
   maxConnections: 1_024,
   queuedRequests: 4_096,

@@ -9,7 +9,11 @@ import { HttpClientError } from "./error.ts";
 import type { HttpClientLimits } from "./_limits.ts";
 import { type IncomingResponse, isRepeatable, type OutgoingRequest } from "./message.ts";
 
-/** Counts of a client's connections. */
+/**
+ * Counts of a client's connections.
+ *
+ * @category Clients
+ */
 export interface HttpClientStats {
   /** Connections that are open or being opened. */
   connections: number;

@@ -10,10 +10,18 @@ import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import { HttpClientError, type HttpClientErrorCode } from "./error.ts";
 
-/** Looks up the IP addresses of a host name, the preferred one first. */
+/**
+ * Looks up the IP addresses of a host name, the preferred one first.
+ *
+ * @category Clients
+ */
 export type Resolver = (hostname: string) => readonly string[] | Promise<readonly string[]>;
 
-/** Certificates for `https:` and `wss:`, as PEM text. */
+/**
+ * Certificates for `https:` and `wss:`, as PEM text.
+ *
+ * @category Clients
+ */
 export interface ClientTlsOptions {
   /** Authorities to trust beside those of the system. */
   caCerts?: string[];
@@ -23,7 +31,11 @@ export interface ClientTlsOptions {
   key?: string;
 }
 
-/** The connection that a {@linkcode Dialer} has to open. */
+/**
+ * The connection that a {@linkcode Dialer} has to open.
+ *
+ * @category Clients
+ */
 export interface DialTarget {
   /** The IP address that was resolved and checked, or the path of a Unix socket. */
   readonly address: string;
@@ -37,10 +49,18 @@ export interface DialTarget {
   readonly signal: AbortSignal;
 }
 
-/** Opens a connection, TLS included. */
+/**
+ * Opens a connection, TLS included.
+ *
+ * @category Clients
+ */
 export type Dialer = (target: DialTarget) => ByteStream | Promise<ByteStream>;
 
-/** How a client reaches servers. */
+/**
+ * How a client reaches servers.
+ *
+ * @category Clients
+ */
 export interface DialOptions {
   /** Called for each new connection to a name. @default {the system's resolver} */
   resolve?: Resolver;

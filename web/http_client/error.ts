@@ -1,6 +1,8 @@
 /**
  * The reason for an {@linkcode HttpClientError}. The timeouts are named after their limits in
  * {@linkcode HttpClientLimits}.
+ *
+ * @category Clients
  */
 export type HttpClientErrorCode =
   | "name_not_resolved"
@@ -29,6 +31,8 @@ export type HttpClientErrorCode =
  * const error = await assertRejects(() => client.request("http://127.0.0.1:9/"), HttpClientError);
  * assertEquals(error.unprocessed, true);
  * ```
+ *
+ * @category Clients
  */
 export class HttpClientError extends Error {
   /** `HttpClientError`. */

@@ -24,7 +24,11 @@ export { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts"
 export type { HttpClientStats } from "./_pool.ts";
 export type { HttpClientResponse } from "./response.ts";
 
-/** Options of an {@linkcode HttpClient}. */
+/**
+ * Options of an {@linkcode HttpClient}.
+ *
+ * @category Clients
+ */
 export interface HttpClientOptions extends DialOptions {
   /** Sizes and timeouts; those not given are {@linkcode DEFAULT_HTTP_CLIENT_LIMITS}. */
   limits?: Partial<HttpClientLimits>;
@@ -39,7 +43,11 @@ export interface HttpClientOptions extends DialOptions {
   lenientHeaders?: boolean;
 }
 
-/** Options of {@linkcode HttpClient.request}. */
+/**
+ * Options of {@linkcode HttpClient.request}.
+ *
+ * @category Clients
+ */
 export interface HttpClientRequestInit {
   /** The method. @default {"GET"} */
   method?: string;
@@ -93,6 +101,8 @@ const REQUEST_RULES: OptionRules<HttpClientRequestInit> = {
  * const response = await client.request(`http://shop.test:${server.port}/`);
  * assertEquals(await response.text(), "shop.test");
  * ```
+ *
+ * @category Clients
  */
 export class HttpClient implements AsyncDisposable {
   readonly #options: HttpClientOptions;

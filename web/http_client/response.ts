@@ -8,6 +8,8 @@ import { type Field, type IncomingResponse, NO_BYTES } from "./message.ts";
  * A response whose head has arrived. Its body is as the server sent it, compressed or not, and holds a
  * connection until it has been read or cancelled; `using` cancels it. Reading throws an
  * {@linkcode HttpClientError} if the body is cut off, malformed or stalls.
+ *
+ * @category Clients
  */
 export interface HttpClientResponse extends Disposable {
   /** The status. */

@@ -4,7 +4,11 @@
  */
 import type { SessionStore } from "./session.ts";
 
-/** The part of a `Database` or a `Namespace` of `kv` that sessions use. It needs `ttl: true`. */
+/**
+ * The part of a `Database` or a `Namespace` of `kv` that sessions use. It needs `ttl: true`.
+ *
+ * @category Cookies and logins
+ */
 export interface SessionDatabase {
   /** Makes the namespace that holds the sessions. */
   namespace(name: string, options: { keyEncoding: "utf8"; valueEncoding: "utf8" }): {
@@ -14,7 +18,11 @@ export interface SessionDatabase {
   };
 }
 
-/** The part of an `LruCache` or one of its siblings that sessions use. */
+/**
+ * The part of an `LruCache` or one of its siblings that sessions use.
+ *
+ * @category Cookies and logins
+ */
 export interface SessionCache {
   /** Returns a fresh value. */
   get(id: string): unknown;
@@ -26,7 +34,11 @@ export interface SessionCache {
   delete(id: string): unknown;
 }
 
-/** The part of a `RedisClient` or a `RedisCluster` that sessions use. */
+/**
+ * The part of a `RedisClient` or a `RedisCluster` that sessions use.
+ *
+ * @category Cookies and logins
+ */
 export interface SessionRedisClient {
   /** Sends a command and resolves to its reply. */
   command(name: string, ...args: (string | number)[]): Promise<unknown>;

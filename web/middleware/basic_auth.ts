@@ -24,7 +24,11 @@ const POLICY = {
   },
 };
 
-/** Options of {@linkcode basicAuth}: one of `users` and `verify` must be there. */
+/**
+ * Options of {@linkcode basicAuth}: one of `users` and `verify` must be there.
+ *
+ * @category Cookies and logins
+ */
 export interface BasicAuthOptions {
   /** Passwords by user name. */
   users?: Readonly<Record<string, string>>;
@@ -66,6 +70,8 @@ const MAX_CREDENTIALS_LENGTH = 4096;
  * @throws {TypeError} If there is neither `users` nor `verify`, a password is empty or missing (as
  * from an environment variable that is not set), a user name has a colon in it, or the realm is not
  * ASCII.
+ *
+ * @category Cookies and logins
  */
 export function basicAuth(options: BasicAuthOptions): MiddlewareWith<{ username: string }> {
   options = checkOptions("basicAuth()", options, RULES, POLICY);

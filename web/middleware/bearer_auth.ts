@@ -28,7 +28,11 @@ const POLICY = {
   },
 };
 
-/** Options of {@linkcode bearerAuth}: one of `token` and `verify` must be there. */
+/**
+ * Options of {@linkcode bearerAuth}: one of `token` and `verify` must be there.
+ *
+ * @category Cookies and logins
+ */
 export interface BearerAuthOptions {
   /** The token, or a list of valid ones. */
   token?: string | readonly string[];
@@ -70,6 +74,8 @@ const MAX_CREDENTIALS_LENGTH = 8192;
  *
  * @throws {TypeError} If there is neither `token` nor `verify`, a token is empty, or the realm is
  * not ASCII.
+ *
+ * @category Cookies and logins
  */
 export function bearerAuth(options: BearerAuthOptions): MiddlewareWith<{ token: string }> {
   options = checkOptions("bearerAuth()", options, RULES, POLICY);

@@ -13,7 +13,11 @@ const POLICY = {
   },
 };
 
-/** Options of {@linkcode bodyLimit}. */
+/**
+ * Options of {@linkcode bodyLimit}.
+ *
+ * @category Middleware
+ */
 export interface BodyLimitOptions {
   /** The largest body, in bytes. */
   maxBytes: number;
@@ -36,6 +40,8 @@ export interface BodyLimitOptions {
  * ```
  *
  * @throws {RangeError} If the limit is not a whole number of bytes.
+ *
+ * @category Middleware
  */
 export function bodyLimit(options: BodyLimitOptions): Middleware {
   options = checkOptions("bodyLimit()", options, RULES, POLICY);

@@ -5,10 +5,20 @@ import type { ProvidedBy } from "../route_types.ts";
 import { Router } from "../router.ts";
 import { withEffects } from "./effects.ts";
 
-/** A test of a request. In the place of a middleware, `true` admits the request and `false` refuses it. */
+/**
+ * A test of a request. In the place of a middleware, `true` admits the request and `false` refuses
+ * it.
+ *
+ * @category Middleware
+ */
 export type RequestCondition = (context: Context) => boolean | Promise<boolean>;
 
-/** A middleware or a {@linkcode RequestCondition}. Unlike their union, it gives a function's parameters their types. */
+/**
+ * A middleware or a {@linkcode RequestCondition}. Unlike their union, it gives a function's
+ * parameters their types.
+ *
+ * @category Middleware
+ */
 export type MiddlewareOrCondition = (
   ...args: Parameters<Middleware>
 ) => ReturnType<Middleware> | ReturnType<RequestCondition>;
@@ -54,6 +64,8 @@ function checkAll(owner: string, middleware: readonly unknown[]): void {
  * ```
  *
  * @throws {TypeError} If there is no middleware.
+ *
+ * @category Middleware
  */
 export function some(...middleware: MiddlewareOrCondition[]): Middleware {
   checkAll("some()", middleware);
@@ -97,6 +109,8 @@ export function some(...middleware: MiddlewareOrCondition[]): Middleware {
  * app.get("/users", (c) => c.json([]));
  * assertEquals((await app.request("/users")).status, 401);
  * ```
+ *
+ * @category Middleware
  */
 export function every<List extends MiddlewareOrCondition[]>(
   ...middleware: List
@@ -130,6 +144,8 @@ export function every<List extends MiddlewareOrCondition[]>(
  *
  * @throws {TypeError} If there is no middleware.
  * @throws {RoutePatternError} If a pattern is malformed.
+ *
+ * @category Middleware
  */
 export function except(
   condition: string | RequestCondition | readonly (string | RequestCondition)[],

@@ -26,10 +26,18 @@ const POLICY = {
   },
 };
 
-/** A content coding that {@linkcode compress} makes. */
+/**
+ * A content coding that {@linkcode compress} makes.
+ *
+ * @category Middleware
+ */
 export type CompressEncoding = "br" | "gzip" | "deflate";
 
-/** Options of {@linkcode compress}. */
+/**
+ * Options of {@linkcode compress}.
+ *
+ * @category Middleware
+ */
 export interface CompressOptions {
   /**
    * The codings, the preferred one first where the client prefers none.
@@ -79,6 +87,8 @@ const COMPRESSIBLE =
  * const body = response.body!.pipeThrough(new DecompressionStream("gzip"));
  * assertEquals((await new Response(body).text()).length, 6000);
  * ```
+ *
+ * @category Middleware
  */
 export function compress(options: CompressOptions = {}): Middleware {
   options = checkOptions("compress()", options, RULES, POLICY);

@@ -22,7 +22,11 @@ const POLICY = {
   aliases: { maxAge: "maxAgeSeconds", allowMethods: "methods" },
 };
 
-/** Options of {@linkcode cors}. */
+/**
+ * Options of {@linkcode cors}.
+ *
+ * @category Middleware
+ */
 export interface CorsOptions {
   /**
    * The origins that may read the responses: `"*"`, one, several, or a function that returns `true`,
@@ -81,6 +85,8 @@ const DEFAULT_METHODS = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH"];
  *
  * @throws {TypeError} If credentials are allowed for the origin `"*"`, or the origin is given as
  * `undefined` or empty.
+ *
+ * @category Middleware
  */
 export function cors(options: CorsOptions = {}): Middleware {
   options = checkOptions("cors()", options, RULES, POLICY);

@@ -14,7 +14,11 @@ const POLICY = {
   },
 };
 
-/** Options of {@linkcode csrf}. */
+/**
+ * Options of {@linkcode csrf}.
+ *
+ * @category Middleware
+ */
 export interface CsrfOptions {
   /** Other origins whose pages may send requests that change something, scheme and port included. */
   trustedOrigins?: readonly string[];
@@ -43,6 +47,8 @@ const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
  * ```
  *
  * @throws {TypeError} If an origin is not one, such as `https://example.com`.
+ *
+ * @category Middleware
  */
 export function csrf(options: CsrfOptions = {}): Middleware {
   options = checkOptions("csrf()", options, RULES, POLICY);

@@ -18,7 +18,11 @@ const POLICY = {
   },
 };
 
-/** Options of {@linkcode etag}. */
+/**
+ * Options of {@linkcode etag}.
+ *
+ * @category Middleware
+ */
 export interface EtagOptions {
   /**
    * Whether tags are weak: two answers with one tag are equivalent, not the same byte for byte.
@@ -53,6 +57,8 @@ export interface EtagOptions {
  * assertEquals(response.status, 304);
  * assertEquals(response.headers.get("etag"), tag);
  * ```
+ *
+ * @category Middleware
  */
 export function etag(options: EtagOptions = {}): Middleware {
   options = checkOptions("etag()", options, RULES, POLICY);

@@ -9,7 +9,12 @@ import { withEffects } from "./effects.ts";
 const RULES: OptionRules<IpRulesOptions> = { allow: LIST, deny: LIST };
 const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyList: "deny" } };
 
-/** Options of {@linkcode ipRules}: addresses, ranges in CIDR form, `loopback`, `linklocal`, `private`. */
+/**
+ * Options of {@linkcode ipRules}: addresses, ranges in CIDR form, `loopback`, `linklocal`,
+ * `private`.
+ *
+ * @category Middleware
+ */
 export interface IpRulesOptions {
   /** The addresses that are admitted; all by default. */
   allow?: readonly string[];
@@ -32,6 +37,8 @@ export interface IpRulesOptions {
  * ```
  *
  * @throws {TypeError} If there is no rule, or an entry is not an address.
+ *
+ * @category Middleware
  */
 export function ipRules(options: IpRulesOptions): Middleware {
   if (typeof options === "function") {

@@ -9,7 +9,11 @@ import { HttpError } from "../http_error.ts";
 import { checkVerifyingKey, importKey, isSignatureKey, schemeOf } from "./_jwt_key.ts";
 import { withEffects } from "./effects.ts";
 
-/** The algorithms of signatures: RFC 7518, section 3.1, and RFC 8037. */
+/**
+ * The algorithms of signatures: RFC 7518, section 3.1, and RFC 8037.
+ *
+ * @category Cookies and logins
+ */
 export type JwtAlgorithm =
   | "HS256"
   | "HS384"
@@ -28,10 +32,16 @@ export type JwtAlgorithm =
 /**
  * A secret for HMAC, PEM text (PKCS #8, PKCS #1, SEC 1, SPKI or a certificate) for the other
  * algorithms, a JWK, or a `CryptoKey`. An RSA key needs at least 2,048 bits.
+ *
+ * @category Cookies and logins
  */
 export type JwtKey = string | Uint8Array | JsonWebKey | CryptoKey;
 
-/** The contents of a token: RFC 7519, section 4.1, and whatever else was put in. */
+/**
+ * The contents of a token: RFC 7519, section 4.1, and whatever else was put in.
+ *
+ * @category Cookies and logins
+ */
 export interface JwtClaims {
   /** The issuer. */
   iss?: string;
@@ -58,7 +68,11 @@ export interface JwtClaims {
  */
 type RegisteredClaims = Pick<JwtClaims, "iss" | "sub" | "aud" | "exp" | "nbf" | "iat" | "jti">;
 
-/** Why a token was refused. */
+/**
+ * Why a token was refused.
+ *
+ * @category Cookies and logins
+ */
 export type JwtErrorCode =
   | "malformed"
   | "wrong_algorithm"
@@ -82,6 +96,8 @@ export type JwtErrorCode =
  * const token = await signJwt({ sub: "ada", exp: 1 }, options);
  * assertEquals((await assertRejects(() => verifyJwt(token, options), JwtError)).code, "expired");
  * ```
+ *
+ * @category Cookies and logins
  */
 export class JwtError extends Error {
   /** Always `JwtError`. */
@@ -96,13 +112,21 @@ export class JwtError extends Error {
   }
 }
 
-/** Keys by their id, as identity providers publish them; see {@linkcode remoteKeySet}. */
+/**
+ * Keys by their id, as identity providers publish them; see {@linkcode remoteKeySet}.
+ *
+ * @category Cookies and logins
+ */
 export interface JwtKeySet {
   /** The key of an id and an algorithm. */
   find(keyId: string | undefined, algorithm: JwtAlgorithm): Promise<JwtKey | undefined>;
 }
 
-/** Options of {@linkcode verifyJwt}: the requirements for a token. */
+/**
+ * Options of {@linkcode verifyJwt}: the requirements for a token.
+ *
+ * @category Cookies and logins
+ */
 export interface VerifyJwtOptions {
   /** The accepted algorithm, or several. The token's header never decides. */
   algorithm: JwtAlgorithm | readonly JwtAlgorithm[];
@@ -179,6 +203,8 @@ function encodeJson(value: unknown): string {
  * ```
  *
  * @throws {TypeError} If the key does not fit the algorithm, or is a secret of less than 16 bytes.
+ *
+ * @category Cookies and logins
  */
 export async function signJwt(
   claims: JwtClaims,
@@ -221,6 +247,8 @@ function decodeJson(part: string): Record<string, unknown> {
  * @throws {TypeError} If the key does not fit the algorithm, or is missing.
  *
  * @see {@linkcode signJwt} for an example.
+ *
+ * @category Cookies and logins
  */
 export async function verifyJwt(token: string, options: VerifyJwtOptions): Promise<JwtClaims> {
   refuseBareSecret("verifyJwt", "token", options);
@@ -276,7 +304,11 @@ function checkClaims(claims: JwtClaims, options: VerifyJwtOptions): void {
   }
 }
 
-/** Options of {@linkcode remoteKeySet}. */
+/**
+ * Options of {@linkcode remoteKeySet}.
+ *
+ * @category Cookies and logins
+ */
 export interface RemoteKeySetOptions {
   /**
    * How long keys are kept, in milliseconds.
@@ -314,6 +346,8 @@ const KEY_TYPES: Readonly<Record<string, string>> = { RS: "RSA", PS: "RSA", ES: 
  * app.get("/", (c) => c.text("private"));
  * assertEquals((await app.request("/")).status, 401);
  * ```
+ *
+ * @category Cookies and logins
  */
 export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {}): JwtKeySet {
   options = checkOptions("remoteKeySet()", options, KEY_SET_RULES);
@@ -383,7 +417,11 @@ function checkKey({ algorithm, key }: VerifyJwtOptions): void {
   }
 }
 
-/** Options of {@linkcode jwtAuth}. */
+/**
+ * Options of {@linkcode jwtAuth}.
+ *
+ * @category Cookies and logins
+ */
 export interface JwtAuthOptions extends VerifyJwtOptions {
   /** Takes the token from elsewhere than `Authorization: Bearer`. */
   token?: (context: Context) => string | undefined;
@@ -410,6 +448,8 @@ export interface JwtAuthOptions extends VerifyJwtOptions {
  *
  * @typeParam Claims The further claims that your tokens carry. They are not checked.
  * @throws {TypeError} If the algorithm or the key is missing, or the key is unusable.
+ *
+ * @category Cookies and logins
  */
 export function jwtAuth<Claims extends object = object>(
   options: JwtAuthOptions,

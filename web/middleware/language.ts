@@ -13,7 +13,11 @@ const POLICY = {
   advice: { fallbackLanguage: 'Put it first in "supported".' },
 };
 
-/** Options of {@linkcode language}. */
+/**
+ * Options of {@linkcode language}.
+ *
+ * @category Middleware
+ */
 export interface LanguageOptions {
   /** The languages that there are, such as `en` or `de-CH`, the default first. */
   supported: readonly string[];
@@ -44,6 +48,8 @@ const MAX_ENTRIES = 32;
  * ```
  *
  * @throws {TypeError} If no language is supported.
+ *
+ * @category Middleware
  */
 export function language(options: LanguageOptions): MiddlewareWith<{ language: string }> {
   options = checkOptions("language()", options, RULES, POLICY);

@@ -11,7 +11,11 @@ import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 
 const RULES: OptionRules<LoggerOptions> = { write: "function", log: "log" };
 
-/** Options of {@linkcode logger}. */
+/**
+ * Options of {@linkcode logger}.
+ *
+ * @category Middleware
+ */
 export interface LoggerOptions {
   /**
    * Takes a line, without its line break.
@@ -23,7 +27,11 @@ export interface LoggerOptions {
   log?: Log;
 }
 
-/** One request in the access log. */
+/**
+ * One request in the access log.
+ *
+ * @category Middleware
+ */
 export interface AccessLogEntry {
   /** When the request came. */
   time: Date;
@@ -61,6 +69,8 @@ export interface AccessLogEntry {
  * });
  * assertEquals(line, "[2025-01-10 14:32:01] 127.0.0.1:52341 - GET /index.html - 200 - 2ms");
  * ```
+ *
+ * @category Middleware
  */
 export function formatAccessLog(entry: AccessLogEntry): string {
   const request = escapeControls(`${entry.method} ${entry.path}`);
@@ -103,6 +113,8 @@ function formatAddress(address: Deno.Addr): string {
  * await app.request("/missing");
  * assertMatch(lines[0]!, /^\[[\d :-]{19}\] 127\.0\.0\.1:0 - GET \/missing - 404 - \d+ms$/);
  * ```
+ *
+ * @category Middleware
  */
 export function logger(options: LoggerOptions | ((line: string) => void) = {}): Middleware {
   if (typeof options === "function") options = { write: options };

@@ -12,7 +12,11 @@ const RULES: OptionRules<MethodOverrideOptions> = {
   header: "string",
 };
 
-/** Options of {@linkcode methodOverride}. */
+/**
+ * Options of {@linkcode methodOverride}.
+ *
+ * @category Middleware
+ */
 export interface MethodOverrideOptions {
   /**
    * The field of a form that names the method; `false` for none.
@@ -52,6 +56,8 @@ const SHORT_FIELD =
  * const info = { remoteAddr: { transport: "tcp", hostname: "127.0.0.1", port: 0 } } as const;
  * assertEquals(await (await handler(request, info)).text(), "Deleted 7");
  * ```
+ *
+ * @category Middleware
  */
 export function methodOverride(handler: Handler, options: MethodOverrideOptions = {}): Handler {
   if (typeof handler !== "function") {

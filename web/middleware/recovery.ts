@@ -25,6 +25,8 @@ import type { Middleware } from "../context.ts";
  * assertEquals(await response.text(), "Internal Server Error");
  * assertEquals(statuses, [500]);
  * ```
+ *
+ * @category Middleware
  */
 export function recovery(): Middleware {
   return async (c, next) => {

@@ -4,7 +4,11 @@ import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 
 const RULES: OptionRules<RedirectToHttpsOptions> = { port: numeric("port") };
 
-/** Options of {@linkcode redirectToHttps}. */
+/**
+ * Options of {@linkcode redirectToHttps}.
+ *
+ * @category Middleware
+ */
 export interface RedirectToHttpsOptions {
   /**
    * The port of the HTTPS server.
@@ -37,6 +41,8 @@ export interface RedirectToHttpsOptions {
  * await response.body?.cancel();
  * assertEquals(response.headers.get("location"), "https://127.0.0.1:8443/cart");
  * ```
+ *
+ * @category Middleware
  */
 export function redirectToHttps(options: RedirectToHttpsOptions = {}): Handler {
   options = checkOptions("redirectToHttps()", options, RULES);

@@ -12,7 +12,11 @@ const POLICY = {
   advice: { limitLength: "The limit is 128; acceptIncoming: false takes no client's id." },
 };
 
-/** Options of {@linkcode requestId}. */
+/**
+ * Options of {@linkcode requestId}.
+ *
+ * @category Middleware
+ */
 export interface RequestIdOptions {
   /**
    * The header that carries the id, both ways; empty for none.
@@ -53,6 +57,8 @@ const ID = /^[A-Za-z0-9._-]{1,128}$/;
  * assertEquals(response.headers.get("x-request-id"), "abc-1");
  * assertEquals(await response.text(), "abc-1");
  * ```
+ *
+ * @category Middleware
  */
 export function requestId(options: RequestIdOptions = {}): MiddlewareWith<{ requestId: string }> {
   options = checkOptions("requestId()", options, RULES, POLICY);

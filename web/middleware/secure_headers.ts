@@ -6,6 +6,8 @@ const VALUE = either("string", "number", oneOf(false));
 /**
  * The headers that {@linkcode secureHeaders} sets if nothing is said, by their names in lower case.
  * There is no Content-Security-Policy among them: no one fits every application.
+ *
+ * @category Middleware
  */
 export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.freeze({
   "cross-origin-opener-policy": "same-origin",
@@ -44,6 +46,8 @@ export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.f
  * ```
  *
  * @throws {TypeError} If a name or a value is not allowed in a header, or a name is in camel case.
+ *
+ * @category Middleware
  */
 export function secureHeaders(headers: Readonly<Record<string, string | false>> = {}): Middleware {
   checkValue("secureHeaders()", "headers", headers, "object");

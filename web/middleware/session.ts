@@ -26,7 +26,11 @@ const RULES: OptionRules<SessionOptions> = {
 };
 const POLICY = { guards: ["keys", "store"] };
 
-/** A place of your own for sessions: anything that keeps text by id, with a TTL. */
+/**
+ * A place of your own for sessions: anything that keeps text by id, with a TTL.
+ *
+ * @category Cookies and logins
+ */
 export interface SessionStore {
   /** The data of a session; `undefined` or `null` if it is missing or has expired. */
   get(id: string): Promise<string | null | undefined> | string | null | undefined;
@@ -36,7 +40,11 @@ export interface SessionStore {
   delete(id: string): Promise<unknown> | unknown;
 }
 
-/** Options of {@linkcode session}. */
+/**
+ * Options of {@linkcode session}.
+ *
+ * @category Cookies and logins
+ */
 export interface SessionOptions {
   /**
    * Keeps sessions in a cookie that is signed with the first of these keys, and read with all: nothing
@@ -89,6 +97,8 @@ function checkStorable(name: string, value: unknown): void {
  * The values that a visitor's requests have in common, kept as JSON.
  *
  * @see {@linkcode session} for an example.
+ *
+ * @category Cookies and logins
  */
 export class Session<Values extends object = Record<string, unknown>> {
   #content: Content;
@@ -286,6 +296,8 @@ export class Session<Values extends object = Record<string, unknown>> {
  * store.set("id", '{"user":"ada"}', 60_000);
  * assertEquals(store.get("id"), '{"user":"ada"}');
  * ```
+ *
+ * @category Cookies and logins
  */
 export class MemorySessionStore implements SessionStore {
   readonly #entries = new Map<string, { data: string; expiresAtMs: number }>();
@@ -378,6 +390,8 @@ export class MemorySessionStore implements SessionStore {
  * @typeParam Values The values that a session holds.
  * @throws {TypeError} If `keys` or `store` is given as `undefined`, a key is too short, or the store
  * is of no known kind.
+ *
+ * @category Cookies and logins
  */
 export function session<Values extends object = Record<string, unknown>>(
   options: SessionOptions = {},

@@ -9,7 +9,11 @@ const RULES: OptionRules<TimeoutOptions> = {
   status: integer(400, 599),
 };
 
-/** Options of {@linkcode timeout}. */
+/**
+ * Options of {@linkcode timeout}.
+ *
+ * @category Middleware
+ */
 export interface TimeoutOptions {
   /** How long the handlers below may take until there is a response, in milliseconds. */
   timeoutMs: number;
@@ -42,6 +46,8 @@ export interface TimeoutOptions {
  *
  * @param options The options, or the time alone as in Hono, which then answers with 504.
  * @throws {RangeError} If the time is not positive, or too long for a timer (about 24 days).
+ *
+ * @category Middleware
  */
 export function timeout(options: TimeoutOptions | number): Middleware {
   if (typeof options === "number") {

@@ -6,6 +6,8 @@ import type { MiddlewareWith } from "../context.ts";
  * Measures what a response takes, for the browser's developer tools; see {@linkcode timing}.
  *
  * @see {@linkcode timing} for an example.
+ *
+ * @category Middleware
  */
 export class Timing {
   readonly #entries: string[] = [];
@@ -48,6 +50,8 @@ export class Timing {
  * const { headers } = await app.request("/");
  * assertMatch(headers.get("server-timing")!, /^db;dur=[\d.]+, total;dur=[\d.]+$/);
  * ```
+ *
+ * @category Middleware
  */
 export function timing(): MiddlewareWith<{ timing: Timing }> {
   if (Object.keys(arguments[0] ?? {}).length > 0) {

@@ -37,22 +37,36 @@ const RULES: OptionRules<RouteDescription> = {
 /**
  * A schema, or a function that returns the value in its right form and throws an error whose message
  * tells the client what is wrong. A failure of the network, a file or a database is a 500 instead.
+ *
+ * @category Validation
  */
 // deno-lint-ignore no-explicit-any
 export type Validator = StandardSchema<any, any> | ((value: any) => any);
 
-/** The output of a validator. */
+/**
+ * The output of a validator.
+ *
+ * @category Validation
+ */
 export type ValidatorOutput<Given> = Given extends StandardSchema<infer _Input, infer Output>
   ? Output
   : Given extends (...args: never[]) => infer Result ? Awaited<Result>
   : never;
 
-/** The input of a validator. */
+/**
+ * The input of a validator.
+ *
+ * @category Validation
+ */
 export type ValidatorInput<Given> = Given extends StandardSchema<infer Input, infer _Output> ? Input
   : Given extends (value: infer Input) => unknown ? Input
   : never;
 
-/** Validators for the parts of a request. */
+/**
+ * Validators for the parts of a request.
+ *
+ * @category Validation
+ */
 export interface RequestValidators {
   /** The body as JSON. */
   readonly json?: Validator;
@@ -73,7 +87,11 @@ export interface RequestValidators {
  */
 export type ResponseSchemas = { readonly [Status in number | "default"]?: StandardSchema | null };
 
-/** The validators of a route, and what else its OpenAPI operation says. */
+/**
+ * The validators of a route, and what else its OpenAPI operation says.
+ *
+ * @category Validation
+ */
 export interface RouteDescription extends RequestValidators {
   /** The responses. The type checker holds the handler to them; see `strict` for what is sent. */
   readonly responses?: ResponseSchemas;
@@ -143,17 +161,29 @@ type Allowed<Schemas> =
       & { readonly [Other in `~${OtherStatus<Status, keyof Schemas & number>}`]?: never };
   }[keyof Schemas];
 
-/** The parts of a request that were checked, with their types. */
+/**
+ * The parts of a request that were checked, with their types.
+ *
+ * @category Validation
+ */
 export type ValidInput<Validators> = {
   readonly [Part in keyof Validators]: ValidatorOutput<Validators[Part]>;
 };
 
-/** The input that a client has to send. */
+/**
+ * The input that a client has to send.
+ *
+ * @category Validation
+ */
 export type ClientInput<Validators> = {
   readonly [Part in keyof Validators]: ValidatorInput<Validators[Part]>;
 };
 
-/** One thing that is wrong with a request. */
+/**
+ * One thing that is wrong with a request.
+ *
+ * @category Validation
+ */
 export interface ValidationIssue {
   /** The part of the request. */
   readonly in: keyof RequestValidators;
@@ -163,7 +193,11 @@ export interface ValidationIssue {
   readonly message: string;
 }
 
-/** The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457). */
+/**
+ * The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457).
+ *
+ * @category Validation
+ */
 export interface ValidationProblem {
   /** Always `Invalid request`. */
   readonly title: string;
@@ -178,6 +212,8 @@ export interface ValidationProblem {
  * {@linkcode ValidationIssue}s under `errors`.
  *
  * @see {@linkcode validate} for an example.
+ *
+ * @category Validation
  */
 export class ValidationError extends HttpError {
   /** Always `ValidationError`. */
@@ -372,6 +408,8 @@ function filterOf(
  * ```
  *
  * @throws {TypeError} If a part is not one, or has no validator, or if `strict` has no `responses`.
+ *
+ * @category Start here
  */
 export function validate<
   const Validators extends RouteDescription & { readonly responses?: undefined },
@@ -450,7 +488,11 @@ export function validate(
   return Object.assign(validated, { "~description": description });
 }
 
-/** A handler that tells the type checker what a client has to send; see {@linkcode client}. */
+/**
+ * A handler that tells the type checker what a client has to send; see {@linkcode client}.
+ *
+ * @category Validation
+ */
 export type ValidatedHandler<PathParameters, Variables extends object, Input, Result> =
   & RouteHandler<PathParameters, Variables>
   & ((context: Context<PathParameters, Variables>) => Promise<Result>)

@@ -10,7 +10,11 @@ import type { CompressOptions } from "../middleware/internal.ts";
 import type { StaticFilesOptions } from "../static/internal.ts";
 import type { Metrics } from "../telemetry/internal.ts";
 
-/** A way to choose an upstream. All of them respect weights, so `weighted` is `round-robin`. */
+/**
+ * A way to choose an upstream. All of them respect weights, so `weighted` is `round-robin`.
+ *
+ * @category Reverse proxy
+ */
 export type BalanceStrategy =
   | "round-robin"
   | "weighted"
@@ -19,7 +23,11 @@ export type BalanceStrategy =
   | "consistent-hash"
   | "sticky";
 
-/** A server behind the proxy. */
+/**
+ * A server behind the proxy.
+ *
+ * @category Reverse proxy
+ */
 export interface UpstreamOptions {
   /**
    * `host:port`, `http://…` or `https://…` for HTTP/1.1; `h2c://…` or `h2://…` for HTTP/2 without and with
@@ -32,7 +40,11 @@ export interface UpstreamOptions {
   backup?: boolean;
 }
 
-/** Active health checks: a `GET` at intervals, which passes with a status below 400. */
+/**
+ * Active health checks: a `GET` at intervals, which passes with a status below 400.
+ *
+ * @category Reverse proxy
+ */
 export interface HealthCheckOptions {
   /** The path to ask for. */
   path: string;
@@ -48,7 +60,12 @@ export interface HealthCheckOptions {
   fall?: number;
 }
 
-/** Passive health checks: an upstream whose requests fail is ejected, then tried one request at a time. */
+/**
+ * Passive health checks: an upstream whose requests fail is ejected, then tried one request at a
+ * time.
+ *
+ * @category Reverse proxy
+ */
 export interface CircuitBreakerOptions {
   /** Failures in a row that eject an upstream. @default {5} */
   failures?: number;
@@ -62,7 +79,11 @@ export interface CircuitBreakerOptions {
   failFast?: boolean;
 }
 
-/** A limit on requests, beyond which the response is 429. Routes that inherit it share its quota. */
+/**
+ * A limit on requests, beyond which the response is 429. Routes that inherit it share its quota.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyRateLimit {
   /** Requests in each window. */
   rate: number;
@@ -76,7 +97,11 @@ export interface ProxyRateLimit {
   key?: ForwardOptions["hashKey"];
 }
 
-/** A login by basic authentication (RFC 7617). */
+/**
+ * A login by basic authentication (RFC 7617).
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyBasicAuth {
   /** By user name, the password or its bcrypt hash, as `htpasswd -nB` prints it. */
   users: Readonly<Record<string, string>>;
@@ -84,7 +109,11 @@ export interface ProxyBasicAuth {
   realm?: string;
 }
 
-/** A route's own rules for the cache. */
+/**
+ * A route's own rules for the cache.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyCacheRules {
   /**
    * The lifetime of responses that state none. They are stored only for requests without `Cookie` and
@@ -95,7 +124,11 @@ export interface ProxyCacheRules {
   bypassCookies?: readonly string[];
 }
 
-/** Where and how requests are forwarded. */
+/**
+ * Where and how requests are forwarded.
+ *
+ * @category Reverse proxy
+ */
 export interface ForwardOptions {
   /** The servers. */
   upstreams?: readonly (string | UpstreamOptions)[];
@@ -145,7 +178,11 @@ export interface ForwardOptions {
   basicAuth?: ProxyBasicAuth | false;
 }
 
-/** The requests of a host and a path. The most specific host wins, then the longest path. */
+/**
+ * The requests of a host and a path. The most specific host wins, then the longest path.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyRoute extends ForwardOptions {
   /** A name without a port, or `*.example.com` for all below one, or a list of them. @default {any} */
   host?: string | readonly string[];
@@ -163,7 +200,11 @@ export interface ProxyRoute extends ForwardOptions {
   respond?: { status: number; text?: string };
 }
 
-/** Options of the shared cache (RFC 9111), which is kept in memory. */
+/**
+ * Options of the shared cache (RFC 9111), which is kept in memory.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyCacheOptions {
   /** All stored responses; the least recently used go first. @default {67108864} */
   maxBytes?: number;
@@ -183,7 +224,11 @@ export interface ProxyCacheOptions {
   heuristicFreshness?: boolean;
 }
 
-/** Options of a {@linkcode ReverseProxy}. Its own `upstreams` take the requests that match no route. */
+/**
+ * Options of a {@linkcode ReverseProxy}. Its own `upstreams` take the requests that match no route.
+ *
+ * @category Reverse proxy
+ */
 export interface ReverseProxyOptions extends ForwardOptions {
   /** Routes, which inherit the {@linkcode ForwardOptions} that they leave out. */
   routes?: readonly ProxyRoute[];

@@ -42,6 +42,8 @@ export * from "./stats.ts";
  * assertEquals(await (await fetch(server.url)).text(), "a");
  * assertEquals(await (await fetch(server.url)).text(), "b");
  * ```
+ *
+ * @category Reverse proxy
  */
 export class ReverseProxy implements AsyncDisposable {
   readonly #environment: Environment;

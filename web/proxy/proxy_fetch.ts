@@ -13,7 +13,11 @@ const RULES: OptionRules<ProxyOptions> = {
   fetch: "function",
 };
 
-/** Options of {@linkcode proxy}. */
+/**
+ * Options of {@linkcode proxy}.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyOptions {
   /**
    * The path and query to ask for, below the upstream's own path.
@@ -68,6 +72,8 @@ function withoutHopByHop(from: Headers): Headers {
  * @param upstream The other server; a path that it has comes before the request's.
  * @throws {HttpError} 502 or 504.
  * @throws {TypeError} If the upstream is not an HTTP URL.
+ *
+ * @category Reverse proxy
  */
 export async function proxy(
   // deno-lint-ignore no-explicit-any

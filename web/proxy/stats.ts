@@ -1,6 +1,10 @@
 import type { BalanceStrategy } from "./options.ts";
 
-/** The state and the counts of an upstream. */
+/**
+ * The state and the counts of an upstream.
+ *
+ * @category Reverse proxy
+ */
 export interface UpstreamStats {
   /** Its URL as it was given, and the address that a name led to. */
   name: string;
@@ -18,7 +22,11 @@ export interface UpstreamStats {
   ejections: number;
 }
 
-/** A route and its upstreams. */
+/**
+ * A route and its upstreams.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyRouteStats {
   /** Host and path. */
   name: string;
@@ -28,7 +36,11 @@ export interface ProxyRouteStats {
   upstreams: UpstreamStats[];
 }
 
-/** Counts of a proxy's cache. */
+/**
+ * Counts of a proxy's cache.
+ *
+ * @category Reverse proxy
+ */
 export interface ProxyCacheStats {
   /** Requests that waited for no upstream. */
   hits: number;
@@ -38,7 +50,11 @@ export interface ProxyCacheStats {
   sizeBytes: number;
 }
 
-/** Counts of a {@linkcode ReverseProxy}. */
+/**
+ * Counts of a {@linkcode ReverseProxy}.
+ *
+ * @category Reverse proxy
+ */
 export interface ReverseProxyStats {
   /** Requests so far. */
   requests: number;

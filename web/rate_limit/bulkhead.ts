@@ -14,7 +14,11 @@ const RULES: OptionRules<BulkheadOptions> = {
   queueTimeoutMs: whole(1),
 };
 
-/** Options of a {@linkcode Bulkhead}. */
+/**
+ * Options of a {@linkcode Bulkhead}.
+ *
+ * @category Rate limits
+ */
 export interface BulkheadOptions {
   /** The most tasks that run at once. */
   maxConcurrent: number;
@@ -37,6 +41,8 @@ export interface BulkheadOptions {
  * assertEquals(await reports.run(() => "done"), "done");
  * new App().get("/report", reports.middleware(), (c) => c.text("done"));
  * ```
+ *
+ * @category Rate limits
  */
 export class Bulkhead {
   readonly #maxConcurrent: number;

@@ -14,10 +14,18 @@ const RULES: OptionRules<LoadShedderOptions> = {
   now: "function",
 };
 
-/** The importance of a task. Under load `"low"` is shed first, `"critical"` last. */
+/**
+ * The importance of a task. Under load `"low"` is shed first, `"critical"` last.
+ *
+ * @category Rate limits
+ */
 export type Priority = "critical" | "normal" | "low";
 
-/** Options of a {@linkcode LoadShedder}. */
+/**
+ * Options of a {@linkcode LoadShedder}.
+ *
+ * @category Rate limits
+ */
 export interface LoadShedderOptions {
   /** The concurrency limit at the start; by default 20, with room for a burst of about 100 more. */
   initialLimit?: number;
@@ -62,6 +70,8 @@ export function overloaded(c: Context): Response {
  * await app.request("/pay");
  * assertEquals(shedder.stats(), { limit: 20, running: 0, refused: 0 });
  * ```
+ *
+ * @category Rate limits
  */
 export class LoadShedder {
   readonly #limit: AdaptiveLimit;

@@ -18,7 +18,11 @@ const RULES: OptionRules<RateLimiterOptions> = {
   maxWaiting: whole(1),
 };
 
-/** Options of the limiters in memory. */
+/**
+ * Options of the limiters in memory.
+ *
+ * @category Rate limits
+ */
 export interface RateLimiterOptions {
   /**
    * A monotonic clock in milliseconds. By default `performance.now`, read once a millisecond unless the
@@ -81,6 +85,8 @@ function coarseNow(): number {
  *   assertEquals([1, 2, 3].map(() => limiter.allow("ada")), [true, true, false]);
  * }
  * ```
+ *
+ * @category Rate limits
  */
 export class MemoryRateLimiter implements RateLimiter {
   /** The limit's arithmetic. */

@@ -1,4 +1,8 @@
-/** The reason for an {@linkcode OverloadError}. */
+/**
+ * The reason for an {@linkcode OverloadError}.
+ *
+ * @category Rate limits
+ */
 export type OverloadErrorCode = "queue_full" | "queue_timeout";
 
 /**
@@ -17,6 +21,8 @@ export type OverloadErrorCode = "queue_full" | "queue_timeout";
  * resolve();
  * await first;
  * ```
+ *
+ * @category Rate limits
  */
 export class OverloadError extends Error {
   /** The stable name of the class. */

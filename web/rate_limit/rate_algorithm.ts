@@ -1,6 +1,8 @@
 /**
  * The arithmetic of a rate limit, without clock or storage. The state of a key is a list of numbers
  * whose first is its time in whole microseconds. All of it is integer arithmetic, so nothing drifts.
+ *
+ * @category Rate limits
  */
 export interface RateAlgorithm {
   /** The algorithm and its parameters: limiters share stored state only if this is equal. */

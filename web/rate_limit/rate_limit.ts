@@ -7,7 +7,11 @@ import {
 } from "./_rate_algorithms.ts";
 import { MemoryRateLimiter, type RateLimiterOptions } from "./memory_rate_limiter.ts";
 
-/** Options of the limiters that have a steady rate. */
+/**
+ * Options of the limiters that have a steady rate.
+ *
+ * @category Rate limits
+ */
 export interface SteadyRateOptions extends RateLimiterOptions {
   /** The period that the rate refers to; 1,000 by default. */
   periodMs?: number;
@@ -49,6 +53,8 @@ function byName<Name extends string>(
  * assertEquals([1, 2, 3].map(() => limiter.allow("ada")), [true, true, false]);
  * assertEquals(limiter.status("ada"), { limit: 2, remaining: 0, resetInMs: 200 });
  * ```
+ *
+ * @category Rate limits
  */
 export class TokenBucket extends MemoryRateLimiter {
   /** Makes buckets of `burst` tokens that gain `rate` tokens a second. */
@@ -66,6 +72,8 @@ export class TokenBucket extends MemoryRateLimiter {
  * leaky bucket as a queue, of `maxWaiting` places.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
+ *
+ * @category Rate limits
  */
 export class LeakyBucket extends MemoryRateLimiter {
   /** Makes buckets that hold `capacity` units and leak `rate` units a second. */
@@ -83,6 +91,8 @@ export class LeakyBucket extends MemoryRateLimiter {
  * time.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
+ *
+ * @category Rate limits
  */
 export class Gcra extends MemoryRateLimiter {
   /** Allows `rate` units a second, and `burst` at once. */
@@ -100,6 +110,8 @@ export class Gcra extends MemoryRateLimiter {
  * end of a window; {@linkcode SlidingWindow} prevents that.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
+ *
+ * @category Rate limits
  */
 export class FixedWindow extends MemoryRateLimiter {
   /** Allows `limit` units in each window. */
@@ -117,6 +129,8 @@ export class FixedWindow extends MemoryRateLimiter {
  * evenly.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
+ *
+ * @category Rate limits
  */
 export class SlidingWindow extends MemoryRateLimiter {
   /** Allows about `limit` units in any span of `windowMs`. */
@@ -133,6 +147,8 @@ export class SlidingWindow extends MemoryRateLimiter {
  * An exact sliding window. It keeps the time of each unit, so a key costs O(limit) memory.
  *
  * @see {@linkcode MemoryRateLimiter} for an example.
+ *
+ * @category Rate limits
  */
 export class SlidingLog extends MemoryRateLimiter {
   /** Allows at most `limit` units in any span of `windowMs`. */
@@ -145,7 +161,11 @@ export class SlidingLog extends MemoryRateLimiter {
   }
 }
 
-/** One setting from which each algorithm takes its part; see {@linkcode RATE_LIMITERS}. */
+/**
+ * One setting from which each algorithm takes its part; see {@linkcode RATE_LIMITERS}.
+ *
+ * @category Rate limits
+ */
 export interface RateSetting {
   /** Units in each window. */
   readonly rate: number;
@@ -155,13 +175,21 @@ export interface RateSetting {
   readonly windowMs: number;
 }
 
-/** Makes a limiter from a {@linkcode RateSetting}. */
+/**
+ * Makes a limiter from a {@linkcode RateSetting}.
+ *
+ * @category Rate limits
+ */
 export type RateLimiterFactory = (
   setting: RateSetting,
   options?: RateLimiterOptions,
 ) => MemoryRateLimiter;
 
-/** The algorithms by the names that a command line or a configuration file gives them. */
+/**
+ * The algorithms by the names that a command line or a configuration file gives them.
+ *
+ * @category Rate limits
+ */
 export const RATE_LIMITERS: ReadonlyMap<string, RateLimiterFactory> = new Map(
   Object.entries<RateLimiterFactory>({
     "token-bucket": ({ rate, burst, windowMs }, options) =>

@@ -18,7 +18,11 @@ const RULES: OptionRules<RateLimitOptions> = {
 };
 const POLICY = { guards: ["key"] };
 
-/** Options of {@linkcode rateLimit}. */
+/**
+ * Options of {@linkcode rateLimit}.
+ *
+ * @category Rate limits
+ */
 export interface RateLimitOptions {
   /**
    * Returns the key whose quota a request uses. Without it, or where it returns nothing, that is the client's
@@ -56,6 +60,8 @@ const MAX_KEY_LENGTH = 128;
  * ```
  *
  * @throws {TypeError} If there is no limiter, or an option is unknown.
+ *
+ * @category Rate limits
  */
 export function rateLimit(limiter: RateLimiter, options: RateLimitOptions = {}): Middleware {
   options = checkOptions("rateLimit()", options, RULES, POLICY);

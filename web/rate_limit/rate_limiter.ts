@@ -1,4 +1,8 @@
-/** The quota of one key. */
+/**
+ * The quota of one key.
+ *
+ * @category Rate limits
+ */
 export interface RateLimitStatus {
   /** The most units available at once. */
   readonly limit: number;
@@ -8,7 +12,11 @@ export interface RateLimitStatus {
   readonly resetInMs: number;
 }
 
-/** The outcome of a request, and the quota after it. */
+/**
+ * The outcome of a request, and the quota after it.
+ *
+ * @category Rate limits
+ */
 export interface RateLimitDecision extends RateLimitStatus {
   /** Whether the units were taken. A denied request takes none. */
   readonly allowed: boolean;
@@ -16,7 +24,11 @@ export interface RateLimitDecision extends RateLimitStatus {
   readonly retryAfterMs: number;
 }
 
-/** Options of {@linkcode RateLimiter.wait}. */
+/**
+ * Options of {@linkcode RateLimiter.wait}.
+ *
+ * @category Rate limits
+ */
 export interface RateLimitWaitOptions {
   /** Ends the wait with the signal's reason. */
   signal?: AbortSignal | undefined;
@@ -28,6 +40,8 @@ export interface RateLimitWaitOptions {
  * A rate limit for each key. Limiters in memory respond synchronously, a
  * {@linkcode SharedRateLimiter} with promises. A key that is not a string is a `TypeError`, a cost
  * that is not an integer from 1 to the limit a `RangeError`.
+ *
+ * @category Rate limits
  */
 export interface RateLimiter {
   /** The time in which the limit is granted once, in milliseconds. */

@@ -2,7 +2,11 @@ import { Mutex } from "../../_internal/sync/mutex.ts";
 import { sleep } from "../../_internal/time.ts";
 import type { RateLimitStore, RateStateChange } from "./shared_rate_limiter.ts";
 
-/** A Redis client by its shape: ioredis, node-redis, or this package's `RedisClient`. */
+/**
+ * A Redis client by its shape: ioredis, node-redis, or this package's `RedisClient`.
+ *
+ * @category Rate limits
+ */
 export type RedisLike =
   | { call(name: string, ...args: string[]): Promise<unknown> }
   | { sendCommand(words: string[]): Promise<unknown> }
@@ -52,6 +56,8 @@ const MAX_ATTEMPTS = 50;
  * const limiter = new SharedRateLimiter(new FixedWindow(1, 60_000), new RedisRateLimitStore(redis));
  * assertEquals([await limiter.allow("ada"), await limiter.allow("ada")], [true, false]);
  * ```
+ *
+ * @category Rate limits
  */
 export class RedisRateLimitStore implements RateLimitStore {
   readonly #client: RedisLike;

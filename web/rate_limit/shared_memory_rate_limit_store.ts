@@ -26,6 +26,8 @@ const STALE_LOCK_MS = 5_000;
  * `Date.now`, the one that threads share.
  *
  * @see {@linkcode SharedRateLimiter} for an example.
+ *
+ * @category Rate limits
  */
 export class SharedMemoryRateLimitStore implements RateLimitStore {
   readonly #cells: Float64Array;

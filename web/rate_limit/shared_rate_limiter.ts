@@ -16,19 +16,29 @@ const RULES: OptionRules<SharedRateLimiterOptions> = { prefix: "string", maxWait
 /**
  * Computes a key's next state from a copy of its stored one, at the store's time in whole
  * microseconds. Returns `undefined` if nothing has to be written.
+ *
+ * @category Rate limits
  */
 export type RateStateChange = (
   state: number[] | undefined,
   nowUs: number,
 ) => { state: readonly number[]; ttlMs: number } | undefined;
 
-/** Keeps the state of rate limits where several threads or machines reach it. */
+/**
+ * Keeps the state of rate limits where several threads or machines reach it.
+ *
+ * @category Rate limits
+ */
 export interface RateLimitStore {
   /** Applies a change atomically. It may call `change` again after a conflict; the last call counts. */
   update(key: string, change: RateStateChange): void | Promise<void>;
 }
 
-/** Options of a {@linkcode SharedRateLimiter}. */
+/**
+ * Options of a {@linkcode SharedRateLimiter}.
+ *
+ * @category Rate limits
+ */
 export interface SharedRateLimiterOptions {
   /** Starts every key in the store, and keeps equal limits apart; `"rate:"` by default. */
   prefix?: string;
@@ -54,6 +64,8 @@ const TTL_SLACK_MS = 1_000;
  * const limiter = new SharedRateLimiter(new SlidingWindow(1, 60_000), store);
  * assertEquals([await limiter.allow("ada"), await limiter.allow("ada")], [true, false]);
  * ```
+ *
+ * @category Rate limits
  */
 export class SharedRateLimiter implements RateLimiter {
   /** The time in which the limit is granted once, in milliseconds. */

@@ -17,7 +17,11 @@ import { type Listener, listenSync } from "../../_internal/net/listen.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
 import { checkServerTls, needsNodeTls, type TlsFiles } from "../../_internal/net/server_tls.ts";
 
-/** A certificate and its key, as PEM text. */
+/**
+ * A certificate and its key, as PEM text.
+ *
+ * @category Server
+ */
 export interface TlsOptions {
   /** The certificate chain, the server's own first. */
   cert: string;
@@ -25,7 +29,11 @@ export interface TlsOptions {
   key: string;
 }
 
-/** Options of {@linkcode serve}. */
+/**
+ * Options of {@linkcode serve}.
+ *
+ * @category Server
+ */
 export interface ServeOptions {
   /** Starts the shutdown when it aborts. */
   signal?: AbortSignal;
@@ -112,7 +120,11 @@ export interface ServeOptions {
   signals?: boolean;
 }
 
-/** How connections are served, wherever they come from. */
+/**
+ * How connections are served, wherever they come from.
+ *
+ * @category Server
+ */
 export type ServeConnectionOptions = Pick<
   ServeOptions,
   | "signal"
@@ -128,7 +140,11 @@ export type ServeConnectionOptions = Pick<
   | "connect"
 >;
 
-/** Options of {@linkcode serve} for a socket in the file system. */
+/**
+ * Options of {@linkcode serve} for a socket in the file system.
+ *
+ * @category Server
+ */
 export interface ServeUnixOptions extends ServeConnectionOptions, Pick<ServeOptions, "signals"> {
   /** The path of the socket. A stale socket is replaced, and it is removed at the end. */
   path: string;
@@ -136,7 +152,11 @@ export interface ServeUnixOptions extends ServeConnectionOptions, Pick<ServeOpti
   onListen?: (address: Deno.UnixAddr) => void;
 }
 
-/** Counts of a running server. */
+/**
+ * Counts of a running server.
+ *
+ * @category Server
+ */
 export interface HttpServerStats {
   /** Open connections. */
   connections: number;
@@ -201,6 +221,8 @@ const POLICY = { guards: ["path"] };
  * const url = `${server.url}/hello`;
  * assertEquals(await (await fetch(url)).text(), `You asked ${url}`);
  * ```
+ *
+ * @category Start here
  */
 export function serve(
   options: ServeUnixOptions,
@@ -279,6 +301,8 @@ function serveHere(
  * @throws {RangeError} If a limit is not a positive number.
  *
  * @see {@linkcode streamPair} for an example.
+ *
+ * @category Server
  */
 export async function serveConnection(
   stream: ByteStream,
@@ -313,6 +337,8 @@ export async function serveConnection(
  * assertEquals(await (await fetch(server.url)).text(), "hello");
  * await server.close();
  * ```
+ *
+ * @category Server
  */
 export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncDisposable {
   /** The address that it listens on. */

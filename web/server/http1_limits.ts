@@ -1,4 +1,8 @@
-/** Bounds on what clients may make a server hold or wait for. */
+/**
+ * Bounds on what clients may make a server hold or wait for.
+ *
+ * @category Server
+ */
 export interface Http1Limits {
   /** The request line in bytes; 414 beyond. @default {8192} */
   requestLineBytes: number;
@@ -42,7 +46,11 @@ export interface Http1Limits {
   writeTimeoutMs: number;
 }
 
-/** The default {@linkcode Http1Limits}. */
+/**
+ * The default {@linkcode Http1Limits}.
+ *
+ * @category Server
+ */
 export const DEFAULT_HTTP1_LIMITS: Readonly<Http1Limits> = {
   requestLineBytes: 8_192,
   headerBytes: 32_768,

@@ -27,7 +27,11 @@ const RULES: OptionRules<ServeWorkersOptions> = {
   workerData: "any",
 };
 
-/** Options of `serve({ workers })`. */
+/**
+ * Options of `serve({ workers })`.
+ *
+ * @category Server
+ */
 export interface ServeWorkersOptions extends
   Pick<
     ServeOptions,
@@ -142,6 +146,8 @@ class Thread {
  * );
  * assertEquals(await (await fetch(server.url)).text(), "hello");
  * ```
+ *
+ * @category Server
  */
 export class HttpWorkers implements AsyncDisposable {
   /** The address that all threads listen on. */

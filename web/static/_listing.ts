@@ -4,7 +4,11 @@ import { join } from "@std/path";
 import { escape } from "@std/html";
 import { type DotfileRule, isVisible } from "./_lookup.ts";
 
-/** One row of a listing. */
+/**
+ * One row of a listing.
+ *
+ * @category Files and uploads
+ */
 export interface ListingEntry {
   /** The name, as it is on disk. */
   name: string;
@@ -16,7 +20,11 @@ export interface ListingEntry {
   mtimeMs: number | undefined;
 }
 
-/** The contents of a directory, for a page that shows it. */
+/**
+ * The contents of a directory, for a page that shows it.
+ *
+ * @category Files and uploads
+ */
 export interface Listing {
   /** The decoded names from the root to the directory; empty for the root. */
   segments: readonly string[];

@@ -102,6 +102,8 @@ function openSame(identity: FileIdentity): Deno.FsFile {
  * await assertRejects(() => response.bytes(), FileChangedError);
  * await Deno.remove(path);
  * ```
+ *
+ * @category Files and uploads
  */
 export class FileChangedError extends Error {
   /** Always `"FileChangedError"`. */

@@ -1,4 +1,8 @@
-/** The file that a Cache-Control rule decides about. */
+/**
+ * The file that a Cache-Control rule decides about.
+ *
+ * @category Files and uploads
+ */
 export interface CacheRuleFile {
   /** Path on disk, as it was asked for: of a symbolic link, not of its target. */
   path: string;
@@ -8,7 +12,11 @@ export interface CacheRuleFile {
   sizeBytes: number;
 }
 
-/** Picks the Cache-Control value of a file; undefined sends no such header. */
+/**
+ * Picks the Cache-Control value of a file; undefined sends no such header.
+ *
+ * @category Files and uploads
+ */
 export type CacheRule = (file: CacheRuleFile) => string | undefined;
 
 const YEAR_SECONDS = 31_536_000;
@@ -32,6 +40,8 @@ const DATE = /^\d{0,4}(?:dec|feb)\d{0,6}$/;
  * assert(isHashedName("index-BxK2a9Qd.css"));
  * assertFalse(isHashedName("minutes-March2024.pdf"));
  * ```
+ *
+ * @category Files and uploads
  */
 export function isHashedName(name: string): boolean {
   const part = /[.-]([A-Za-z0-9_]{8,64})(?:\.[A-Za-z0-9]{1,8}){1,2}$/.exec(name)?.[1];
@@ -55,6 +65,8 @@ export function isHashedName(name: string): boolean {
  * assertStringIncludes(rule("app.3f2a9c1b.js"), "immutable");
  * assertEquals(rule("index.html"), "no-cache");
  * ```
+ *
+ * @category Files and uploads
  */
 export function defaultCacheRule(file: CacheRuleFile): string {
   return isHashedName(file.name) ? `max-age=${YEAR_SECONDS}, immutable` : "no-cache";

@@ -6,7 +6,11 @@ import type { CacheRule } from "./cache_rule.ts";
 
 export { FileChangedError } from "./_stream.ts";
 
-/** Options of {@linkcode serveFile}. */
+/**
+ * Options of {@linkcode serveFile}.
+ *
+ * @category Files and uploads
+ */
 export interface ServeFileOptions {
   /**
    * How entity tags are made. `"auto"` takes size and modification time, weak while the file is
@@ -74,6 +78,8 @@ export interface ServeFileOptions {
  * assertEquals(await response.text(), "hello");
  * await Deno.remove(path);
  * ```
+ *
+ * @category Files and uploads
  */
 export async function serveFile(
   request: Request,

@@ -50,7 +50,11 @@ const POLICY = { guards: ["root"] };
 
 export type { Listing, ListingEntry };
 
-/** Options of {@linkcode staticFiles}. */
+/**
+ * Options of {@linkcode staticFiles}.
+ *
+ * @category Files and uploads
+ */
 export interface StaticFilesOptions extends ServeFileOptions {
   /** The folder that is served. Nothing outside its real path is, through symbolic links either. */
   root: string | URL;
@@ -95,7 +99,11 @@ export interface StaticFilesOptions extends ServeFileOptions {
 
 const ROOT_KEPT_MS = 1_000;
 
-/** The result of {@linkcode staticFiles}: a fetch handler, a route's handler and a middleware. */
+/**
+ * The result of {@linkcode staticFiles}: a fetch handler, a route's handler and a middleware.
+ *
+ * @category Files and uploads
+ */
 export interface StaticHandler {
   /** Answers a request; its whole path is looked up, or what follows the `prefix`. */
   (request: Request): Promise<Response>;
@@ -140,6 +148,8 @@ export interface StaticHandler {
  * ```
  *
  * @throws {TypeError} If the root is missing or empty.
+ *
+ * @category Files and uploads
  */
 export function staticFiles(options: StaticFilesOptions): StaticHandler {
   options = checkOptions("staticFiles()", options, RULES, POLICY);

@@ -49,6 +49,8 @@ class Buckets {
  * for (let ms = 1; ms <= 100; ms++) latencies.observe(ms);
  * assertAlmostEquals(latencies.quantile(0.9)!, 90, 2);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class ExponentialHistogram {
   readonly #maxBuckets: number;

@@ -25,6 +25,8 @@ const RULES = { buckets: "array", maxSeries: whole(1) } as const;
  * await app.request("/users/7");
  * assertStringIncludes(await metrics.text(), '_count{method="GET",route="/users/:id",status="200"} 1');
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export function httpMetrics(
   metrics: Metrics,

@@ -14,6 +14,8 @@ export function checkFinite(value: number): void {
  * A number that only grows; see {@linkcode Metrics.counter}.
  *
  * @see {@linkcode Metrics} for an example.
+ *
+ * @category Metrics, tracing and logs
  */
 export class Counter {
   #value = 0;
@@ -51,6 +53,8 @@ export class Counter {
  * queued.dec();
  * assertEquals(queued.snapshot().value, 4);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class Gauge {
   #value = 0;
@@ -103,6 +107,8 @@ export class Gauge {
  * seconds.observe(4);
  * assertEquals(seconds.snapshot().sum, 4.5);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class Histogram {
   readonly #bounds: readonly number[];

@@ -10,6 +10,8 @@ const OVERFLOW = "__overflow__";
  * The series of a metric with labels, made by a {@linkcode Metrics} registry.
  *
  * @see {@linkcode Metrics} for an example.
+ *
+ * @category Metrics, tracing and logs
  */
 export class MetricFamily<Instrument, Label extends string = string> {
   readonly #names: readonly Label[];

@@ -1,13 +1,21 @@
 /** The data model of metrics: what a registry collects, and what the exporters read. */
 
-/** Label values by label name. */
+/**
+ * Label values by label name.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type Labels = Readonly<Record<string, string>>;
 
 import type { SpanIds } from "../../_internal/trace/trace_context.ts";
 
 export type { SpanIds };
 
-/** One measurement that links a metric to a trace. */
+/**
+ * One measurement that links a metric to a trace.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface Exemplar extends SpanIds {
   /** The measured value. */
   readonly value: number;
@@ -15,7 +23,11 @@ export interface Exemplar extends SpanIds {
   readonly timeMs: number;
 }
 
-/** The value of a counter or a gauge. */
+/**
+ * The value of a counter or a gauge.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface NumberPoint {
   /** The current value. */
   readonly value: number;
@@ -23,7 +35,11 @@ export interface NumberPoint {
   readonly exemplar?: Exemplar | undefined;
 }
 
-/** The state of a histogram with fixed buckets. */
+/**
+ * The state of a histogram with fixed buckets.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface HistogramPoint {
   /** The number of observations. */
   readonly count: number;
@@ -37,7 +53,11 @@ export interface HistogramPoint {
   readonly exemplars: readonly (Exemplar | undefined)[];
 }
 
-/** Consecutive buckets of an exponential histogram. */
+/**
+ * Consecutive buckets of an exponential histogram.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface BucketRange {
   /** The index of the first bucket. */
   readonly offset: number;
@@ -45,7 +65,11 @@ export interface BucketRange {
   readonly counts: readonly number[];
 }
 
-/** The state of an exponential histogram: bucket `i` is `(b^i, b^(i+1)]`, where `b = 2^(2^-scale)`. */
+/**
+ * The state of an exponential histogram: bucket `i` is `(b^i, b^(i+1)]`, where `b = 2^(2^-scale)`.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface ExponentialPoint {
   /** The number of observations. */
   readonly count: number;
@@ -61,7 +85,11 @@ export interface ExponentialPoint {
   readonly negative: BucketRange;
 }
 
-/** All series of one metric of a given type, at one moment. */
+/**
+ * All series of one metric of a given type, at one moment.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface MetricOf<Type extends string, Point> {
   /** The metric's name. */
   readonly name: string;
@@ -73,11 +101,19 @@ export interface MetricOf<Type extends string, Point> {
   readonly points: readonly (Point & { readonly labels: Labels })[];
 }
 
-/** All series of one metric at one moment. */
+/**
+ * All series of one metric at one moment.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type MetricSnapshot =
   | MetricOf<"counter" | "gauge", NumberPoint>
   | MetricOf<"histogram", HistogramPoint>
   | MetricOf<"exponential_histogram", ExponentialPoint>;
 
-/** Reports metrics whose values are kept elsewhere. Called at each collection. */
+/**
+ * Reports metrics whose values are kept elsewhere. Called at each collection.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type Collector = () => readonly MetricSnapshot[] | Promise<readonly MetricSnapshot[]>;

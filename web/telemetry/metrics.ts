@@ -15,7 +15,11 @@ const RULES: OptionRules<MetricOptions<string>> = {
   maxSeries: whole(1),
 };
 
-/** Options of one metric. */
+/**
+ * Options of one metric.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface MetricOptions<Label extends string> {
   /** The description that is exported with it. */
   help: string;
@@ -29,7 +33,11 @@ export interface MetricOptions<Label extends string> {
   maxSeries?: number;
 }
 
-/** A registered metric: the instrument itself, or with labels a family of them. */
+/**
+ * A registered metric: the instrument itself, or with labels a family of them.
+ *
+ * @category Metrics, tracing and logs
+ */
 export type Metric<Instrument, Label extends string> = [Label] extends [never] ? Instrument
   : MetricFamily<Instrument, Label>;
 
@@ -60,6 +68,8 @@ const CONTENT_TYPES = {
  * const app = new App().get("/metrics", (c) => metrics.fetch(c.req));
  * assertStringIncludes(await (await app.request("/metrics")).text(), 'jobs_total{queue="mail"} 1');
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class Metrics {
   readonly #collectors = new Set<Collector>();

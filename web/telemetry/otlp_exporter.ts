@@ -29,7 +29,11 @@ const RULES: OptionRules<OtlpExporterOptions> = {
 };
 const POLICY = { required: ["url", "serviceName"] };
 
-/** Options of an {@linkcode OtlpExporter}. */
+/**
+ * Options of an {@linkcode OtlpExporter}.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface OtlpExporterOptions {
   /** The collector's base URL, without `/v1/traces`: `http://localhost:4318`. */
   url: string | URL;
@@ -51,7 +55,11 @@ export interface OtlpExporterOptions {
   log?: Log;
 }
 
-/** The counts of an {@linkcode OtlpExporter}. */
+/**
+ * The counts of an {@linkcode OtlpExporter}.
+ *
+ * @category Metrics, tracing and logs
+ */
 export interface OtlpExporterStats {
   /** Spans that wait to be sent. */
   readonly queuedSpans: number;
@@ -80,6 +88,8 @@ const RETRYABLE = new Set([429, 502, 503, 504]);
  * await exporter.flush();
  * assertEquals(exporter.stats().exportedSpans, 1);
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export class OtlpExporter implements SpanExporter, AsyncDisposable {
   readonly #url: URL;

@@ -16,6 +16,8 @@ import type { Labels, MetricSnapshot } from "./metric_types.ts";
  * metrics.register(processMetrics);
  * assertStringIncludes(await metrics.text(), "process_resident_memory_bytes");
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export async function processMetrics(): Promise<MetricSnapshot[]> {
   const { process } = globalThis;

@@ -19,6 +19,8 @@ const RULES = { acceptIncoming: truthy } as const;
  * what is sampled. Errors thrown below it become responses here.
  *
  * @see {@linkcode Tracer} for an example.
+ *
+ * @category Metrics, tracing and logs
  */
 export function trace(
   tracer: Tracer,
@@ -59,6 +61,8 @@ export function trace(
  * the URL are not recorded.
  *
  * @see {@linkcode tracedFetch} for an example.
+ *
+ * @category Metrics, tracing and logs
  */
 export function traceRequest<Result extends { readonly status: number }>(
   request: { method: string; url: string | URL; headers: Pick<Headers, "set" | "delete"> },
@@ -104,6 +108,8 @@ export function traceRequest<Result extends { readonly status: number }>(
  *   assertStringIncludes(await response.text(), traceId);
  * });
  * ```
+ *
+ * @category Metrics, tracing and logs
  */
 export async function tracedFetch(
   input: string | URL | Request,

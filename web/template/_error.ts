@@ -1,6 +1,10 @@
 /** The error of the template engine, apart from it so that every part of the engine can throw it. */
 
-/** Which step refused: reading the source, escaping it, running it, or a limit. */
+/**
+ * Which step refused: reading the source, escaping it, running it, or a limit.
+ *
+ * @category Templates
+ */
 export type TemplateErrorCode =
   | "ERR_TEMPLATE_SYNTAX"
   | "ERR_TEMPLATE_CONTEXT"
@@ -29,6 +33,8 @@ export interface TemplateSource {
  * );
  * assertEquals([error.file, error.line], ["page", 2]);
  * ```
+ *
+ * @category Templates
  */
 export class TemplateError extends Error {
   /** Always `"TemplateError"`. */

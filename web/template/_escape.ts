@@ -2,7 +2,11 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { type Context, isSafeAttributeName } from "./_context.ts";
 
-/** In which context a {@linkcode SafeContent} is trusted. */
+/**
+ * In which context a {@linkcode SafeContent} is trusted.
+ *
+ * @category Templates
+ */
 export type SafeKind = "html" | "attribute" | "url" | "srcset" | "js" | "css";
 
 /**
@@ -36,6 +40,8 @@ export type SafeKind = "html" | "attribute" | "url" | "srcset" | "js" | "css";
  * assertEquals(render('<a href="{{.}}">', safeUrl("sms:112")), '<a href="sms:112">');
  * assertEquals(render('<img srcset="{{.}}">', safeSrcset("a.png 2x")), '<img srcset="a.png 2x">');
  * ```
+ *
+ * @category Templates
  */
 export class SafeContent {
   /** The context it is trusted in. */

@@ -2,7 +2,11 @@
 import { escapeMarkup, queryEscape, toText } from "./_escape.ts";
 import { print, printf, println } from "./_printf.ts";
 
-/** A function that templates can call. A piped value comes as the last argument. */
+/**
+ * A function that templates can call. A piped value comes as the last argument.
+ *
+ * @category Templates
+ */
 // deno-lint-ignore no-explicit-any
 export type TemplateFunction = (...args: any[]) => unknown;
 

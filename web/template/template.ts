@@ -42,7 +42,11 @@ const LOAD_RULES: OptionRules<LoadTemplatesOptions> = {
 export { SafeContent, TemplateError };
 export type { SafeKind, TemplateErrorCode, TemplateFunction };
 
-/** Options of {@linkcode TemplateSet}. */
+/**
+ * Options of {@linkcode TemplateSet}.
+ *
+ * @category Templates
+ */
 export interface TemplateOptions {
   /** Functions that templates can call, besides the built-in ones, which they may replace. */
   functions?: Readonly<Record<string, TemplateFunction>>;
@@ -85,7 +89,11 @@ export interface TemplateOptions {
   maxOutputLength?: number;
 }
 
-/** Options of {@linkcode loadTemplates}. */
+/**
+ * Options of {@linkcode loadTemplates}.
+ *
+ * @category Templates
+ */
 export interface LoadTemplatesOptions extends TemplateOptions {
   /**
    * Which files are templates, by how their names end.
@@ -146,6 +154,8 @@ const MAX_LAYOUTS = 16;
  *   `<title>&lt;b&gt;</title><a href="about:invalid#blocked">&lt;b&gt;</a>`,
  * );
  * ```
+ *
+ * @category Templates
  */
 export class TemplateSet {
   readonly #functions: ReadonlyMap<string, TemplateFunction>;
@@ -392,6 +402,8 @@ function readVersions({ root, extensions }: Folder): Map<string, string> {
  * assertEquals(templates.render("hello.html", { name: "Ada & Bob" }), "<p>Hello, Ada &amp; Bob!</p>");
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category Templates
  */
 export function loadTemplates(folder: string | URL, options?: LoadTemplatesOptions): TemplateSet {
   return TemplateSet.load(folder, options);
@@ -401,6 +413,8 @@ export function loadTemplates(folder: string | URL, options?: LoadTemplatesOptio
  * States that `text` is HTML that may stand as it is between tags.
  *
  * @see {@linkcode SafeContent} for an example.
+ *
+ * @category Templates
  */
 export function safeHtml(text: string): SafeContent {
   return new SafeContent("html", text);
@@ -410,6 +424,8 @@ export function safeHtml(text: string): SafeContent {
  * States that `text` is a whole attribute, such as `lang="en"`, that may stand in a tag.
  *
  * @see {@linkcode SafeContent} for an example.
+ *
+ * @category Templates
  */
 export function safeAttribute(text: string): SafeContent {
   return new SafeContent("attribute", text);
@@ -419,6 +435,8 @@ export function safeAttribute(text: string): SafeContent {
  * States that `text` is a URL that may be used whatever its scheme.
  *
  * @see {@linkcode SafeContent} for an example.
+ *
+ * @category Templates
  */
 export function safeUrl(text: string): SafeContent {
   return new SafeContent("url", text);
@@ -428,6 +446,8 @@ export function safeUrl(text: string): SafeContent {
  * States that `text` is a srcset value.
  *
  * @see {@linkcode SafeContent} for an example.
+ *
+ * @category Templates
  */
 export function safeSrcset(text: string): SafeContent {
   return new SafeContent("srcset", text);
@@ -437,6 +457,8 @@ export function safeSrcset(text: string): SafeContent {
  * States that `text` is a JavaScript expression.
  *
  * @see {@linkcode SafeContent} for an example.
+ *
+ * @category Templates
  */
 export function safeJs(text: string): SafeContent {
   return new SafeContent("js", text);
@@ -446,6 +468,8 @@ export function safeJs(text: string): SafeContent {
  * States that `text` is CSS that may stand as it is in a declaration.
  *
  * @see {@linkcode SafeContent} for an example.
+ *
+ * @category Templates
  */
 export function safeCss(text: string): SafeContent {
   return new SafeContent("css", text);

@@ -16,7 +16,11 @@ const RULES: OptionRules<WebSocketCompression> = {
   thresholdBytes: numeric("nonNegative"),
 };
 
-/** Parameters of permessage-deflate (RFC 7692). Where both ends set one, the thriftier counts. */
+/**
+ * Parameters of permessage-deflate (RFC 7692). Where both ends set one, the thriftier counts.
+ *
+ * @category WebSockets
+ */
 export interface WebSocketCompression {
   /** The server compresses each message by itself. @default {false} */
   serverNoContextTakeover?: boolean;

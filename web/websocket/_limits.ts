@@ -1,4 +1,8 @@
-/** Bounds on what the other end of a WebSocket may cost. `Infinity` takes one off. */
+/**
+ * Bounds on what the other end of a WebSocket may cost. `Infinity` takes one off.
+ *
+ * @category WebSockets
+ */
 export interface WebSocketLimits {
   /** A message that comes, before and after it is inflated; close code 1009 beyond. @default {16777216} */
   maxPayloadBytes: number;
@@ -12,7 +16,11 @@ export interface WebSocketLimits {
   closeTimeoutMs: number;
 }
 
-/** The {@linkcode WebSocketLimits} unless others are given. */
+/**
+ * The {@linkcode WebSocketLimits} unless others are given.
+ *
+ * @category WebSockets
+ */
 export const DEFAULT_WEBSOCKET_LIMITS: Readonly<WebSocketLimits> = {
   maxPayloadBytes: 16_777_216,
   maxFragments: 131_072,

@@ -31,7 +31,11 @@ const RULES: OptionRules<WebSocketServerOptions> = {
   onError: "function",
 };
 
-/** Options of {@linkcode upgradeWebSocket} and `app.ws()`. */
+/**
+ * Options of {@linkcode upgradeWebSocket} and `app.ws()`.
+ *
+ * @category WebSockets
+ */
 export interface WebSocketServerOptions {
   /**
    * The origins of pages that may connect beside the server's own: a list, a test, or `"*"` for all.

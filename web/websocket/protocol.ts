@@ -1,7 +1,11 @@
 /** The words and numbers of RFC 6455. */
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 
-/** A message: text or bytes. */
+/**
+ * A message: text or bytes.
+ *
+ * @category WebSockets
+ */
 export type WebSocketMessage = string | Uint8Array;
 
 /** Section 5.2. Those from `Close` on are control frames. */
@@ -62,6 +66,8 @@ export class Violation extends Error {
  * const error = await assertRejects(() => connectWebSocket(server.url), WebSocketError);
  * assertEquals([error.code, error.status], ["refused", 403]);
  * ```
+ *
+ * @category WebSockets
  */
 export class WebSocketError extends Error {
   /** `WebSocketError`. */

@@ -23,6 +23,8 @@ import { WebSocketAcceptor, type WebSocketServerOptions } from "./accept.ts";
  *
  * @throws {TypeError} If an option is unknown, or the server cannot hand over connections.
  * @throws {RangeError} If a limit or a window size is out of range.
+ *
+ * @category WebSockets
  */
 export function upgradeWebSocket(
   request: Request,

@@ -15,7 +15,11 @@ import {
 import { DEFAULT_WEBSOCKET_LIMITS, type WebSocketLimits } from "./_limits.ts";
 import { acceptValue, WebSocketError } from "./protocol.ts";
 
-/** Options of {@linkcode connectWebSocket}. */
+/**
+ * Options of {@linkcode connectWebSocket}.
+ *
+ * @category WebSockets
+ */
 export interface WebSocketClientOptions extends DialOptions {
   /** The subprotocols to offer. The server has to choose one. */
   protocols?: readonly string[];
@@ -59,6 +63,8 @@ interface Offer {
  * @throws {TypeError} If the URL or an option is invalid.
  *
  * @see {@linkcode upgradeWebSocket} for an example.
+ *
+ * @category WebSockets
  */
 export async function connectWebSocket(
   url: string | URL,

@@ -1,6 +1,10 @@
 import type { WebSocketMessage } from "./protocol.ts";
 
-/** How a WebSocket ended. */
+/**
+ * How a WebSocket ended.
+ *
+ * @category WebSockets
+ */
 export interface WebSocketClosed {
   /** The code of the first close frame, either end's: 1005 if it had none, 1006 if there was none. */
   readonly code: number;
@@ -15,6 +19,8 @@ export interface WebSocketClosed {
  *
  * Messages are taken by `for await`, {@linkcode receive}, {@linkcode readable} or
  * {@linkcode onMessage}. They wait until then, and once a few wait the peer is held back.
+ *
+ * @category WebSockets
  */
 export interface WebSocketConnection extends AsyncIterable<WebSocketMessage>, AsyncDisposable {
   /** The subprotocol that was agreed on; empty if none. */

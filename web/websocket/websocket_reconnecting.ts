@@ -22,7 +22,11 @@ const RULES = {
   retries: numeric("nonNegative"),
 } as const;
 
-/** Options of a {@linkcode ReconnectingWebSocket}. Its `signal` closes it. */
+/**
+ * Options of a {@linkcode ReconnectingWebSocket}. Its `signal` closes it.
+ *
+ * @category WebSockets
+ */
 export interface ReconnectingWebSocketOptions extends WebSocketClientOptions {
   /** Called with each new connection, before waiting messages are sent: the place to subscribe. */
   onOpen?: (socket: WebSocketConnection) => unknown;
@@ -59,6 +63,8 @@ const MESSAGE_OVERHEAD_BYTES = 16;
  * client.send("hello");
  * assertEquals(await promise, "hello");
  * ```
+ *
+ * @category WebSockets
  */
 export class ReconnectingWebSocket implements AsyncDisposable {
   /**

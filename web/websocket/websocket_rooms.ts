@@ -18,6 +18,8 @@ const BROADCAST_RULES = { except: "object" } as const;
  *   socket.onMessage((message) => rooms.broadcast(c.param("room"), message, { except: socket }));
  * });
  * ```
+ *
+ * @category WebSockets
  */
 export class WebSocketRooms {
   readonly #members = new Map<string, Set<WebSocketConnection>>();
