@@ -30,7 +30,7 @@ export function adviseOnHonoMembers(): void {
   });
 
   const streamAdvice = {
-    sleep: "write await new Promise((resolve) => setTimeout(resolve, delayMs))",
+    sleep: "await a timer of your own, such as delay() of @std/async",
     onAbort: 'write stream.signal.addEventListener("abort", listener)',
     close: "return from the function, which ends the response",
   };
