@@ -17,7 +17,8 @@ class PendingFlight<V> implements Flight {
   readonly #controller = new AbortController();
   forgotten = false;
   waiters = 0;
-  result!: Promise<V>;
+  readonly outcome: PromiseWithResolvers<V> = Promise.withResolvers();
+  readonly result: Promise<V> = this.outcome.promise;
   work: RequestWork | undefined;
   /** Whether it goes on without a caller. */
   isBackground = false;
@@ -110,19 +111,22 @@ export class Flights<K, V> {
     flight.patienceMs = Math.max(patienceMs, 2 * (overdue?.patienceMs ?? 0));
     this.#flights.set(key, flight);
 
-    flight.result = (async () => {
+    const loading = (async () => {
       try {
         return await load(flight);
       } finally {
         if (this.#flights.get(key) === flight) this.#flights.delete(key);
       }
     })();
+    loading.then(flight.outcome.resolve, flight.outcome.reject);
     // Where all callers have aborted nobody is left to see a failure.
     flight.result.catch(() => {});
     flight.work = watchRequestWork(flight.result);
 
     if (overdue !== undefined) {
       overdue.forgotten = true;
+      // Those who still wait for the stalled load get the first value that there is.
+      flight.result.then(overdue.outcome.resolve, () => {});
       if (overdue.waiters === 0) {
         overdue.abandon(new DOMException("The load took too long", "TimeoutError"));
       }

@@ -48,7 +48,9 @@ export class RedisLeases {
   async take(name: string): Promise<string | undefined> {
     try {
       const token = crypto.randomUUID();
-      const held = await this.#client.command("EVAL", TAKE, 1, leaseKeyOf(name), token, LEASE_MS);
+      // With both keys, a cluster refuses now if it would refuse to fill the value later.
+      const keys = [leaseKeyOf(name), name];
+      const held = await this.#client.command("EVAL", TAKE, 2, ...keys, token, LEASE_MS);
       return Number(held) === 1 ? token : undefined;
     } catch (error) {
       if (!REFUSAL.test(messageOf(error))) throw error;
@@ -56,7 +58,8 @@ export class RedisLeases {
         `Redis refuses the leases of a TieredCache (${
           messageOf(error)
         }), so a slow load can undo ` +
-          "another process's delete(). Allow EVAL and the keys groundwork-lease:*",
+          "another process's delete(). Allow EVAL and the keys groundwork-lease:*. In a cluster, " +
+          "give the prefix to redisStore(), not to the client",
       );
       return undefined;
     }

@@ -252,6 +252,9 @@ export class Group {
    */
   async get(key: string, signal?: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
     checkKey(key);
+    if (signal && typeof signal.addEventListener !== "function") {
+      throw new TypeError("Cannot use Group.get() with options: write get(key, signal)");
+    }
     this.#gets++;
     const entry = this.#held(key);
     if (entry !== undefined) {

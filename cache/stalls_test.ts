@@ -143,3 +143,37 @@ Deno.test("`TieredCache` stores a load through the `set()` of a wrapped `redisSt
     .getOrLoad("k", () => "value");
   assertEquals(await redis.get("k"), '"sealed value"');
 });
+
+Deno.test("a caller that has joined a stalled reload gets the value of the next one", async () => {
+  const { cache, clock } = staleCache();
+  await cache.getOrLoad("k", never);
+  clock.nowMs = 901;
+  const waiting = cache.getOrLoad("k", never);
+
+  clock.nowMs = 100_000;
+  assertEquals(await Promise.all([waiting, cache.getOrLoad("k", () => "new")]), ["new", "new"]);
+});
+
+Deno.test("a `TieredCache` on a closed database rejects only its caller's promise", async () => {
+  const db = await Database.open("db", { fileSystem: new MemoryFileSystem(), ttl: true });
+  const cache = new TieredCache(new LruCache({ maxEntries: 9 }), db);
+  await db.close();
+  await assertRejects(() => cache.get("k"), Error, "closed");
+});
+
+Deno.test("`redisStore()` does without leases if a client's prefix moves them to another slot", async () => {
+  using warnings = collectWarnings();
+  const values = new Map();
+  const command = (name, ...args) => {
+    const keys = name === "EVAL" ? args.slice(2, 2 + args[1]) : args.slice(0, 1);
+    if (new Set(keys.map((key) => keySlot(`app:${key}`))).size > 1) {
+      return Promise.reject(new Error("CROSSSLOT Keys in request don't hash to the same slot"));
+    }
+    if (name === "SET") values.set(args[0], args[1]);
+    return Promise.resolve(name === "GET" ? values.get(args[0]) ?? null : 1);
+  };
+
+  const cache = new TieredCache(new LruCache({ maxEntries: 9 }), redisStore({ command }));
+  assertEquals(await cache.getOrLoad("k", () => 1), 1);
+  assertEquals([[...values], warnings.messages.length], [[["k", "1"]], 1]);
+});

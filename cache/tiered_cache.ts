@@ -268,7 +268,8 @@ export class TieredCache<K, V> {
     const askedMs = callerClock.now();
     const [stored, remainingMs] = await Promise.all([
       this.#store.get(key),
-      this.#store.remainingMs?.(key),
+      // If this threw at once, nobody would hear the failure of the read.
+      (async () => await this.#store.remainingMs?.(key))(),
     ]);
     if (!await this.#isValue(key, stored)) return undefined;
 
