@@ -12,7 +12,7 @@ import {
   unlistedExports,
 } from "../web/middleware/_test_catalog.ts";
 import * as web from "../web/mod.ts";
-import { CallVariable, HttpRpcClient, RpcClient, RpcServer } from "./mod.ts";
+import { CallVariable, HttpRpcClient, RpcClient, RpcHandler, RpcServer } from "./mod.ts";
 
 const CASES = IS_SOAK ? 2_000 : 100;
 /** A request has one `Authorization` header. */
@@ -111,4 +111,17 @@ Deno.test("a request's user and trace survive every built-in middleware and `mou
     const seen = await call(random, app, path, log).catch((error) => [error.message]);
     assertEquals(seen, [`user ${seed}`, traceId].slice(0, seen.length), log.join(", "));
   }
+});
+
+Deno.test("behind `trace()`, every span of a traced call has an exported parent", async () => {
+  const spans = [];
+  const tracer = new web.Tracer({ exporter: { export: (span) => spans.push(span) } });
+  const handler = new RpcHandler({ services: { Job: { run: () => tracer.run("step", () => 1) } } });
+  const app = new web.App().use(web.trace(tracer)).post("/", (c) => handler.fetch(c.req));
+  await using listener = web.serve({ port: 0 }, app);
+
+  await tracer.run("caller", () => new HttpRpcClient(listener.url).call("Job.run"));
+  const ids = spans.map(({ spanId }) => spanId);
+  const orphans = spans.filter(({ parentSpanId }) => !ids.includes(parentSpanId));
+  assertEquals(orphans.map(({ name }) => name), ["caller"]);
 });

@@ -1,6 +1,6 @@
 import { checkValue } from "../_internal/options.ts";
 import { type Client, client as untraced, type ClientOptions, type RoutesOf } from "./client.ts";
-import { traceRequest } from "./telemetry/trace.ts";
+import { fetchInTrace, traceRequest } from "./telemetry/trace.ts";
 
 /**
  * Makes a client of an application's type: paths, parameters, validated input and JSON output are
@@ -28,7 +28,7 @@ export function client<Application, Shared extends object = never>(
   options: ClientOptions = {},
 ): Client<RoutesOf<Application>, Shared> {
   checkValue("client()", "options", options, "object");
-  const send = checkValue("client()", "fetch", options.fetch ?? fetch, "function");
+  const send = checkValue("client()", "fetch", options.fetch ?? fetchInTrace, "function");
   const traced = (request: Request) => traceRequest(request, async () => await send(request));
   return untraced<Application, Shared>(url, { ...options, fetch: traced });
 }

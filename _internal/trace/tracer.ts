@@ -1,7 +1,7 @@
 /** The one active trace: every client of the package continues it, and every server accepts it. */
 import { callSafely } from "../call_safely.ts";
 import { checkOptions, either, numeric } from "../options.ts";
-import { activeSpan, runInSpan, type SpanStarter } from "./active_trace.ts";
+import { activeSpan, activeTracer, runInSpan, type SpanStarter } from "./active_trace.ts";
 import { toOtelSpan } from "./lent_span.ts";
 import { AdoptedSpan, otelApi, startOtelSpan } from "./open_telemetry.ts";
 import { type Attributes, Span, SPAN_OBSERVER, type SpanExporter, type SpanKind } from "./span.ts";
@@ -178,5 +178,6 @@ export function inServerSpan<Result>(
   handle: (span: Span) => Result | Promise<Result>,
 ): Promise<Result> {
   const options = { kind: "server", parent: serverParent(caller), attributes } as const;
-  return (tracer ?? (propagating ??= new Tracer())).run(name, handle, options);
+  // Behind `trace()`, a span that nobody exports would be the missing parent of those inside it.
+  return (tracer ?? activeTracer() ?? (propagating ??= new Tracer())).run(name, handle, options);
 }

@@ -1,3 +1,4 @@
+import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
 import { anySignal } from "../../_internal/any_signal.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -264,7 +265,9 @@ export class HttpRpcClient implements AsyncDisposable {
     if (this.#authorization !== undefined && !headers.has("authorization")) {
       headers.set("authorization", this.#authorization);
     }
-    if (!headers.has("traceparent")) {
+    // Under `OTEL_DENO`, the global `fetch` adds these itself, and two of each would be invalid.
+    const isAdded = this.#options.fetch === undefined && isDenoTracing();
+    if (!isAdded && !headers.has("traceparent")) {
       for (const [name, value] of Object.entries(trace)) headers.set(name, value);
     }
 

@@ -120,6 +120,8 @@ Deno.test("`OTEL_DENO` gets requests with their routes and queries (e2e)", async
   const job = new TextDecoder().decode(stdout).trim();
   assertEquals(spans.filter(({ traceId }) => traceId === job).map(lineOf).sort(), [
     "GET",
+    "GET",
+    "GET > GET",
     "GET > GET",
   ]);
 });

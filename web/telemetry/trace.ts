@@ -1,4 +1,5 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
+import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext, writeTraceContext } from "../../_internal/trace/trace_context.ts";
 import {
@@ -116,5 +117,14 @@ export async function tracedFetch(
   init?: RequestInit,
 ): Promise<Response> {
   const request = new Request(input, init);
-  return await traceRequest(request, () => fetch(request));
+  return await traceRequest(request, () => fetchInTrace(request));
+}
+
+/** Calls `fetch`, which under `OTEL_DENO` adds the trace's headers itself. Two of each would be invalid. */
+export function fetchInTrace(request: Request): Promise<Response> {
+  if (isDenoTracing() && activeSpan() !== undefined) {
+    request.headers.delete("traceparent");
+    request.headers.delete("tracestate");
+  }
+  return fetch(request);
 }

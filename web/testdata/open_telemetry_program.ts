@@ -2,7 +2,7 @@
 import { inClientSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/mod.ts";
-import { trace, Tracer } from "../telemetry/mod.ts";
+import { trace, tracedFetch, Tracer } from "../telemetry/mod.ts";
 
 const query = () => inClientSpan("SELECT", {}, () => Promise.resolve(new Response("row")));
 const app = new App()
@@ -20,5 +20,6 @@ for (const url of [`${ours.url}/ours/1`, `${theirUrl}/deno/1`, `${theirUrl}/trac
 
 await new Tracer({ exporter: { export() {} } }).run("job", async ({ traceId }) => {
   await (await fetch(`${ours.url}/missing`)).text();
+  await (await tracedFetch(`${ours.url}/missing`)).text();
   console.log(traceId);
 });
