@@ -21,6 +21,10 @@ export interface RegisterOptions {
   /**
    * Checks the arguments of a method, by its name: a Standard Schema of its only argument, a list with one for each argument, or a
    * function of all arguments.
+   *
+   * ArkType's schemas always need the list. A schema of the wrong type, such as `z.string()` for a
+   * `Date`, does not compile; a wider one, such as `z.unknown()`, does. The check stops at the
+   * first argument that fails.
    */
   schemas?: Readonly<Record<string, ArgumentsSchema | StandardSchema | readonly StandardSchema[]>>;
 }

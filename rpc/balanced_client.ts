@@ -191,6 +191,9 @@ class Race {
  * Calls a service that runs in several places: chooses one for each call, tries another one where that is safe, and rests those that
  * fail.
  *
+ * By default, a server is ejected for 10 s after five failures in a row; errors that a method
+ * throws do not count. While a resolver's source is unreachable, the last list stays in use.
+ *
  * @example
  * ```ts
  * import { BalancedClient, roundRobin, RpcServer } from "@groundwork/std/rpc";

@@ -45,6 +45,10 @@ export interface RpcClientStats {
  * The part of a client that is the same on every transport. All calls share one connection; when that is lost, calls that run fail with
  * `unavailable`, and the next one connects again.
  *
+ * A call carries its arguments as they were when it was made, even if it waits or is sent again.
+ * Interceptors get a copy too. Only the instances of classes are not copied for a codec of your
+ * own, for `protobufCodec()`, or for an interceptor that reads `args`.
+ *
  * @see {@linkcode RpcServer} for an example.
  */
 export abstract class BaseRpcClient implements AsyncDisposable {
@@ -160,8 +164,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
   }
 
   /**
-   * A service as an object with its methods; their types come from the service's class: `client.service<Arith>("Arith")`. Options go
-   * with each of its calls.
+   * Returns a typed stub of a service. The options apply to each of its calls.
    */
   service<T extends object>(name: string, options: CallOptions = {}): Remote<T> {
     return this.#caller.service(name, options);

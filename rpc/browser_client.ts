@@ -28,6 +28,9 @@ const RULES = {
  * Calls the services of an `RpcServer` from a page or a worker, over a WebSocket or `fetch`. Its requests pass through the app's
  * middleware with the page's cookies. A browser cannot add headers to a WebSocket: there, send a token in the query, or in the
  * `metadata` of calls.
+ *
+ * Over HTTP/1.1, the `fetch` transport occupies one of the browser's six connections to the host.
+ * For pages of another origin, CORS must allow its headers `groundwork-rpc` and `content-type`.
  */
 export class BrowserRpcClient extends BaseRpcClient {
   /**

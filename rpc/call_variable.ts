@@ -10,6 +10,9 @@ import { RpcError } from "./rpc_error.ts";
  * program has made a `CallVariable`. On a host without that class, read it before the first `await`,
  * or pass the context to `get()`.
  *
+ * Over a WebSocket or an `http://` connection, the value comes from the request that opened the
+ * connection, even after a logout.
+ *
  * @example
  * ```ts
  * import { CallVariable, RpcClient, RpcServer } from "@groundwork/std/rpc";

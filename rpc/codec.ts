@@ -21,7 +21,13 @@ export interface CodecMessage {
   readonly kind: "arguments" | "request" | "response";
 }
 
-/** How values become bytes. Both ends need one of the same name. */
+/**
+ * How values become bytes. Both ends need one of the same name.
+ *
+ * `encodeMessagePack()`, `encodeCbor()` and their decoders preserve all the types that the built-in
+ * codecs do only with `preserveTypes: true`. A codec of your own needs these functions to preserve
+ * them on a connection.
+ */
 export interface RpcCodec {
   /** What the handshake calls it. */
   readonly name: string;
@@ -109,7 +115,13 @@ const directMessagePack: DirectCodec = {
   read: (reader) => readMessagePack(reader),
 };
 
-/** MessagePack, the default: bytes, `Date`, `bigint`, `Map`, `Set` and `undefined` items arrive as they were sent. */
+/**
+ * MessagePack, the default: bytes, `Date`, `bigint`, `Map`, `Set` and `undefined` items arrive as
+ * they were sent.
+ *
+ * With a peer of version 0.3.0 or earlier, it refuses a `bigint` of more than 64 bits, and replaces
+ * a lone surrogate.
+ */
 export const messagePackCodec: StandaloneCodec = directMessagePack;
 
 const directCbor: DirectCodec = {
@@ -120,7 +132,12 @@ const directCbor: DirectCodec = {
   read: readCbor,
 };
 
-/** CBOR, which preserves the same types as MessagePack. */
+/**
+ * CBOR, which preserves the same types as MessagePack.
+ *
+ * With a peer of version 0.3.0 or earlier, it turns a small `bigint` into a number, and replaces a
+ * lone surrogate.
+ */
 export const cborCodec: StandaloneCodec = directCbor;
 
 /** The codecs that both ends have unless told otherwise, in the order of preference. */

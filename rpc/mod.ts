@@ -1,5 +1,13 @@
 /**
- * Remote procedure calls between programs in TypeScript: the types of a service's class are all that its clients need.
+ * Remote procedure calls between TypeScript programs. A client needs only the service's type.
+ *
+ * Begin with these:
+ *
+ * - {@linkcode RpcServer} serves the methods of your objects.
+ * - {@linkcode RpcClient} calls them over one connection.
+ * - {@linkcode HttpRpcClient} calls them with one request each, also from a browser.
+ * - {@linkcode CallVariable} gives methods a value such as the logged-in user.
+ * - {@linkcode RpcError} is a failed call; a method's own error is a {@linkcode RemoteError}.
  *
  * Left out: calls from server to client, compression, and clients in other languages (use `rpc/grpc` for those).
  *

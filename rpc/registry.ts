@@ -118,6 +118,9 @@ interface Service {
  * Over HTTP, `PUT /services/NAME` with `{ "url": …, "ttlMs": … }` registers or renews an endpoint, `DELETE /services/NAME?url=…` takes it
  * out, `GET /services/NAME` gives the endpoints. With `?after=REVISION` that waits for a change; as `text/event-stream` it sends each one.
  *
+ * The leases are in the memory of one process. After a restart, it learns of each server at that
+ * server's next renewal.
+ *
  * @example
  * ```ts
  * import { registerEndpoint, registryResolver, RpcRegistry } from "@groundwork/std/rpc";

@@ -1,4 +1,8 @@
-/** The connection that a call was made on, as the call needs it. */
+/**
+ * The connection that a call was made on, as the call needs it.
+ *
+ * @internal
+ */
 export interface CallOwner {
   /** Gives up a call. */
   cancel(call: RpcCall<unknown>, reason: unknown): void;
@@ -36,7 +40,7 @@ export class RpcCall<T> extends Promise<T> {
     return Promise;
   }
 
-  /** Gives up: the server is told, and the promise rejects with `reason`. Nothing happens if the call is over. */
+  /** Cancels the call: the method's `signal` aborts, and the promise rejects with `reason`. Nothing happens if the call is over. */
   cancel(reason?: unknown): void {
     this.owner?.cancel(this, reason);
   }

@@ -51,7 +51,13 @@ export interface RpcListenOptions {
   hostname?: string;
   /** The path of a Unix socket, instead of a port. */
   path?: string;
-  /** Encrypts the connections; with `authorities`, only clients with a certificate from one of them are admitted. */
+  /**
+   * Encrypts the connections; with `authorities`, only clients with a certificate from one of them
+   * are admitted.
+   *
+   * `RpcClient.connect()` sends no certificate, so open such a connection yourself and pass it to
+   * `RpcClient.over()`.
+   */
   tls?: ServerTls;
   /** Closes the server when it aborts. */
   signal?: AbortSignal;
@@ -136,8 +142,8 @@ export class RpcServer implements AsyncDisposable {
   }
 
   /**
-   * Offers the methods of an object. Those of its own class can be called, of a plain object its functions; inherited methods and
-   * function fields only if `methods` lists them. Note that `private` in TypeScript hides nothing at run time: `#name` does, or a list of `methods`.
+   * Adds a service. Clients can call the methods of its own class, or the functions of a plain object. Inherited methods and
+   * arrow-function fields must be listed in `methods`. Note that `private` in TypeScript hides nothing at run time: `#name` does, or a list of `methods`.
    * A schema whose output does not fit its method's parameters is a type error.
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name one that is not there, or there is none at all.
@@ -245,6 +251,8 @@ export class RpcServer implements AsyncDisposable {
    * JSON. A page of another origin can't open a WebSocket.
    *
    * As a route of an `App` it is behind the app's middleware. As the `connect` handler of `serve()` it is not, and answers at any path.
+   *
+   * Under `Deno.serve`, an `http://` connection uses a WebSocket.
    */
   readonly fetch = (request: Request, info?: ConnectionInfo): Response => {
     const upgrade = request.headers.get("upgrade")?.toLowerCase();
@@ -319,7 +327,7 @@ export class RpcServer implements AsyncDisposable {
     }
   }
 
-  /** Counts so far. */
+  /** Returns the numbers of connections and calls, and the latencies of each method. */
   stats(): RpcServerStats {
     let active = this.#requests.active;
     for (const connection of this.#connections) active += connection.active;
@@ -327,7 +335,7 @@ export class RpcServer implements AsyncDisposable {
   }
 
   /**
-   * Takes no more calls, waits for those that run, and ends all connections.
+   * Refuses new calls, waits for the running ones, and closes all connections.
    *
    * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
    */

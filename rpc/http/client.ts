@@ -102,6 +102,9 @@ interface Answer {
  * hold a `File` or `Blob`. Streams and `RpcTarget`s need a connection, and fail with the code
  * `unsupported`.
  *
+ * Files may be inside arrays and plain objects, and count towards the limit of a message. Inside a
+ * trace, each request has a `traceparent` header.
+ *
  * @example
  * ```ts
  * import { HttpRpcClient, RpcServer } from "@groundwork/std/rpc";

@@ -16,6 +16,8 @@ const NOT_A_CALL =
  * Serves the calls of an {@linkcode HttpRpcClient} as a fetch handler, with only Web APIs. Streams
  * and remote objects need a connection, and so an `RpcServer`.
  *
+ * It does not answer preflight requests: for pages of another origin, put `cors()` before it.
+ *
  * @example
  * ```ts
  * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
@@ -45,7 +47,7 @@ export class RpcHandler implements AsyncDisposable {
   }
 
   /**
-   * Offers the methods of an object, as `RpcServer.register()` does.
+   * Adds a service, as `RpcServer.register()` does.
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name a missing method, or the object has none.
    */
@@ -74,7 +76,7 @@ export class RpcHandler implements AsyncDisposable {
   }
 
   /**
-   * Takes no more calls, and waits for those that run.
+   * Refuses new calls, and waits for the running ones.
    *
    * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
    */

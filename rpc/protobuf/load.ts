@@ -90,6 +90,17 @@ export function createRegistry(options: { keepCase?: boolean } = {}): ProtoRegis
  * Parses the text of a `.proto` file and gives its types, ready to encode and decode. No code is generated and no compiler needed.
  * Imports come from `files`, `resolve` and `importPaths`; the files under `google/protobuf/` are built in.
  *
+ * It supports proto2, proto3, and editions 2023 and 2024. In its messages:
+ *
+ * - Field names are in camel case, unless you set `keepCase: true`.
+ * - 64-bit integers are `bigint`, and enums are numbers.
+ * - Decoded `bytes` are a view of the input.
+ * - Optional fields and messages are absent unless they are set. Other fields have their default
+ *   value.
+ * - Unknown fields are kept, and written again.
+ * - `encode()` refuses a value that does not fit its field, but ignores properties that are not
+ *   fields.
+ *
  * @throws {ProtoSyntaxError} If the file or an import is wrong; the message names file, line and column.
  * @throws {ProtobufError} With the code `not_found` if an import is missing.
  *

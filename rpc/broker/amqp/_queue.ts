@@ -28,11 +28,11 @@ const STEPS_PER_TURN = 4_096;
 const MAX_MOVING_BYTES = 2 ** 20;
 const PEEK_BYTES = 2 ** 20;
 
-/** The things that a queue needs of its broker. */
 /** RabbitMQ 4's quorum queues: a message from this priority on is high, and so many go before a normal one. */
 const LEAST_HIGH_PRIORITY = 5;
 const HIGH_PER_NORMAL = 2;
 
+/** The things that a queue needs of its broker. */
 export interface QueueContext {
   readonly clock: Clock;
   readonly limits: AmqpLimits;
