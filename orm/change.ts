@@ -1,5 +1,6 @@
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { callerClock } from "../_internal/time.ts";
+import { warnOnce } from "../_internal/warn_once.ts";
 import { addOnUpdate, assignments, computed, nextVersion } from "./_assignments.ts";
 import { conditionOf, holdsByNothing } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
@@ -15,6 +16,8 @@ import { type CompiledQuery, type CompiledTemplate, join, type Sql, sql } from "
 import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
 export type { Outcome };
+
+const warnOfDroppedRows = /* @__PURE__ */ warnOnce("GROUNDWORK_DROPPED_ROWS");
 
 type Template = CompiledTemplate | CheckedTemplate;
 
@@ -53,7 +56,23 @@ export class PreparedChange<Row> {
     return result;
   }
 
-  /** Runs it with the values of the named placeholders; returns how many rows were changed. */
+  /**
+   * Runs it with the values of the named placeholders; returns how many rows were changed.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, placeholder, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const remove = db.delete(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+   * assertEquals(await remove.run({ id: 1 }), 1);
+   * ```
+   */
   async run(values: Readonly<Record<string, unknown>> = {}): Promise<number> {
     return (await this.#run(values)).changes;
   }
@@ -84,7 +103,11 @@ export async function runAll(
   });
 }
 
-/** The result of a change. */
+/**
+ * The result of a change.
+ *
+ * @internal
+ */
 export interface ChangeResult {
   /** How many rows it changed. */
   readonly changes: number;
@@ -105,7 +128,7 @@ export interface ChangeResult {
  * await using db = memory();
  * await db.createTable(users);
  *
- * assertEquals(await db.insert(users).values({ name: "Ada" }).returning(), [{
+ * assertEquals(await db.insert(users).values({ name: "Ada" }).returning().find(), [{
  *   id: 1,
  *   name: "Ada",
  * }]);
@@ -123,6 +146,11 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
 
   /** Runs it; returns how many rows were inserted, updated or deleted. */
   async run(): Promise<number> {
+    if (this.returnsRows()) {
+      warnOfDroppedRows(
+        "run() returns a count, even after returning(): write find() or first() to get the rows",
+      );
+    }
     return (await this.execute()).changes;
   }
 
@@ -131,7 +159,23 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
     return (await this.execute()).rows as Row[];
   }
 
-  /** Runs it; returns the first of the rows that `returning()` asked for. */
+  /**
+   * Runs it; returns the first of the rows that `returning()` asked for.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const change = db.update(users).set({ name: "Grace" }).where(eq(users.id, 1));
+   * assertEquals(await change.returning().first(), { id: 1, name: "Grace" });
+   * ```
+   */
   async first(): Promise<Row | undefined> {
     return (await this.execute()).rows[0] as Row | undefined;
   }
@@ -166,7 +210,11 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
 
 refuseMembers("change", Change.prototype, MISSING_IN_CHANGE);
 
-/** The clauses of an update or a delete. */
+/**
+ * The clauses of an update or a delete.
+ *
+ * @internal
+ */
 export interface ChangeState {
   /** The new values. */
   readonly set: Readonly<Record<string, unknown>>;

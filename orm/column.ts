@@ -131,12 +131,40 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     return new ColumnBuilder<U, N>({ ...this.definition, ...more });
   }
 
-  /** Gives the column another name in the database. */
+  /**
+   * Gives the column another name in the database.
+   *
+   * @example
+   * ```ts
+   * import { table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { email: text().named("mail") });
+   * assertEquals(users.email.name, "mail");
+   * ```
+   */
   named(name: string): ColumnBuilder<T, M> {
     return this.#with({ name });
   }
 
-  /** A list of such values. SQLite keeps it as JSON. */
+  /**
+   * Makes the column an array of its type. SQLite keeps it as JSON.
+   *
+   * @example
+   * ```ts
+   * import { open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   tags: text().array(),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({ tags: ["a", "b"] }).returning().first();
+   * assertEquals(note?.tags, ["a", "b"]);
+   * ```
+   */
   array(): ColumnBuilder<NonNullable<T>[] | Extract<T, null>, M> {
     const { kind, databaseType, codec } = this.definition;
     if (kind.endsWith("[]") || kind === "dynamic") {
@@ -154,6 +182,21 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   /**
    * Gives the column a type of the program's, in rows, conditions and defaults:
    * `text().mapped({ read: (text) => new URL(text), write: (url) => url.href })`.
+   *
+   * @example
+   * ```ts
+   * import { open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   url: text().mapped({ read: (text) => new URL(text), write: (url) => url.href }),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({ url: new URL("a:b") }).returning().first();
+   * assertEquals(note?.url?.protocol, "a:");
+   * ```
    */
   mapped<U>(codec: Codec<U, NonNullable<T>>): ColumnBuilder<U | Extract<T, null>, M> {
     const { codec: earlier, default: preset, makeDefault } = this.definition;
@@ -173,6 +216,18 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    *
    * @throws {DatabaseError} With code `bad_query` unless it is called on `json()`, before `array()`
    * and `mapped()`.
+   *
+   * @example
+   * ```ts
+   * import { insertSchema, json, table } from "@groundwork/std/orm";
+   * import { JsonSchema } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Seats = JsonSchema.strict({ type: "array", items: { type: "integer" } });
+   * const rooms = table("rooms", { seats: json().validatedBy(Seats) });
+   * const { issues } = insertSchema(rooms)["~standard"].validate({ seats: ["a"] });
+   * assertEquals(issues?.length, 1);
+   * ```
    */
   validatedBy<U>(
     validator: StandardSchema<unknown, U>,
@@ -194,6 +249,21 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * COLLATE "de_DE"`, or a user-defined type. On PostgreSQL, an {@linkcode enumeration} becomes a native
    * enum of that name, and an integer key of type `serial` uses a sequence. The text is inserted into
    * the statement verbatim. An empty string declares a column without a type, which SQLite allows.
+   *
+   * @example
+   * ```ts
+   * import { open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   title: text().databaseType("varchar(40)"),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({ title: "Tea" }).returning().first();
+   * assertEquals(note?.title, "Tea");
+   * ```
    */
   databaseType(type: string): ColumnBuilder<T, M> {
     if (typeof type !== "string" || !/^(?:[\p{L}\w\s.,()'[\]]|-(?!-)|"[^"\0]*")*$/u.test(type)) {
@@ -205,12 +275,46 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     return this.#with({ databaseType: type });
   }
 
-  /** Refuses NULL. */
+  /**
+   * Adds a NOT NULL constraint.
+   *
+   * @example
+   * ```ts
+   * import { open, sql, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   title: text().notNull(),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const error = await db.insert(notes).values({ title: sql<string>`NULL` }).run().catch((error) => error);
+   * assertEquals(error.code, "not_null");
+   * ```
+   */
   notNull(): ColumnBuilder<NonNullable<T>, M extends "optional" ? "required" : M> {
     return this.#with({ notNull: true });
   }
 
-  /** Makes it the primary key. An integer one numbers itself, and never uses a number twice. */
+  /**
+   * Makes it the primary key. An integer one numbers itself, and never uses a number twice.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   id: integer().primaryKey(),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({}).returning().first();
+   * assertEquals(note?.id, 1);
+   * ```
+   */
   primaryKey(): ColumnBuilder<
     NonNullable<T>,
     NonNullable<T> extends number | bigint ? "default" : M extends "optional" ? "required" : M
@@ -220,7 +324,24 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     return this.#with({ primaryKey: true, notNull: true });
   }
 
-  /** Refuses a value that another row has. */
+  /**
+   * Adds a unique constraint.
+   *
+   * @example
+   * ```ts
+   * import { open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   slug: text().unique(),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const error = await db.insert(notes).values([{ slug: "a" }, { slug: "a" }]).run().catch((error) => error);
+   * assertEquals(error.code, "unique");
+   * ```
+   */
   unique(): ColumnBuilder<T, M> {
     if (arguments[1]?.nulls === "not distinct") {
       throw new DatabaseError(
@@ -231,17 +352,68 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     return this.#with({ unique: true });
   }
 
-  /** The value of a row that names none: a constant, or an expression that the database computes. */
+  /**
+   * Sets the default value: a constant, or an expression that the database computes.
+   *
+   * @example
+   * ```ts
+   * import { open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   status: text().default("draft"),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({}).returning().first();
+   * assertEquals(note?.status, "draft");
+   * ```
+   */
   default(content: NonNullable<T> | Sql<T>): ColumnBuilder<T, "default"> {
     return this.#with({ default: content });
   }
 
-  /** Computes the value of a row that names none, in the program. */
+  /**
+   * Sets a default value that the program computes for each row.
+   *
+   * @example
+   * ```ts
+   * import { open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   token: text().defaultWith(() => crypto.randomUUID()),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({}).returning().first();
+   * assertEquals(note?.token?.length, 36);
+   * ```
+   */
   defaultWith(make: () => NonNullable<T>): ColumnBuilder<T, "default"> {
     return this.#with({ makeDefault: make });
   }
 
-  /** Computes the value at each update that names none, and at an insert that names none. */
+  /**
+   * Computes the value at each update or insert that does not set the column.
+   *
+   * @example
+   * ```ts
+   * import { open, table, timestamp } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   updatedAt: timestamp().onUpdateWith(() => new Date()),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({}).returning().first();
+   * assertEquals(note?.updatedAt instanceof Date, true);
+   * ```
+   */
   onUpdateWith(make: () => NonNullable<T>): ColumnBuilder<T, "default"> {
     return this.#with({
       makeOnUpdate: make,
@@ -249,7 +421,25 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     });
   }
 
-  /** Makes it a foreign key. One to its own table needs a return type: `(): Column => users.id`. */
+  /**
+   * Makes it a foreign key. One to its own table needs a return type: `(): Column => users.id`.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * const posts = table("posts", {
+   *   userId: integer().references(() => users.id, { onDelete: "cascade" }),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users, posts);
+   *
+   * const error = await db.insert(posts).values({ userId: 7 }).run().catch((error) => error);
+   * assertEquals(error.code, "foreign_key");
+   * ```
+   */
   references(target: () => Column, options: ReferenceOptions = {}): ColumnBuilder<T, M> {
     options = checkOptions("references()", options, REFERENCE_RULES, BAD_QUERY);
     if (typeof target !== "function") {
@@ -258,12 +448,47 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     return this.#with({ references: target, referenceOptions: options });
   }
 
-  /** A condition that every value must meet. */
+  /**
+   * Adds a check constraint.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, sql, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   stars: integer().check(sql`stars <= 5`),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const error = await db.insert(notes).values({ stars: 6 }).run().catch((error) => error);
+   * assertEquals(error.code, "check");
+   * ```
+   */
   check(condition: Sql): ColumnBuilder<T, M> {
     return this.#with({ check: condition });
   }
 
-  /** Lets the database compute the column from others. */
+  /**
+   * Lets the database compute the column from others.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, sql, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", {
+   *   hours: integer(),
+   *   minutes: integer().generatedAs(sql`hours * 60`),
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   *
+   * const note = await db.insert(notes).values({ hours: 2 }).returning().first();
+   * assertEquals(note?.minutes, 120);
+   * ```
+   */
   generatedAs(expression: Sql, options: { stored?: boolean } = {}): ColumnBuilder<T, "never"> {
     const { stored = false } = checkOptions(
       "generatedAs()",
@@ -365,6 +590,10 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
  * the value on every database; SQLite's unique constraints go by the
  * digits, and there `1.0` is not `1.00`.
  *
+ * On SQLite: a decimal that hand-written SQL has left with other digits, such as
+ * `10.655499999999998`, is read and compared at its column's scale. In such SQL, and in an index's
+ * `where`, a bare name is just text or a double to SQLite: write `${table.price}` or use `gt()`.
+ *
  * @throws {DatabaseError} With code `bad_query` unless `1 <= precision <= 1000` and
  * `0 <= scale <= precision`.
  *
@@ -438,6 +667,14 @@ const TIMESTAMP_RULES = { format: oneOf("iso", "datetime", "milliseconds", "seco
 
 /**
  * A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond.
+ *
+ * A column without a zone is read as UTC. `now()` is stored cut off at the millisecond. PostgreSQL
+ * tables from release 0.3 keep their default, which rounds; `lte(column, now())` finds their new
+ * rows too.
+ *
+ * The ORM reads the common formats of times, booleans and numbers that other programs write into
+ * SQLite. If the stored format differs from the model's, comparisons cannot use an index. Declare
+ * the stored format with `timestamp({ format })` to avoid that.
  *
  * @example
  * ```ts
@@ -569,6 +806,8 @@ export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null
 /**
  * Anything that JSON can hold, of the type that the program says. Nothing checks that type unless
  * the column has a validator: see {@linkcode ColumnBuilder.validatedBy}.
+ *
+ * Its numbers are read as doubles.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  */

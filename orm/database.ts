@@ -60,7 +60,19 @@ export class Database extends Session implements AsyncDisposable {
     return this.tracedBatches(query, this.#driver.stream(query, { wide, ...options }));
   }
 
-  /** Runs several statements, written by hand and without parameters. */
+  /**
+   * Runs several statements, written by hand and without parameters.
+   *
+   * @example
+   * ```ts
+   * import { open, sql } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.script("CREATE TABLE a (n INTEGER); INSERT INTO a VALUES (1);");
+   * assertEquals(await db.query(sql`SELECT n FROM a`), [{ n: 1 }]);
+   * ```
+   */
   async script(text: string): Promise<void> {
     this.check();
     const connection = await this.#driver.acquire();
@@ -99,7 +111,26 @@ export class Database extends Session implements AsyncDisposable {
     return this.#driver.acquire(signal);
   }
 
-  /** Runs a function whose statements happen all or not at all. */
+  /**
+   * Runs a function in a transaction, which commits when it returns and rolls back when it throws.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.transaction(async (tx) => {
+   *   await tx.delete(users).all().run();
+   *   throw new Error("Undo");
+   * }).catch(() => {});
+   * assertEquals(await db.select().from(users).count(), 2);
+   * ```
+   */
   override async transaction<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions = {},
@@ -144,6 +175,24 @@ export class Database extends Session implements AsyncDisposable {
    * Writes a consistent copy of a SQLite database to a file, replacing a database that is there.
    *
    * @throws {DatabaseError} With code `bad_query` on PostgreSQL.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const folder = await Deno.makeTempDir();
+   * await db.backup(`${folder}/copy.db`);
+   * const copy = open(`sqlite:${folder}/copy.db`);
+   * assertEquals(await copy.select().from(users).count(), 2);
+   * await copy.close();
+   * await Deno.remove(folder, { recursive: true });
+   * ```
    */
   async backup(path: string): Promise<void> {
     this.check();
@@ -153,7 +202,19 @@ export class Database extends Session implements AsyncDisposable {
     await this.#driver.backup(path);
   }
 
-  /** Waits for the transactions in progress, then closes the database. */
+  /**
+   * Waits for the transactions in progress, then closes the database.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const db = open("sqlite::memory:");
+   * await db.close();
+   * assertEquals(await db.ping().catch((error) => error.code), "closed");
+   * ```
+   */
   close(): Promise<void> {
     if (this.#transactions > 0) refuseWithin(this);
     return this.#driver.close();

@@ -18,7 +18,23 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
     super(executor, info, "delete", state);
   }
 
-  /** Deletes rows permanently, even if the table uses soft deletes. */
+  /**
+   * Deletes rows permanently, even if the table uses soft deletes.
+   *
+   * @example
+   * ```ts
+   * import { open, table, timestamp } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", { deletedAt: timestamp() }, (t) => ({ softDelete: t.deletedAt }));
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   * await db.insert(notes).values({ deletedAt: new Date() }).run();
+   *
+   * await db.delete(notes).all().hard().run();
+   * assertEquals(await db.select().from(notes).withDeleted().count(), 0);
+   * ```
+   */
   hard(): Delete<T, Row> {
     refuseExtra("hard", arguments, 0);
     return this.next({ hard: true });
@@ -30,13 +46,43 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
     return this.withSource(source);
   }
 
-  /** Deletes only the rows that meet this condition and those given before. */
+  /**
+   * Deletes only the rows that meet this condition and those given before.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.delete(users).where(eq(users.id, 1)).run(), 1);
+   * ```
+   */
   override where(condition: Sql): this {
     refuseExtra("where", arguments, 1);
     return super.where(condition);
   }
 
-  /** Deletes every row. */
+  /**
+   * Deletes every row.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.delete(users).all().run(), 2);
+   * ```
+   */
   override all(): this {
     refuseExtra("all", arguments, 0);
     return super.all();
@@ -52,19 +98,66 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
     return super.prepare();
   }
 
-  /** Runs the delete; returns how many rows were deleted. */
+  /**
+   * Runs the delete; returns how many rows were deleted.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.delete(users).all().run(), 2);
+   * ```
+   */
   override async run(): Promise<number> {
     refuseExtra("run", arguments, 0);
     return await super.run();
   }
 
-  /** Runs the delete; returns the deleted rows that `returning()` asked for. */
+  /**
+   * Runs the delete; returns the deleted rows that `returning()` asked for.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const change = db.delete(users).where(eq(users.id, 1));
+   * assertEquals(await change.returning().find(), [{ id: 1, name: "Ada" }]);
+   * ```
+   */
   override async find(): Promise<Row[]> {
     refuseExtra("find", arguments, 0);
     return await super.find();
   }
 
-  /** Gives back the deleted rows. */
+  /**
+   * Makes `find()` and `first()` return the deleted rows.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const change = db.delete(users).where(eq(users.id, 1));
+   * assertEquals(await change.returning({ id: users.id }).find(), [{ id: 1 }]);
+   * ```
+   */
   returning(): Delete<T, InferSelect<T>>;
   /** Gives back fields of the deleted rows. */
   returning<const F extends SelectionFields>(

@@ -57,12 +57,29 @@ export class Order {
     this.nulls = nulls;
   }
 
-  /** NULL first. */
+  /** Sorts NULL before all values. */
   nullsFirst(): Order {
     return new Order(this.expression, this.direction, "FIRST");
   }
 
-  /** NULL last. */
+  /**
+   * Sorts NULL after all values.
+   *
+   * @example
+   * ```ts
+   * import { desc, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.insert(users).values({ name: null }).run();
+   * const result = await db.select({ id: users.id }).from(users).orderBy(desc(users.name).nullsLast()).first();
+   * assertEquals(result, { id: 2 });
+   * ```
+   */
   nullsLast(): Order {
     return new Order(this.expression, this.direction, "LAST");
   }
@@ -231,7 +248,7 @@ function compare(left: Sql, operator: string, right: unknown, sorts = false): Sq
  * const users = table("users", { age: integer() });
  * await using db = memory();
  * await db.createTable(users);
- * await db.insert(users).values([{ age: 17 }, { age: 30 }, { age: null }]);
+ * await db.insert(users).values([{ age: 17 }, { age: 30 }, { age: null }]).run();
  *
  * const { age } = users;
  * const matches = (condition: Sql) => db.select().from(users).where(condition).count();
@@ -335,7 +352,7 @@ export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
  * const items = table("items", { id: integer().primaryKey() });
  * await using db = memory();
  * await db.createTable(items);
- * await db.insert(items).values({ id: 1 });
+ * await db.insert(items).values({ id: 1 }).run();
  *
  * const filter = and(eq(items.id, 1), optionalOr(undefined, undefined));
  * assertEquals(await db.select().from(items).where(filter).find(), [{ id: 1 }]);
@@ -435,7 +452,7 @@ const MAX_SEPARATE = 8;
  * const offers = table("offers", { title: text().notNull() });
  * await using db = memory();
  * await db.createTable(offers);
- * await db.insert(offers).values([{ title: "Tea, 50% off" }, { title: "500 teas" }]);
+ * await db.insert(offers).values([{ title: "Tea, 50% off" }, { title: "500 teas" }]).run();
  *
  * const { title } = offers;
  * const matches = (condition: Sql) => db.select().from(offers).where(condition).count();
@@ -522,8 +539,8 @@ export function isNotNull(expression: Sql): Sql<boolean> {
  * await using db = memory();
  * await db.createTable(users);
  * await db.createTable(posts);
- * await db.insert(users).values([{ id: 1 }, { id: 2 }]);
- * await db.insert(posts).values({ authorId: 1 });
+ * await db.insert(users).values([{ id: 1 }, { id: 2 }]).run();
+ * await db.insert(posts).values({ authorId: 1 }).run();
  *
  * const written: SqlSource = db.select().from(posts).where(eq(posts.authorId, users.id));
  * assertEquals(await db.select().from(users).where(exists(written)).find(), [{ id: 1 }]);
@@ -568,7 +585,7 @@ export function notExists(query: SqlSource): Sql<boolean> {
  * const orders = table("orders", { total: integer().notNull() });
  * await using db = memory();
  * await db.createTable(orders);
- * await db.insert(orders).values([{ total: 10 }, { total: 10 }, { total: 40 }]);
+ * await db.insert(orders).values([{ total: 10 }, { total: 10 }, { total: 40 }]).run();
  *
  * const { total } = orders;
  * const of = async <T>(value: Sql<T>) => (await db.select({ value }).from(orders).first())?.value;
@@ -908,7 +925,7 @@ function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
  * const scores = table("scores", { points: integer().notNull() });
  * await using db = memory();
  * await db.createTable(scores);
- * await db.insert(scores).values([10, 10, 20, 30].map((points) => ({ points })));
+ * await db.insert(scores).values([10, 10, 20, 30].map((points) => ({ points }))).run();
  *
  * const { points } = scores;
  * const column = async <T>(expression: Sql<T>) => {
@@ -1118,7 +1135,7 @@ function jsonPart<T>(
  * const events = table("events", { data: json<{ tags: string[] }>() });
  * await using db = memory();
  * await db.createTable(events);
- * await db.insert(events).values({ data: { tags: ["a", "b"] } });
+ * await db.insert(events).values({ data: { tags: ["a", "b"] } }).run();
  *
  * const { data } = events;
  * const row = await db.select({ tags: jsonGet(data, "tags"), size: jsonLength(data, "tags") })
@@ -1225,7 +1242,7 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
  * const posts = table("posts", { tags: text().array() });
  * await using db = memory();
  * await db.createTable(posts);
- * await db.insert(posts).values([{ tags: ["deno"] }, { tags: ["deno", "sql"] }]);
+ * await db.insert(posts).values([{ tags: ["deno"] }, { tags: ["deno", "sql"] }]).run();
  *
  * const matches = (condition: Sql) => db.select().from(posts).where(condition).count();
  * assertEquals(await matches(arrayContains(posts.tags, ["deno", "sql"])), 1);

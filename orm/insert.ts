@@ -61,10 +61,10 @@ export interface ConflictOptions<T extends TableBase> {
   where?: Sql;
 }
 
-/** `where` has a check of its own, for which `null` must not count as absent. */
 /** The results of {@linkcode excluded}. */
 const EXCLUDED = new WeakSet<object>();
 
+/** `where` has a check of its own, for which `null` must not count as absent. */
 const CONFLICT_RULES = {
   columns: "array",
   indexWhere: "object",
@@ -97,7 +97,7 @@ interface InsertState {
  *   await db.insert(stock).values({ item: "tea", left }).onConflict({
  *     columns: [stock.item],
  *     set: { left: excluded(stock.left) },
- *   });
+ *   }).run();
  * }
  * assertEquals(await db.select().from(stock).find(), [{ item: "tea", left: 5 }]);
  * ```
@@ -135,7 +135,21 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return new Insert<T, R>(this.#executor, this.#info, { ...this.#state, ...change });
   }
 
-  /** The row, or the rows. They go in together or not at all, however many they are. */
+  /**
+   * Sets the row or rows to insert. Any number of rows is inserted atomically.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * assertEquals(await db.insert(users).values([{ name: "Ada" }, {}]).run(), 2);
+   * ```
+   */
   values(
     rows: OrUndefined<InferInsert<T>> | readonly OrUndefined<InferInsert<T>>[],
   ): Insert<T, Row> {
@@ -150,6 +164,20 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   /**
    * The rows of a query, whose fields are named like the columns. The statement runs in the
    * database, so `defaultWith()` and `onUpdateWith()` give its rows no values.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const names = db.select({ name: users.name }).from(users);
+   * assertEquals(await db.insert(users).select(names).run(), 2);
+   * ```
    */
   select(
     query: SqlSource & { as(name: string): TableBase | Subquery<string, never> },
@@ -157,7 +185,24 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return this.#next({ query: query.as("source") as unknown as SqlSource });
   }
 
-  /** Sets how conflicts with existing rows are handled. */
+  /**
+   * Sets how conflicts with existing rows are handled.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const upsert = db.insert(users).values({ id: 1 })
+   *   .onConflict({ columns: [users.id], set: { name: "Grace" } });
+   * assertEquals(await upsert.returning().first(), { id: 1, name: "Grace" });
+   * ```
+   */
   onConflict(options: ConflictOptions<T> = {}): Insert<T, Row> {
     refuseExtra("onConflict", arguments, 1);
     options = checkOptions("onConflict()", options, CONFLICT_RULES, BAD_QUERY);
@@ -173,22 +218,81 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return this.#next({ conflict: options as ConflictOptions<TableBase> });
   }
 
-  /** Runs the insert; returns how many rows were inserted. */
+  /**
+   * Runs the insert; returns how many rows were inserted.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * assertEquals(await db.insert(users).values({ name: "Ada" }).run(), 1);
+   * ```
+   */
   override run(): Promise<number> {
     return super.run();
   }
 
-  /** Runs the insert; returns the inserted rows that `returning()` asked for. */
+  /**
+   * Runs the insert; returns the inserted rows that `returning()` asked for.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * const result = await db.insert(users).values({ name: "Ada" }).returning().find();
+   * assertEquals(result, [{ id: 1, name: "Ada" }]);
+   * ```
+   */
   override find(): Promise<Row[]> {
     return super.find();
   }
 
-  /** Runs the insert; returns the first of the rows that `returning()` asked for. */
+  /**
+   * Runs the insert; returns the first of the rows that `returning()` asked for.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * const result = await db.insert(users).values({ name: "Ada" }).returning().first();
+   * assertEquals(result, { id: 1, name: "Ada" });
+   * ```
+   */
   override first(): Promise<Row | undefined> {
     return super.first();
   }
 
-  /** Gives back the inserted rows, or fields of them. */
+  /**
+   * Makes `find()` and `first()` return the inserted rows, or some of their fields.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * const result = await db.insert(users).values({ name: "Ada" }).returning({ id: users.id }).find();
+   * assertEquals(result, [{ id: 1 }]);
+   * ```
+   */
   returning(): Insert<T, InferSelect<T>>;
   /** Gives back fields of the inserted rows. */
   returning<const F extends SelectionFields>(

@@ -1,10 +1,16 @@
 /**
  * Typed models, queries and migrations on SQLite and PostgreSQL, with no generated code.
  *
- * Tables are declared in TypeScript ({@linkcode table}), and the types of rows, inserts and
- * updates follow from the declaration. Queries are immutable. A change runs when it is awaited, a select
- * at `find()`, `first()`, `count()` or `stream()`. Values are always parameters. One program
- * gives the same results on both databases: {@linkcode open} takes the URL.
+ * Begin with these:
+ *
+ * - {@linkcode table} declares a table, from which the types of its rows follow.
+ * - {@linkcode open} takes a URL, and returns a database to select from, insert into and update.
+ * - {@linkcode eq} and the other operators make conditions.
+ * - {@linkcode Schema} reads rows with their relations.
+ * - {@linkcode migrateUp} applies migrations.
+ *
+ * Builders are immutable. A change runs at `run()`, and a select at `find()`, `first()`, `count()`
+ * or `stream()`. Values are always parameters. One program gives the same results on both databases.
  *
  * Left out: MySQL and SQL Server, nested writes, and a graphical studio.
  *
@@ -16,7 +22,7 @@
  * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
  * await using db = open("sqlite::memory:");
  * await db.createTable(users);
- * await db.insert(users).values({ name: "Ada" });
+ * await db.insert(users).values({ name: "Ada" }).run();
  * assertEquals(await db.select().from(users).find(), [{ id: 1, name: "Ada" }]);
  * ```
  *

@@ -7,7 +7,21 @@ export interface ModelClass<T extends TableBase> {
   readonly table: T;
   /** Makes an object of a row. */
   new (row: InferSelect<T>): InferSelect<T>;
-  /** Makes objects of rows. */
+  /**
+   * Makes objects of rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, model, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * class User extends model(users) {}
+   *
+   * const [ada] = User.of([{ id: 1, name: "Ada" }]);
+   * assertEquals(ada instanceof User, true);
+   * ```
+   */
   of<M>(this: new (row: InferSelect<T>) => M, rows: readonly InferSelect<T>[]): M[];
 }
 

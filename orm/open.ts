@@ -20,11 +20,20 @@ import { toPoolOptions } from "./postgres/pool_driver.ts";
  * too.
  */
 export interface OpenOptions extends SqliteDatabaseOptions {
-  /** The most connections to a server at a time; 10 by default. For SQLite see `workers`. */
+  /**
+   * The older name of `maxConnections`.
+   *
+   * @deprecated Use `maxConnections`.
+   */
   connections?: number;
-  /** The same as `connections`, which is the older name. */
+  /** The most connections to a server at a time; 10 by default. For SQLite see `workers`. */
   maxConnections?: number;
-  /** Whether statements are kept prepared on the server; `false` behind PgBouncer in transaction mode. */
+  /**
+   * Whether statements are kept prepared on the server; `false` behind PgBouncer in transaction
+   * mode.
+   *
+   * `?pgbouncer=true` in the URL turns it off too.
+   */
   prepare?: boolean;
   /** Further options of PostgreSQL's pools: TLS, timeouts, settings, `onConnect`. */
   postgres?: PoolOptions;
@@ -74,6 +83,12 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  * {@linkcode PostgresDriver}'s URLs, which needs `--allow-net` for the server.
  * `engine::memory:` and `engine:PATH` are the PostgreSQL-compatible engine in this process.
  * A server is reached when it is first needed.
+ *
+ * `engine:PATH` runs the SQL engine in this process, so a bundle that uses this function includes
+ * the engine. Where code generation is forbidden, as on Cloudflare Workers, rows are built by plain
+ * functions, and `engine:PATH` does not run.
+ *
+ * On Deno, SQLite's `ATTACH` and `VACUUM` need `-A`.
  *
  * @throws {DatabaseError} With code `bad_query` for another URL, `connection` if a file cannot be
  * opened.

@@ -190,12 +190,44 @@ export class PreparedQuery<Row> {
     this.#compiled = compiled;
   }
 
-  /** All rows, with the values of the named placeholders. */
+  /**
+   * Returns all rows, for the values of the named placeholders.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, placeholder, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+   * assertEquals(await byId.find({ id: 1 }), [{ id: 1, name: "Ada" }]);
+   * ```
+   */
   find(values: Readonly<Record<string, unknown>> = {}): Promise<Row[]> {
     return read(this.#executor, this.#compiled, values) as Promise<Row[]>;
   }
 
-  /** The first row, `undefined` where there is none. The query itself should say `limit(1)`. */
+  /**
+   * Returns the first row, or `undefined`. The query itself should say `limit(1)`.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, placeholder, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+   * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
+   * ```
+   */
   async first(values: Readonly<Record<string, unknown>> = {}): Promise<Row | undefined> {
     return (await read(this.#executor, this.#compiled, values, 1))[0] as Row | undefined;
   }
@@ -281,7 +313,7 @@ let aligned: (query: SqlSource, names: readonly string[], compared: boolean) => 
  * await db.createTable(scores);
  * await db.insert(scores).values([{ name: "Bob", points: 3 }, { name: "Ada", points: 3 }, {
  *   name: "Cy",
- * }]);
+ * }]).run();
  *
  * const best = db.select({ name: scores.name }).from(scores).orderBy(
  *   desc(scores.points).nullsLast(),
@@ -314,7 +346,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return new Select<G, T, K>(this.#executor, change, this.#state);
   }
 
-  /** The table, or the query, to read. */
+  /**
+   * Sets the table or subquery to read.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.select().from(users).count(), 2);
+   * ```
+   */
   from<T extends TableBase>(source: T): Select<F, { [K in NameOf<T>]: RowOfSource<T> }, false> {
     refuseExtra("from", arguments, 1);
     return this.#next({ source: infoOf(source) });
@@ -337,7 +384,24 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return [...this.#state.joins, { kind, source: info, on: condition, lateral }];
   }
 
-  /** Joins rows that fit. */
+  /**
+   * Adds an inner join: only rows that match the condition are returned.
+   *
+   * @example
+   * ```ts
+   * import { alias, gt, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const next = alias(users, "next");
+   * const result = await db.select().from(users).innerJoin(next, gt(next.id, users.id)).count();
+   * assertEquals(result, 1);
+   * ```
+   */
   innerJoin<T extends TableBase>(
     source: T,
     on: Sql,
@@ -346,7 +410,24 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ joins: this.#join("INNER JOIN", source, on) });
   }
 
-  /** Joins rows that fit, or null. */
+  /**
+   * Adds a left join: the joined table is `null` where no row matches.
+   *
+   * @example
+   * ```ts
+   * import { alias, gt, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const next = alias(users, "next");
+   * const result = await db.select().from(users).leftJoin(next, gt(next.id, users.id)).count();
+   * assertEquals(result, 2);
+   * ```
+   */
   leftJoin<T extends TableBase>(
     source: T,
     on: Sql,
@@ -399,7 +480,23 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ joins: this.#join("LEFT JOIN", query, on, true) });
   }
 
-  /** Keeps the rows that meet a condition, and those that were given before. */
+  /**
+   * Filters the rows. Several calls are combined with AND, and `undefined` is ignored.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.select().from(users).where(eq(users.id, 1)).find();
+   * assertEquals(result, [{ id: 1, name: "Ada" }]);
+   * ```
+   */
   where(condition: Sql | undefined): Select<F, S, J> {
     refuseExtra("where", arguments, 1);
     if (condition === undefined) return this;
@@ -408,12 +505,44 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ where: where === undefined ? given : and(where, given) });
   }
 
-  /** Returns one row for each group. Replaces the expressions of an earlier call. */
+  /**
+   * Returns one row for each group. Replaces the expressions of an earlier call.
+   *
+   * @example
+   * ```ts
+   * import { count, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const groups = db.select({ n: count() }).from(users).groupBy(users.name);
+   * assertEquals(await groups.find(), [{ n: 1 }, { n: 1 }]);
+   * ```
+   */
   groupBy(...expressions: Sql[]): Select<F, S, J> {
     return this.#next({ groupBy: expressions });
   }
 
-  /** Keeps the groups that meet this condition and those given before. */
+  /**
+   * Filters the groups. Several calls are combined with AND.
+   *
+   * @example
+   * ```ts
+   * import { count, gt, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const names = db.select({ name: users.name }).from(users).groupBy(users.name);
+   * assertEquals(await names.having(gt(count(), 1)).find(), []);
+   * ```
+   */
   having(condition: Sql): Select<F, S, J> {
     refuseExtra("having", arguments, 1);
     const { having } = this.#state;
@@ -421,24 +550,88 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ having: having === undefined ? given : and(having, given) });
   }
 
-  /** Sorts the rows. Replaces the order of an earlier call. */
+  /**
+   * Sorts the rows. Replaces the order of an earlier call.
+   *
+   * @example
+   * ```ts
+   * import { desc, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.select({ id: users.id }).from(users).orderBy(desc(users.name)).find();
+   * assertEquals(result, [{ id: 2 }, { id: 1 }]);
+   * ```
+   */
   orderBy(...orders: (Sql | Order)[]): Select<F, S, J> {
     return this.#next({ orderBy: orders });
   }
 
-  /** The most rows. */
+  /**
+   * Limits the number of rows. Replaces the limit of an earlier call.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.select({ id: users.id }).from(users).orderBy(users.id).limit(1).find();
+   * assertEquals(result, [{ id: 1 }]);
+   * ```
+   */
   limit(rows: number | Sql): Select<F, S, J> {
     refuseExtra("limit", arguments, 1);
     return this.#next({ limit: checkCount("limit", rows) });
   }
 
-  /** How many rows to leave out first. */
+  /**
+   * Skips this many rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.select({ id: users.id }).from(users).orderBy(users.id).offset(1).find();
+   * assertEquals(result, [{ id: 2 }]);
+   * ```
+   */
   offset(rows: number | Sql): Select<F, S, J> {
     refuseExtra("offset", arguments, 1);
     return this.#next({ offset: checkCount("offset", rows) });
   }
 
-  /** Removes duplicate rows. */
+  /**
+   * Removes duplicate rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.insert(users).values({ name: "Ada" }).run();
+   * assertEquals(await db.select({ name: users.name }).from(users).distinct().count(), 2);
+   * ```
+   */
   distinct(): Select<F, S, J> {
     refuseExtra("distinct", arguments, 0);
     return this.#next({ distinct: true });
@@ -447,6 +640,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   /**
    * Keeps the first row, by `orderBy()`, of those that agree in these expressions. Unlike PostgreSQL's
    * `DISTINCT ON`, the order need not begin with them.
+   *
+   * @example
+   * ```ts
+   * import { desc, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.insert(users).values({ name: "Ada" }).run();
+   * const latest = db.select({ id: users.id }).from(users)
+   *   .distinctOn(users.name).orderBy(desc(users.id));
+   * assertEquals(await latest.find(), [{ id: 3 }, { id: 2 }]);
+   * ```
    */
   distinctOn(...expressions: Sql[]): Select<F, S, J> {
     if (expressions.length === 0) {
@@ -455,12 +664,42 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ distinctOn: expressions });
   }
 
-  /** Reads from the primary rather than a replica, which may lag behind one's own writes. */
+  /**
+   * Reads from the primary rather than a replica, which may lag behind one's own writes.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.select().from(users).onPrimary().count(), 2);
+   * ```
+   */
   onPrimary(): Select<F, S, J> {
     return this.#next({ primary: true });
   }
 
-  /** Reads rows that were soft-deleted, too. */
+  /**
+   * Reads rows that were soft-deleted, too.
+   *
+   * @example
+   * ```ts
+   * import { open, table, timestamp } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", { deletedAt: timestamp() }, (t) => ({ softDelete: t.deletedAt }));
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   * await db.insert(notes).values({ deletedAt: new Date() }).run();
+   *
+   * assertEquals(await db.select().from(notes).withDeleted().count(), 1);
+   * ```
+   */
   withDeleted(): Select<F, S, J> {
     return this.#next({ deleted: true });
   }
@@ -469,6 +708,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * Locks the rows until the transaction ends, for readers that lock as well. SQLite has no row
    * locks, and needs none: its transactions start by locking the database for writers, so that the
    * clause is left out there, and nothing is ever waited for or skipped.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.transaction(async (tx) => {
+   *   const ada = await tx.select().from(users).where(eq(users.id, 1)).forUpdate().first();
+   *   assertEquals(ada?.name, "Ada");
+   * });
+   * ```
    */
   forUpdate(options: LockOptions = {}): Select<F, S, J> {
     return this.#lock("UPDATE", options);
@@ -504,24 +759,86 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   }
 
   /**
-   * The rows of both, each once. In all set operations, fields are matched by name if both sides have
+   * Returns the rows of both queries, without duplicates. In all set operations, fields are matched by name if both sides have
    * the same names, and otherwise by position.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const ids = db.select({ id: users.id }).from(users);
+   * assertEquals(await ids.union(ids.where(eq(users.id, 1))).count(), 2);
+   * ```
    */
   union(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
     refuseExtra("union", arguments, 1);
     return this.#compound("UNION", other);
   }
-  /** The rows of both. */
+  /**
+   * Returns the rows of both queries, with duplicates.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const ids = db.select({ id: users.id }).from(users);
+   * assertEquals(await ids.unionAll(ids.where(eq(users.id, 1))).count(), 3);
+   * ```
+   */
   unionAll(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
     refuseExtra("unionAll", arguments, 1);
     return this.#compound("UNION ALL", other);
   }
-  /** The rows that both have. */
+  /**
+   * Returns the rows that both queries have.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const ids = db.select({ id: users.id }).from(users);
+   * assertEquals(await ids.intersect(ids.where(eq(users.id, 1))).count(), 1);
+   * ```
+   */
   intersect(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
     refuseExtra("intersect", arguments, 1);
     return this.#compound("INTERSECT", other);
   }
-  /** The rows that the other lacks. */
+  /**
+   * Returns the rows that the other query lacks.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const ids = db.select({ id: users.id }).from(users);
+   * assertEquals(await ids.except(ids.where(eq(users.id, 1))).count(), 1);
+   * ```
+   */
   except(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
     refuseExtra("except", arguments, 1);
     return this.#compound("EXCEPT", other);
@@ -538,7 +855,23 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ compounds: [...compounds, { operator, query }] });
   }
 
-  /** Gives the query a name, to select from it or to join it; for `with()` as well. */
+  /**
+   * Gives the query a name, to select from it or to join it; for `with()` as well.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const first = db.select().from(users).where(eq(users.id, 1)).as("first");
+   * assertEquals(await db.select({ name: first.name }).from(first).find(), [{ name: "Ada" }]);
+   * ```
+   */
   as<const N extends string>(name: N): Subquery<N, ResultOf<F, S, J, string>> {
     const { names, expressions } = this.#select();
     const columns = new Map(names.map((key, index) => {
@@ -766,18 +1099,65 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     };
   }
 
-  /** The statement and its parameters, as they are sent. */
+  /**
+   * Returns the SQL `text` and its `parameters`, without running it.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * const result = db.select().from(users).where(eq(users.name, "Ada")).compile().parameters;
+   * assertEquals(result, ["Ada"]);
+   * ```
+   */
   compile(): CompiledQuery {
     return this.#compile().template.plain.bind({});
   }
 
-  /** All rows. */
+  /**
+   * Runs the query, and returns all rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.select({ id: users.id }).from(users).orderBy(users.id).find();
+   * assertEquals(result, [{ id: 1 }, { id: 2 }]);
+   * ```
+   */
   async find(): Promise<ResultOf<F, S, J>[]> {
     refuseExtra("find", arguments, 0);
     return await read(this.#executor, this.#compile(), {}) as ResultOf<F, S, J>[];
   }
 
-  /** The first row, `undefined` where there is none. */
+  /**
+   * Runs the query, and returns its first row, or `undefined`.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.select().from(users).orderBy(users.id).first();
+   * assertEquals(result, { id: 1, name: "Ada" });
+   * ```
+   */
   async first(): Promise<ResultOf<F, S, J> | undefined> {
     refuseExtra("first", arguments, 0);
     return (await this.limit(this.#state.limit === 0 ? 0 : 1).find())[0];
@@ -790,8 +1170,26 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    *
    * A cursor is text that fits into a URL. It holds its row's sort keys, unencrypted.
    *
+   * The primary key breaks ties; for a view or a subquery, name unique columns in `key`. The index
+   * should end with the primary key.
+   *
    * @throws {DatabaseError} With code `bad_value` if a cursor is damaged or belongs to another order,
    * and `bad_query` if nothing tells the rows apart, or the query has a limit, an offset or a lock.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const sorted = db.select({ id: users.id }).from(users).orderBy(users.name);
+   * const { next } = await sorted.page({ limit: 1 });
+   * assertEquals((await sorted.page({ limit: 1, after: next })).rows, [{ id: 2 }]);
+   * ```
    */
   async page(options: PageOptions): Promise<Page<ResultOf<F, S, J>>> {
     refuseExtra("page", arguments, 1);
@@ -817,7 +1215,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return paging.pageOf(rows as ResultOf<F, S, J>[]);
   }
 
-  /** How many rows there are. */
+  /**
+   * Counts the query's rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.select().from(users).count(), 2);
+   * ```
+   */
   async count(): Promise<number> {
     refuseExtra("count", arguments, 0);
     if (hasSelectHooks(this.#executor, this.#state)) {
@@ -836,12 +1249,48 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return readCount((result instanceof Promise ? await result : result).rows[0]?.[0]);
   }
 
-  /** The rows, read in batches. Ending the loop early frees what the query holds. */
+  /**
+   * Reads the rows in batches. Ending the loop early frees what the query holds.
+   *
+   * On SQLite, a loop over `stream()` may write to the table that it reads. The first such write
+   * copies the remaining rows, up to 16 GiB, so give the query a `limit()` if you will leave the
+   * loop early.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * let sum = 0;
+   * for await (const { id } of db.select().from(users).stream()) sum += id;
+   * assertEquals(sum, 3);
+   * ```
+   */
   stream(options: StreamOptions = {}): AsyncIterableIterator<ResultOf<F, S, J>> {
     return this.prepare().stream({}, options);
   }
 
-  /** How the database would run it, one line a step, indented by depth. */
+  /**
+   * Returns the query plan, with a line for each step, indented by depth.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertStringIncludes } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * const [step] = await db.select().from(users).explain();
+   * assertStringIncludes(step!, "SCAN");
+   * ```
+   */
   async explain(): Promise<string[]> {
     const { text, parameters } = this.compile();
     const { dialect } = this.#executor;
@@ -849,7 +1298,23 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return dialect.readPlan((await this.#executor.execute(query, false)).rows);
   }
 
-  /** Compiles it for repeated use, with named placeholders open. */
+  /**
+   * Compiles it for repeated use, with named placeholders open.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, placeholder, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+   * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
+   * ```
+   */
   prepare(): PreparedQuery<ResultOf<F, S, J>> {
     return new PreparedQuery(this.#executor, this.#compile());
   }

@@ -130,9 +130,9 @@ export function many<const To extends string>(
  *
  * await using db = memory();
  * await pushSchema(db, [posts, tags, links]);
- * await db.insert(posts).values({ id: 1 });
- * await db.insert(tags).values({ name: "deno" });
- * await db.insert(links).values({ postId: 1, tag: "deno" });
+ * await db.insert(posts).values({ id: 1 }).run();
+ * await db.insert(tags).values({ name: "deno" }).run();
+ * await db.insert(links).values({ postId: 1, tag: "deno" }).run();
  * assertEquals(await schema.find(db, "posts", { with: { tags: true } }), [{
  *   id: 1,
  *   tags: [{ name: "deno" }],
@@ -346,7 +346,26 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return new RelationLink(here, this.#table(to), keys, { table: this.#table(through.table), on });
   }
 
-  /** The condition that a row has a related row, or one that meets a condition. */
+  /**
+   * The condition that a row has a related row, or one that meets a condition.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const where = schema.some("people", "staff");
+   * assertEquals(await schema.find(db, "people", { columns: ["id"], where }), [{ id: 1 }]);
+   * ```
+   */
   some<K extends keyof T & string>(
     name: K,
     relation: RelationNames<R, K>,
@@ -356,7 +375,26 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return this.#relation(name, relation).link.exists(DETACHED, where);
   }
 
-  /** The condition that a row has no related row, or none that meets a condition. */
+  /**
+   * The condition that a row has no related row, or none that meets a condition.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const where = schema.none("people", "staff");
+   * assertEquals(await schema.find(db, "people", { columns: ["id"], where }), [{ id: 2 }]);
+   * ```
+   */
   none<K extends keyof T & string>(
     name: K,
     relation: RelationNames<R, K>,
@@ -366,7 +404,26 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return not(this.some(name, relation, where));
   }
 
-  /** The condition that all related rows meet a condition; it holds where there are none. */
+  /**
+   * The condition that all related rows meet a condition; it holds where there are none.
+   *
+   * @example
+   * ```ts
+   * import { gt, integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const where = schema.every("people", "staff", gt(people.id, 2));
+   * assertEquals(await schema.find(db, "people", { columns: ["id"], where }), [{ id: 2 }]);
+   * ```
+   */
   every<K extends keyof T & string>(
     name: K,
     relation: RelationNames<R, K>,
@@ -383,6 +440,24 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   /**
    * A value of a row's related row, to order or filter by; null where there is none. Of a relation to
    * many rows, take an aggregate such as `count()`.
+   *
+   * @example
+   * ```ts
+   * import { count, integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const size = schema.field("people", "staff", count());
+   * const result = await db.select({ size }).from(people).orderBy(people.id).first();
+   * assertEquals(result, { size: 1 });
+   * ```
    */
   field<K extends keyof T & string, V>(
     name: K,
@@ -397,7 +472,26 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return link.field(DETACHED, expression);
   }
 
-  /** Reads rows of a table with its relations. */
+  /**
+   * Reads rows of a table with its relations.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const rows = await schema.find(db, "people", { with: { staff: true }, orderBy: [people.id] });
+   * assertEquals(rows.map(({ staff }) => staff.length), [1, 0]);
+   * ```
+   */
   async find<K extends keyof T & string, const O extends FindOptions<T, R, K>>(
     session: Executor,
     name: K,
@@ -416,6 +510,25 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    * Reads one page of a table's rows with their relations, as {@linkcode Select.page} does.
    *
    * @throws {DatabaseError} With code `bad_value` if a cursor is damaged or belongs to another order.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const options = { orderBy: [people.id], limit: 1 };
+   * const { next } = await schema.page(db, "people", options);
+   * const { rows } = await schema.page(db, "people", { ...options, after: next });
+   * assertEquals(rows, [{ id: 2, bossId: 1 }]);
+   * ```
    */
   async page<K extends keyof T & string, const O extends FindPageOptions<T, R, K>>(
     session: Executor,
@@ -440,7 +553,27 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return wanted.orderBy ? query.orderBy(...wanted.orderBy) : query;
   }
 
-  /** Reads the first row with its relations; `undefined` where there is none. */
+  /**
+   * Reads the first row with its relations; `undefined` where there is none.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const where = eq(people.id, 1);
+   * const boss = await schema.first(db, "people", { where, with: { staff: true } });
+   * assertEquals(boss?.staff, [{ id: 2, bossId: 1 }]);
+   * ```
+   */
   async first<K extends keyof T & string, const O extends FindOptions<T, R, K>>(
     session: Executor,
     name: K,
@@ -449,7 +582,26 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return (await this.find<K, O>(session, name, { ...options, limit: 1 } as O))[0];
   }
 
-  /** Reads the relations of rows that a program has already, and puts them into the rows. */
+  /**
+   * Reads the relations of rows that a program has already, and puts them into the rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, many, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const [boss] = await schema.load(db, "people", [{ id: 1, bossId: null }], { staff: true });
+   * assertEquals(boss?.staff, [{ id: 2, bossId: 1 }]);
+   * ```
+   */
   async load<K extends keyof T & string, const W extends Include<T, R, K>>(
     session: Executor,
     name: K,

@@ -5,7 +5,7 @@ import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { refuseExtra } from "./_conditions.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
-import type { SelectionFields } from "./_mapper.ts";
+import { layOutTable, type SelectionFields } from "./_mapper.ts";
 import { MISSING_IN_SESSION } from "./_missing_members.ts";
 import { BAD_QUERY, withBatchRows } from "./_options.ts";
 import { inStatementSpan, withStatementSpan } from "./_spans.ts";
@@ -16,7 +16,15 @@ import { DatabaseError } from "./errors.ts";
 import { Insert } from "./insert.ts";
 import { rowsByName, type Scope, Select, type StreamOptions } from "./query.ts";
 import { type CompiledQuery, Sql, sql, type StoredColumn } from "./sql.ts";
-import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
+import {
+  type InferSelect,
+  infoOf,
+  nameOf,
+  primaryKeyOf,
+  TABLE,
+  type TableBase,
+  type TableInfo,
+} from "./table.ts";
 import type { Transaction } from "./transaction.ts";
 import { Update } from "./update.ts";
 
@@ -117,7 +125,11 @@ export abstract class Session implements Executor {
     if (this.#foreign) this.#foreign.foreignWrites++;
   }
 
-  /** Finds columns that hold what other programs wrote; a promise only where it has to look. */
+  /**
+   * Finds columns that hold what other programs wrote; a promise only where it has to look.
+   *
+   * @internal
+   */
   findForeign(columns: readonly StoredColumn[]): StoredColumn[] | Promise<StoredColumn[]> {
     if (!this.#foreign || this.#options.checkStoredValues === false) return [];
     this.check();
@@ -156,7 +168,11 @@ export abstract class Session implements Executor {
     options?: TransactionOptions,
   ): Promise<T>;
 
-  /** Runs one compiled statement; programs use the builders. */
+  /**
+   * Runs one compiled statement; programs use the builders.
+   *
+   * @internal
+   */
   execute(
     query: CompiledQuery,
     wide: boolean,
@@ -213,12 +229,20 @@ export abstract class Session implements Executor {
     }
   }
 
-  /** Runs statements that happen all or not at all; programs call {@linkcode transaction}. */
+  /**
+   * Runs statements that happen all or not at all; programs call {@linkcode transaction}.
+   *
+   * @internal
+   */
   atomic<T>(run: (executor: Executor) => Promise<T>): Promise<T> {
     return this.transaction(run);
   }
 
-  /** The hooks on a table. */
+  /**
+   * The hooks on a table.
+   *
+   * @internal
+   */
   hooks(
     moment: HookMoment,
     operation: HookEvent["operation"],
@@ -228,7 +252,29 @@ export abstract class Session implements Executor {
     return this.#hooks.get(hookKey(moment, operation, table));
   }
 
-  /** Adds a hook on a table; returns what removes it. Hooks run in the order of their adding. */
+  /**
+   * Adds a hook on a table; returns what removes it. Hooks run in the order of their adding.
+   *
+   * An upsert runs the insert hooks, and the update hooks for its `set`. Hooks do not see raw SQL,
+   * prepared changes, values that an expression computes, subqueries inside expressions, or the
+   * second query of a union.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * db.hook("before", "insert", users, ({ values }) => {
+   *   for (const row of values) row.name ??= "Ada";
+   * });
+   * const result = await db.insert(users).values({}).returning().first();
+   * assertEquals(result, { id: 1, name: "Ada" });
+   * ```
+   */
   hook(
     moment: HookMoment,
     operation: HookEvent["operation"],
@@ -250,7 +296,22 @@ export abstract class Session implements Executor {
     };
   }
 
-  /** Starts a select of whole rows. */
+  /**
+   * Starts a select of whole rows.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.select({ name: users.name }).from(users).first(), { name: "Ada" });
+   * ```
+   */
   select(): Select<undefined, Scope, false>;
   /** Starts a select of fields. */
   select<const F extends SelectionFields>(fields: F): Select<F, Scope, false>;
@@ -258,38 +319,169 @@ export abstract class Session implements Executor {
     return new Select(this, { fields });
   }
 
-  /** Starts a select that may use named queries, each written once. */
+  /**
+   * Starts a select that may use named queries, each written once.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const first = db.select().from(users).where(eq(users.id, 1)).as("first");
+   * assertEquals(await db.with(first).select().from(first).find(), [{ id: 1, name: "Ada" }]);
+   * ```
+   */
   with(...queries: TableBase[]): { select: Session["select"] } {
     const common = queries.map((query) => query[TABLE]);
     const select = (fields?: SelectionFields) => new Select(this, { fields, with: common });
     return { select: select as Session["select"] };
   }
 
-  /** Starts an insert. */
+  /**
+   * Starts an insert.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * assertEquals(await db.insert(users).values({ name: "Ada" }).run(), 1);
+   * ```
+   */
   insert<T extends TableBase>(table: T): Insert<T, never> {
     return new Insert(this, infoOf(table));
   }
 
-  /** Starts an update. */
+  /**
+   * Starts an update.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.update(users).set({ name: "Grace" }).where(eq(users.id, 1)).run();
+   * assertEquals(result, 1);
+   * ```
+   */
   update<T extends TableBase>(table: T): Update<T, never> {
     refuseExtra("update", arguments, 1);
     return new Update(this, infoOf(table));
   }
 
-  /** Starts a delete. */
+  /**
+   * Starts a delete.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.delete(users).where(eq(users.id, 1)).run(), 1);
+   * ```
+   */
   delete<T extends TableBase>(table: T): Delete<T, never> {
     refuseExtra("delete", arguments, 1);
     return new Delete(this, infoOf(table));
   }
 
-  /** Runs a statement written by hand; returns its rows by the columns' names. */
+  /**
+   * Runs raw SQL, and returns its rows by the columns' names. The values are the database's own: on
+   * SQLite, a boolean is a number, and dates and JSON are text. {@linkcode queryAs} converts them.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, sql, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.query<{ id: number }>(sql`SELECT id FROM users WHERE name = ${"Ada"}`);
+   * assertEquals(result, [{ id: 1 }]);
+   * ```
+   */
   async query<Row = Record<string, unknown>>(statement: Sql): Promise<Row[]> {
     return rowsByName(await this.run(statement), this.dialect) as Row[];
   }
 
   /**
+   * Runs raw SQL that returns every column of a table, in any order, and converts the rows as a
+   * select does. Other columns are left out, and no hooks run.
+   *
+   * @throws {DatabaseError} With code `bad_query` if the rows lack a column, or have it twice.
+   *
+   * @example
+   * ```ts
+   * import { open, sql, table, timestamp } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const events = table("events", { at: timestamp() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(events);
+   * await db.insert(events).values({ at: new Date(0) }).run();
+   *
+   * assertEquals(await db.queryAs(events, sql`SELECT * FROM events`), [{ at: new Date(0) }]);
+   * ```
+   */
+  async queryAs<T extends TableBase>(table: T, statement: Sql): Promise<InferSelect<T>[]> {
+    const info = infoOf(table);
+    const { wide, mapper } = layOutTable(info);
+    const { columns, rows } = await this.execute(this.#compileByHand(statement), wide);
+    if (rows.length === 0) return [];
+
+    const places = Array.from(info.columns.values(), ({ name }) => {
+      const place = columns.indexOf(name);
+      if (place >= 0 && place === columns.lastIndexOf(name)) return place;
+      throw new DatabaseError(
+        "bad_query",
+        `Cannot read rows of ${info.name}: they must have the column ${name} once; ` +
+          `select ${info.name}.*, or use query()`,
+      );
+    });
+    const ordered = rows.map((row) => places.map((place) => row[place]!));
+    return mapper(this.dialect)(ordered) as InferSelect<T>[];
+  }
+
+  /**
    * Like {@linkcode query}, but reads the rows in batches. Ending the loop early frees what the
    * statement holds.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, sql, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * let sum = 0;
+   * for await (const { id } of db.queryStream<{ id: number }>(sql`SELECT id FROM users`)) sum += id;
+   * assertEquals(sum, 3);
+   * ```
    */
   async *queryStream<Row = Record<string, unknown>>(
     statement: Sql,
@@ -308,7 +500,22 @@ export abstract class Session implements Executor {
     }
   }
 
-  /** Runs a statement written by hand; returns the columns' names, the rows and the changes. */
+  /**
+   * Runs raw SQL, and returns `columns`, `rows` as arrays, and the number of `changes`.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, sql, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals((await db.run(sql`DELETE FROM users WHERE id = ${1}`)).changes, 1);
+   * ```
+   */
   async run(statement: Sql): Promise<DriverResult> {
     return await this.execute(this.#compileByHand(statement), true);
   }
@@ -330,7 +537,21 @@ export abstract class Session implements Executor {
     return this.createTables(table);
   }
 
-  /** Creates tables that may point at each other, all or none. */
+  /**
+   * Creates tables that may point at each other, all or none.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * assertEquals(await db.hasTable(users), true);
+   * ```
+   */
   async createTables(...tables: TableBase[]): Promise<void> {
     const statements = this.dialect.schema.create(tables);
     await this.transaction(async (inner) => {
@@ -338,7 +559,22 @@ export abstract class Session implements Executor {
     });
   }
 
-  /** Removes a table or a view. */
+  /**
+   * Removes a table or a view.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * await db.dropTable(users, { ifExists: true });
+   * assertEquals(await db.hasTable(users), false);
+   * ```
+   */
   async dropTable(table: TableBase, options: { ifExists?: boolean } = {}): Promise<void> {
     const info = infoOf(table);
     const { ifExists } = checkOptions("dropTable()", options, { ifExists: truthy }, BAD_QUERY);
@@ -349,6 +585,20 @@ export abstract class Session implements Executor {
   /**
    * Makes a self-numbering key go on after the greatest that is there. On PostgreSQL the numbers know
    * nothing of rows that were inserted with a key of their own; on SQLite there is nothing to do.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * await db.insert(users).values({ id: 100 }).run();
+   * await db.advanceIdentity(users);
+   * assertEquals((await db.insert(users).values({}).returning().first())?.id, 101);
+   * ```
    */
   async advanceIdentity(table: TableBase): Promise<void> {
     const info = table[TABLE];
@@ -360,7 +610,21 @@ export abstract class Session implements Executor {
     }
   }
 
-  /** Whether there is a table of the model's name. */
+  /**
+   * Returns whether the table exists.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   *
+   * assertEquals(await db.hasTable(users), true);
+   * ```
+   */
   async hasTable(table: TableBase): Promise<boolean> {
     const { name, options: { schema } } = infoOf(table);
     const { hasTable, hasTableInSchema = hasTable } = this.dialect;
@@ -370,7 +634,17 @@ export abstract class Session implements Executor {
     return (await this.execute(query, false)).rows.length > 0;
   }
 
-  /** Asks the database for an answer, to see that it lives. */
+  /**
+   * Checks that the database responds.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.ping(); // rejects if the database is unreachable
+   * ```
+   */
   async ping(): Promise<void> {
     await this.run(sql`SELECT 1`);
   }

@@ -190,6 +190,24 @@ function checkName(what: string, name: string): void {
 /**
  * Declares a table. Cost: one object a column, once.
  *
+ * Other programs may write to a SQLite file, so there a table's checks, defaults and generated
+ * columns are translated into SQLite's own functions.
+ *
+ * - Decimals with a scale can be compared, added, subtracted, multiplied and rounded, up to 15
+ *   digits. A quotient must be the last step, or be rounded. For other arithmetic, write
+ *   `CAST(price AS REAL)`.
+ * - `dateAdd()` takes a constant interval, and neither it nor `dateTrunc()` takes a time zone.
+ * - Arithmetic with intervals, the array functions, and most comparisons of whole JSON values are
+ *   refused when the table is created.
+ * - In a table or a view, `cast()` from text neither checks nor normalizes it, and `jsonText()`
+ *   prints objects, arrays and huge numbers as SQLite does.
+ * - Comparisons of intervals or of timestamps in different formats, `jsonContains()`, and `like()`
+ *   with a computed pattern need functions of ours. Other programs can read such a table, but not
+ *   write to it.
+ *
+ * Release 0.3 compared decimals as text in a check such as `` sql`pct > 0` ``. The next `migrate
+ * generate` corrects that check, and the migration fails if a stored row violates it.
+ *
  * @throws {DatabaseError} With code `bad_query` if a name is empty, two columns have one name, or
  * two primary keys are declared.
  *
@@ -324,7 +342,7 @@ export function makeTable<N extends string, C extends ColumnMap>(info: TableInfo
  * const staff = table("staff", { id: integer().primaryKey(), name: text(), bossId: integer() });
  * await using db = memory();
  * await db.createTable(staff);
- * await db.insert(staff).values([{ name: "Ada" }, { name: "Bob", bossId: 1 }]);
+ * await db.insert(staff).values([{ name: "Ada" }, { name: "Bob", bossId: 1 }]).run();
  *
  * const boss = alias(staff, "boss");
  * const pairs = db.select({ name: staff.name, boss: boss.name }).from(staff).innerJoin(

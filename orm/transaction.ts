@@ -23,7 +23,7 @@ import type { CompiledQuery } from "./sql.ts";
  *
  * await assertRejects(() =>
  *   db.transaction(async (tx: Transaction) => {
- *     await tx.insert(users).values({ id: 1 });
+ *     await tx.insert(users).values({ id: 1 }).run();
  *     throw new Error("Roll back");
  *   })
  * );
@@ -88,7 +88,28 @@ export class Transaction extends Session {
     }
   }
 
-  /** Runs a function within a savepoint. */
+  /**
+   * Runs a function within a savepoint.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.transaction(async (tx) => {
+   *   await tx.transaction(async (inner) => {
+   *     await inner.delete(users).all().run();
+   *     throw new Error("Undo");
+   *   }).catch(() => {});
+   *   assertEquals(await tx.select().from(users).count(), 2);
+   * });
+   * ```
+   */
   override async transaction<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions = {},
@@ -135,7 +156,11 @@ export class Transaction extends Session {
     }
   }
 
-  /** Runs the function and ends the transaction; for the session that opened it. */
+  /**
+   * Runs the function and ends the transaction; for the session that opened it.
+   *
+   * @internal
+   */
   async runWithin<T>(
     outer: Session,
     run: (transaction: Transaction) => Promise<T>,

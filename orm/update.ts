@@ -20,7 +20,23 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
     super(executor, info, "update", state);
   }
 
-  /** The new values: an object, or names and values in turn. */
+  /**
+   * Sets the new values. Properties that are `undefined` are skipped.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.update(users).set({ name: "Grace" }).where(eq(users.id, 1)).run();
+   * assertEquals(result, 1);
+   * ```
+   */
   set(values: OrUndefined<InferUpdate<T>>): Update<T, Row>;
   /** The new values, as names and values in turn. */
   set(name: keyof InferUpdate<T> & string, content: unknown, ...more: unknown[]): Update<T, Row>;
@@ -41,6 +57,21 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
   /**
    * Reads another table for the new values and the conditions (`UPDATE … FROM`). Where several of its
    * rows fit one row here, the database takes any of them.
+   *
+   * @example
+   * ```ts
+   * import { alias, gt, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const next = alias(users, "next");
+   * const copy = db.update(users).set({ name: next.name }).from(next);
+   * assertEquals(await copy.where(gt(next.id, users.id)).run(), 1);
+   * ```
    */
   from(source: TableBase): Update<T, Row> {
     refuseExtra("from", arguments, 1);
@@ -50,35 +81,128 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
   /**
    * Includes soft-deleted rows, also those of `from()`. To restore a row, set its `softDelete` column
    * to `null`.
+   *
+   * @example
+   * ```ts
+   * import { open, table, timestamp } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", { deletedAt: timestamp() }, (t) => ({ softDelete: t.deletedAt }));
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   * await db.insert(notes).values({ deletedAt: new Date() }).run();
+   *
+   * const result = await db.update(notes).set({ deletedAt: null }).all().withDeleted().run();
+   * assertEquals(result, 1);
+   * ```
    */
   withDeleted(): Update<T, Row> {
     refuseExtra("withDeleted", arguments, 0);
     return this.next({ withDeleted: true });
   }
 
-  /** Updates only the rows that meet this condition and those given before. */
+  /**
+   * Updates only the rows that meet this condition and those given before.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const result = await db.update(users).set({ name: "Grace" }).where(eq(users.id, 1)).run();
+   * assertEquals(result, 1);
+   * ```
+   */
   override where(condition: Sql): this {
     refuseExtra("where", arguments, 1);
     return super.where(condition);
   }
 
-  /** Updates every row. */
+  /**
+   * Updates every row.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.update(users).set({ name: "Grace" }).all().run(), 2);
+   * ```
+   */
   override all(): this {
     refuseExtra("all", arguments, 0);
     return super.all();
   }
 
-  /** Updates the row only if it still has this version; fails with code `stale` otherwise. */
+  /**
+   * Updates the row only if it still has this version; fails with code `stale` otherwise.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", { text: text(), v: integer() }, (t) => ({ version: t.v }));
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   * await db.insert(notes).values({ v: 1 }).run();
+   *
+   * const save = db.update(notes).set({ text: "Tea" }).all().ifVersion(1);
+   * assertEquals(await save.run(), 1);
+   * assertEquals(await save.run().catch((error) => error.code), "stale");
+   * ```
+   */
   override ifVersion(version: number): this {
     return super.ifVersion(version);
   }
 
-  /** Compiles the update for repeated use, with named placeholders open. */
+  /**
+   * Compiles the update for repeated use, with named placeholders open.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, placeholder, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const rename = db.update(users).set({ name: placeholder<string>("name") }).all().prepare();
+   * assertEquals(await rename.run({ name: "Grace" }), 2);
+   * ```
+   */
   override prepare(): PreparedChange<Row> {
     return super.prepare();
   }
 
-  /** Runs the update; returns how many rows were updated. */
+  /**
+   * Runs the update; returns how many rows were updated.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * assertEquals(await db.update(users).set({ name: "Grace" }).all().run(), 2);
+   * ```
+   */
   override async run(): Promise<number> {
     refuseExtra("run", arguments, 0);
     return await super.run();
@@ -90,7 +214,23 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
     return await super.find();
   }
 
-  /** Gives back the new rows. */
+  /**
+   * Makes `find()` and `first()` return the updated rows.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * const change = db.update(users).set({ name: "Grace" }).where(eq(users.id, 1));
+   * assertEquals(await change.returning({ id: users.id }).find(), [{ id: 1 }]);
+   * ```
+   */
   returning(): Update<T, InferSelect<T>>;
   /** Gives back fields of the new rows. */
   returning<const F extends SelectionFields>(

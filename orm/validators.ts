@@ -309,6 +309,9 @@ function rowSchema(
  * A [Standard Schema](https://standardschema.dev) of the rows that an insert takes. It refuses unknown
  * properties, and converts from JSON: ISO 8601 to `Date`, digits to `bigint`, Base64 to bytes.
  *
+ * It takes a decimal as a string, or as a number of up to 15 digits. A `json()` column admits any
+ * JSON unless it has `validatedBy()`.
+ *
  * @throws {DatabaseError} With code `missing_column` if `omit` names something that is not a column.
  *
  * @example

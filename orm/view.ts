@@ -36,7 +36,7 @@ const BUILDER = {
  *
  * await using db = memory();
  * await db.createTables(users, adults);
- * await db.insert(users).values([{ age: 7 }, { age: 36 }]);
+ * await db.insert(users).values([{ age: 7 }, { age: 36 }]).run();
  * assertEquals(await db.select().from(adults).find(), [{ id: 2 }]);
  * ```
  */

@@ -243,6 +243,17 @@ export class BalancedClient implements AsyncDisposable {
    * Makes a client for the endpoints that a resolver knows, or for a list of them. Connections are made with the first calls.
    *
    * @throws Whatever the resolver throws at its first answer.
+   *
+   * @example
+   * ```ts
+   * import { BalancedClient, RpcServer, staticResolver } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = await RpcServer.start({ port: 0, services: { Text } });
+   * await using client = await BalancedClient.connect(staticResolver([server.url]));
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
    */
   static async connect(
     endpoints: Resolver | readonly (string | Endpoint)[],
@@ -307,7 +318,20 @@ export class BalancedClient implements AsyncDisposable {
     return member;
   }
 
-  /** A service as an object with its methods; see {@linkcode RpcClient.service}. */
+  /**
+   * A service as an object with its methods; see {@linkcode RpcClient.service}.
+   *
+   * @example
+   * ```ts
+   * import { BalancedClient, RpcServer, staticResolver } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = await RpcServer.start({ port: 0, services: { Text } });
+   * await using client = await BalancedClient.connect(staticResolver([server.url]));
+   * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
+   * ```
+   */
   service<T extends object>(name: string, options: BalancedCallOptions = {}): Remote<T> {
     return createStub((method) => (...args) =>
       this.call(`${name}.${method}`, args, options)
@@ -316,7 +340,20 @@ export class BalancedClient implements AsyncDisposable {
     >;
   }
 
-  /** Calls a method by its full name, `Service.method`. */
+  /**
+   * Calls a method by its full name, `Service.method`.
+   *
+   * @example
+   * ```ts
+   * import { BalancedClient, RpcServer, staticResolver } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = await RpcServer.start({ port: 0, services: { Text } });
+   * await using client = await BalancedClient.connect(staticResolver([server.url]));
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
+   */
   call(name: string, args: unknown[] = [], options: BalancedCallOptions = {}): RpcCall<unknown> {
     return outerCall(
       options.signal,

@@ -165,6 +165,17 @@ export abstract class BaseRpcClient implements AsyncDisposable {
 
   /**
    * Returns a typed stub of a service. The options apply to each of its calls.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using client = await RpcClient.connect(server);
+   * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
+   * ```
    */
   service<T extends object>(name: string, options: CallOptions = {}): Remote<T> {
     return this.#caller.service(name, options);
@@ -211,7 +222,21 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     return { connected, active: connected ? connection.active : 0 };
   }
 
-  /** Ends the connection; calls that run fail with `canceled`. */
+  /**
+   * Ends the connection; calls that run fail with `canceled`.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * const client = await RpcClient.connect(server);
+   * await client.close();
+   * assertEquals(client.stats().connected, false);
+   * ```
+   */
   async close(): Promise<void> {
     this.#closed = true;
     this.#removeAbort?.();

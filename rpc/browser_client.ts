@@ -41,6 +41,20 @@ export class BrowserRpcClient extends BaseRpcClient {
    * @throws {RpcError} With the code `unavailable` if the server is unreachable or refuses the request (a browser hides a WebSocket's status),
    * `invalid_argument` for another kind of URL, `timeout`, or `unsupported` if no codec fits.
    * @throws {TypeError} If an option is unknown or not valid.
+   *
+   * @example
+   * ```ts
+   * import { RpcServer } from "@groundwork/std/rpc";
+   * import { BrowserRpcClient } from "@groundwork/std/rpc/browser";
+   * import { serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using web = serve({ port: 0 }, server.post);
+   * await using client = await BrowserRpcClient.connect(web.url, { transport: "fetch" });
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
    */
   static async connect(
     url: string | URL | (() => string | URL | Promise<string | URL>),

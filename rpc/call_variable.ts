@@ -42,6 +42,23 @@ export class CallVariable<Value> {
   /**
    * Sets the value for one call, or for all calls of a request before the server is given that
    * request. The value stays with the request through middleware and `mount()`.
+   *
+   * @example
+   * ```ts
+   * import { CallVariable, RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const user = new CallVariable<string>();
+   * await using server = new RpcServer({
+   *   services: { Profile: { name: () => user.get() } },
+   *   interceptors: [(context, next) => {
+   *     user.set(context, "Ada");
+   *     return next();
+   *   }],
+   * });
+   * await using client = await RpcClient.connect(server);
+   * assertEquals(await client.call("Profile.name"), "Ada");
+   * ```
    */
   set(owner: RpcContext | Request, value: Value): void {
     this.#values.set(owner, value);
@@ -53,6 +70,23 @@ export class CallVariable<Value> {
    * The value for a call, or else for its request.
    *
    * @throws {RpcError} With the code `unsupported` outside of a call, unless it is given a context.
+   *
+   * @example
+   * ```ts
+   * import { CallVariable, RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const user = new CallVariable<string>();
+   * await using server = new RpcServer({
+   *   services: { Profile: { name: () => user.get() } },
+   *   interceptors: [(context, next) => {
+   *     user.set(context, "Ada");
+   *     return next();
+   *   }],
+   * });
+   * await using client = await RpcClient.connect(server);
+   * assertEquals(await client.call("Profile.name"), "Ada");
+   * ```
    */
   get(context: RpcContext = runningCall() ?? refuse()): Value | undefined {
     const values = this.#values;

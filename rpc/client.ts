@@ -51,6 +51,17 @@ export class RpcClient extends BaseRpcClient {
    *
    * @throws {RpcError} With the code `unavailable`, `timeout`, `unsupported` if no codec fits, or `protocol` if something else listens
    * there.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = await RpcServer.start({ port: 0, services: { Text } });
+   * await using client = await RpcClient.connect(server.url, { timeoutMs: 30_000 });
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
    */
   static connect(
     server: string | URL | Pick<RpcServer, "serve">,
@@ -83,12 +94,38 @@ export class RpcClient extends BaseRpcClient {
 
   // Released members stay declared on the class itself, where the list of the package's API finds them.
 
-  /** Returns a typed stub of a service. */
+  /**
+   * Returns a typed stub of a service.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using client = await RpcClient.connect(server);
+   * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
+   * ```
+   */
   override service<T extends object>(name: string, options?: CallOptions): Remote<T> {
     return super.service<T>(name, options);
   }
 
-  /** Calls `Service.method` by its name. */
+  /**
+   * Calls `Service.method` by its name.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using client = await RpcClient.connect(server);
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
+   */
   override call(name: string, args?: unknown[], options?: CallOptions): RpcCall<unknown> {
     return super.call(name, args, options);
   }
@@ -98,7 +135,21 @@ export class RpcClient extends BaseRpcClient {
     return super.stats();
   }
 
-  /** Closes the connection; calls that run fail with `canceled`. */
+  /**
+   * Closes the connection; calls that run fail with `canceled`.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * const client = await RpcClient.connect(server);
+   * await client.close();
+   * assertEquals(client.stats().connected, false);
+   * ```
+   */
   override close(): Promise<void> {
     return super.close();
   }

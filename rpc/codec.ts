@@ -39,9 +39,29 @@ export interface RpcCodec {
 
 /** A codec that also works without a call, as for a snapshot or a file. */
 export interface StandaloneCodec extends RpcCodec {
-  /** Writes a value. */
+  /**
+   * Writes a value.
+   *
+   * @example
+   * ```ts
+   * import { messagePackCodec } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals([...messagePackCodec.encode([1, 2])], [0x92, 1, 2]);
+   * ```
+   */
   encode(value: unknown, message?: CodecMessage): Uint8Array;
-  /** Reads a value. */
+  /**
+   * Reads a value.
+   *
+   * @example
+   * ```ts
+   * import { messagePackCodec } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(messagePackCodec.decode(new Uint8Array([0x92, 1, 2])), [1, 2]);
+   * ```
+   */
   decode(bytes: Uint8Array, message?: CodecMessage): unknown;
 }
 

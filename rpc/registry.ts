@@ -199,6 +199,15 @@ export class RpcRegistry implements AsyncDisposable {
    * Starts a registry.
    *
    * @throws {ListenError} If the port can't be had.
+   *
+   * @example
+   * ```ts
+   * import { RpcRegistry } from "@groundwork/std/rpc";
+   * import { assertStringIncludes } from "@std/assert";
+   *
+   * await using registry = await RpcRegistry.start({ port: 0 });
+   * assertStringIncludes(registry.url, "http://127.0.0.1:");
+   * ```
    */
   // deno-lint-ignore require-await -- so that errors reject
   static async start(options: RpcRegistryOptions = {}): Promise<RpcRegistry> {

@@ -40,7 +40,23 @@ export class RpcCall<T> extends Promise<T> {
     return Promise;
   }
 
-  /** Cancels the call: the method's `signal` aborts, and the promise rejects with `reason`. Nothing happens if the call is over. */
+  /**
+   * Cancels the call: the method's `signal` aborts, and the promise rejects with `reason`. Nothing
+   * happens if the call is over.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcError, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals, assertRejects } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using client = await RpcClient.connect(server);
+   * const call = client.call("Text.upper", ["hi"]);
+   * call.cancel();
+   * assertEquals((await assertRejects(() => call, RpcError)).code, "canceled");
+   * ```
+   */
   cancel(reason?: unknown): void {
     this.owner?.cancel(this, reason);
   }

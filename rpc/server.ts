@@ -133,6 +133,16 @@ export class RpcServer implements AsyncDisposable {
    *
    * @throws {ListenError} If the port cannot be bound.
    * @throws {RpcError} With the code `unavailable` and a `ListenError` as its cause, if the path cannot.
+   *
+   * @example
+   * ```ts
+   * import { RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = await RpcServer.start({ port: 0, services: { Text } });
+   * assertEquals(server.url, `tcp://127.0.0.1:${server.port}`);
+   * ```
    */
   static async start(options: RpcServerOptions & RpcListenOptions = {}): Promise<RpcServer> {
     options = checkOptions("RpcServer.start()", options, START_RULES, POLICY);
@@ -147,6 +157,16 @@ export class RpcServer implements AsyncDisposable {
    * A schema whose output does not fit its method's parameters is a type error.
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name one that is not there, or there is none at all.
+   *
+   * @example
+   * ```ts
+   * import { RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Notes = { list: () => ["Tea"], purge: () => {} };
+   * await using server = new RpcServer().register("Notes", Notes, { methods: ["list"] });
+   * assertEquals(server.services, { Notes: ["list"] });
+   * ```
    */
   register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
     name: string,
@@ -327,7 +347,21 @@ export class RpcServer implements AsyncDisposable {
     }
   }
 
-  /** Returns the numbers of connections and calls, and the latencies of each method. */
+  /**
+   * Returns the numbers of connections and calls, and the latencies of each method.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using client = await RpcClient.connect(server);
+   * await client.call("Text.upper", ["hi"]);
+   * assertEquals(server.stats().calls, 1);
+   * ```
+   */
   stats(): RpcServerStats {
     let active = this.#requests.active;
     for (const connection of this.#connections) active += connection.active;
@@ -338,6 +372,15 @@ export class RpcServer implements AsyncDisposable {
    * Refuses new calls, waits for the running ones, and closes all connections.
    *
    * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
+   *
+   * @example
+   * ```ts
+   * import { RpcServer } from "@groundwork/std/rpc";
+   *
+   * const server = await RpcServer.start({ port: 0 });
+   * await server.close({ timeoutMs: 5_000 });
+   * await server.finished;
+   * ```
    */
   async close(options: { timeoutMs?: number } = {}): Promise<void> {
     const { timeoutMs } = checkOptions("close()", options, CLOSE_RULES);

@@ -68,7 +68,7 @@ export async function startBoxOffice(
     await using _lock = await etcd.lock(`seats/${seat}`);
     const cents = await pricing.quote(seat);
     try {
-      await db.insert(bookings).values({ seat, cents });
+      await db.insert(bookings).values({ seat, cents }).run();
     } catch (error) {
       if (!(error instanceof DatabaseError && error.code === "unique")) throw error;
       throw new HttpError(409, `Seat ${seat} is taken`);

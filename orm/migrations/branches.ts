@@ -187,6 +187,24 @@ function withStepsAdvice(error: unknown): unknown {
  * `replace` names migrations to leave out, whose changes and renames it then makes itself. No database
  * may have applied them, and the caller removes their files.
  *
+ * In either order, each branch keeps the other's columns, indexes, constraints, triggers and
+ * labels. If they do not conflict, the migration only records the merge. If both change a default,
+ * a constraint or a view, it sets what the models say. Under `migrate merge --replace`, the
+ * replaced files get the ending `.replaced`, and the merge repeats their renames.
+ *
+ * A merge keeps an index that a branch added by hand. Declare it in the models, or the next
+ * `generate` drops it.
+ *
+ * A hand-written or edited rebuild of a table runs as it is written. If it would drop another
+ * branch's column, index, constraint, trigger or label, the two conflict: add those to its SQL, and
+ * give it the next number. Do not just renumber a hand-written migration, since it then counts as
+ * having seen the earlier ones.
+ *
+ * Keep the generated down files: they tell which schema a migration was generated from. Without its
+ * down file, a migration that you renumber can undo another branch's constraints, defaults and
+ * labels. Apply merged branches with `migrate up`, since `sqlite3` and `psql` run each file as it
+ * is written.
+ *
  * @throws {DatabaseError} With code `bad_query` if a conflict is not mergeable.
  *
  * @example

@@ -64,6 +64,20 @@ export interface MigrationStatus {
  * Where PostgreSQL's migrations are replayed to learn what they make. By default that is the SQL engine,
  * in memory. If it cannot run them, only their definitions run in empty schemas of the live database,
  * and are rolled back.
+ *
+ * Only a pending migration changes your database. To learn what the applied ones make, `generate`,
+ * `merge` and `adopt` replay them elsewhere, and so do `check` and `up` when there are branches.
+ * SQLite's are always replayed in memory. The engine needs no right to create databases, but cannot
+ * run PostGIS or `dblink`, for example. A replay gets empty copies of the roles, tables, sequences,
+ * types and functions that were made outside the migrations.
+ *
+ * In your server, a replay runs only definitions, and `DO` blocks without their other statements,
+ * in a transaction that is rolled back. `check` and `push` create the models in the same way. Data
+ * changes, grants, roles, `CALL` and dynamic SQL are left out, so a table that `EXECUTE` or a
+ * function creates is missing, and a warning names the statement.
+ *
+ * A shadow database stays empty even if the command is killed. If the migrations act on the whole
+ * server, for example by creating replication slots, put it on another server.
  */
 export interface TrialOptions {
   /** An empty PostgreSQL database to replay them in instead. Everything in it is rolled back. */
@@ -75,13 +89,26 @@ export interface MigrateOptions extends TrialOptions {
   /**
    * Allows what loses data: all of it, or, as a list, what is named there in the words of the
    * migration's `-- loses:` lines (`column users.age`).
+   *
+   * On PostgreSQL, an index or constraint that was added outside the migrations and covers a
+   * dropped column and another one is a further loss.
    */
   allowLoss?: boolean | readonly string[];
-  /** Runs everything, then rolls back. */
+  /**
+   * Runs everything, then rolls back.
+   *
+   * The migrations run in one transaction, without their own `COMMIT`. PostgreSQL does not roll
+   * back sequences.
+   */
   dryRun?: boolean;
   /** How many migrations; all for up, one for down, by default. */
   steps?: number;
-  /** Resumes a dirty migration, after the last statement that it committed. */
+  /**
+   * Resumes a dirty migration, after the last statement that it committed.
+   *
+   * It repeats the file's `SET` statements. Outside a transaction, a `DO` block or a procedure that
+   * failed after committing some batches starts again from its beginning.
+   */
   resume?: boolean;
   /** Gets the name of each migration as soon as it has run, even if a later one fails. */
   onMigration?: (name: string) => void;
@@ -98,6 +125,9 @@ export interface MigrateUpOptions extends MigrateOptions {
   /**
    * Accepts a database that has all of these migrations and further ones, as the previous release of an
    * application finds it during a rollout or after a rollback. `false` by default.
+   *
+   * It still fails if one of these migrations is pending or was changed. The command's flag is
+   * `--allow-newer`.
    */
   allowNewer?: boolean;
   /** Gets a warning with the names of such migrations. By default it is written to the console. */
@@ -461,6 +491,9 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * A generated migration keeps the changes of other branches, which it never saw. If two branches
  * conflict, nothing is applied; see {@linkcode findBranches}.
  *
+ * Each migration runs in a transaction. If it adds a label to a native enum and uses it, the label
+ * is committed first, and stays after a failure.
+ *
  * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
  * conflict, or an applied migration's file was changed or is missing; whatever a statement reports.
  * The failed step is rolled back, or is dirty if it had committed something itself.
@@ -537,6 +570,15 @@ export function migrateDown(
  * Makes the next migration out of what the models have that the migrations so far do not make: for
  * SQLite, or for the database that is given, which stays as it is; see {@linkcode TrialOptions}.
  *
+ * Migrations keep the objects that models cannot declare, such as triggers, functions, policies and
+ * PostgreSQL's `UNIQUE … DEFERRABLE`. To remove one, write the migration by hand. In a rename, both
+ * `hourlyRate` and `hourly_rate` name a column in snake case.
+ *
+ * SQLite stores many types as `INTEGER` or `TEXT`, so generated tables record the real types in
+ * comments. Tables marked `kinds v1` record no scales or lengths. The next generated migration adds
+ * them, and fails rather than round or cut a value, unless you name the old type with `--was`.
+ * Until then, `migrate check` and `migrate push` compare their rows with the model.
+ *
  * @see {@linkcode migrateUp} for an example.
  */
 export async function generateMigration(
@@ -608,6 +650,9 @@ async function checkAdoptable(
  * first one, a baseline that makes what the database has, and notes it as applied; write it with
  * {@linkcode writeMigration}. With migrations, none of which the database knows, it notes all of them as
  * applied if they make what the database has.
+ *
+ * The baseline cannot be reverted. It omits owners, privileges, comments, storage parameters and
+ * table inheritance.
  *
  * @throws {DatabaseError} With code `bad_query` if the database is under migrations, or the migrations
  * make something else than it has.

@@ -273,6 +273,9 @@ function ownKey(
  * is. For SQLite describe the database with `introspect(db, { values: true })`: the types there bind
  * nobody.
  *
+ * The `introspect` command writes no model for a view, or for a table whose name starts with an
+ * underscore. It names each on standard error.
+ *
  * @see {@linkcode introspect} for an example.
  */
 export function modelSource(schema: SchemaDescription): string {

@@ -31,6 +31,12 @@ export type { PoolOptions, PoolStatistics };
 /**
  * Connections to one database, shared. Callers are served first come, first served.
  *
+ * - Statements with timestamp parameters are parsed at each run, unless the session's time zone is
+ *   UTC.
+ * - A session is reset before the next caller gets it. If a SQL function changes the session's
+ *   state, use `reset: "always"` with `acquire()` or `begin()`.
+ * - A URL that asks for GSSAPI, OAuth, revocation lists or a service file is refused.
+ *
  * @example
  * ```ts
  * import { PostgresPool } from "@groundwork/std/orm/postgres";
@@ -67,7 +73,21 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     return this.#pool.statistics;
   }
 
-  /** Runs one statement on any connection; see {@linkcode PostgresConnection.query}. */
+  /**
+   * Runs one statement on any connection; see {@linkcode PostgresConnection.query}.
+   *
+   * @example
+   * ```ts
+   * import { PostgresPool } from "@groundwork/std/orm/postgres";
+   * import { startPostgres } from "@groundwork/std/testing";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using server = await startPostgres();
+   * await using pool = new PostgresPool(server.url);
+   * const { rows } = await pool.query("SELECT $1::int + 1 AS n", [1]);
+   * assertEquals(rows, [{ n: 2 }]);
+   * ```
+   */
   query<Row = Record<string, unknown>>(
     text: string,
     parameters?: readonly unknown[],
@@ -177,7 +197,29 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     return this.#listener.listen(channel, options);
   }
 
-  /** Streams committed changes over a connection of its own, which the caller closes; see {@linkcode subscribe}. */
+  /**
+   * Streams committed changes over a connection of its own, which the caller closes; see {@linkcode
+   * subscribe}.
+   *
+   * @example
+   * ```ts
+   * import { PostgresPool } from "@groundwork/std/orm/postgres";
+   * import { startPostgres } from "@groundwork/std/testing";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using server = await startPostgres();
+   * await using pool = new PostgresPool(server.url);
+   * await pool.query("CREATE TABLE orders (id int PRIMARY KEY)");
+   * await pool.query("CREATE PUBLICATION orders FOR TABLE orders");
+   *
+   * await using changes = await pool.subscribe({ publications: ["orders"] });
+   * await pool.query("INSERT INTO orders VALUES (1)");
+   * for await (const { row } of changes) {
+   *   assertEquals(row, { id: 1 });
+   *   break;
+   * }
+   * ```
+   */
   async subscribe(options: SubscribeOptions): Promise<ChangeStream> {
     this.#refuseClosed();
     return await subscribe(this.#pool.connectionOptions, options);

@@ -156,12 +156,39 @@ export class HttpRpcClient implements AsyncDisposable {
     signal?.addEventListener("abort", () => void this.close(), { once: true });
   }
 
-  /** Returns a typed stub of a service, as in `client.service<Arith>("Arith")`. The options go with each of its calls. */
+  /**
+   * Returns a typed stub of a service, as in `client.service<Arith>("Arith")`. The options go with
+   * each of its calls.
+   *
+   * @example
+   * ```ts
+   * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * const { fetch } = new RpcHandler({ services: { Text } });
+   * const client = new HttpRpcClient("http://localhost/", { fetch });
+   * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
+   * ```
+   */
   service<T extends object>(name: string, options: CallOptions = {}): Remote<T> {
     return this.#caller.service(name, options);
   }
 
-  /** Calls a method by its full name, `Service.method`. */
+  /**
+   * Calls a method by its full name, `Service.method`.
+   *
+   * @example
+   * ```ts
+   * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * const { fetch } = new RpcHandler({ services: { Text } });
+   * const client = new HttpRpcClient("http://localhost/", { fetch });
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
+   */
   call(name: string, args: unknown[] = [], options: CallOptions = {}): RpcCall<unknown> {
     return this.#caller.call(name, args, options);
   }

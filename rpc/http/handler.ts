@@ -50,6 +50,17 @@ export class RpcHandler implements AsyncDisposable {
    * Adds a service, as `RpcServer.register()` does.
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name a missing method, or the object has none.
+   *
+   * @example
+   * ```ts
+   * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * const { fetch } = new RpcHandler().register("Text", Text, { methods: ["upper"] });
+   * const client = new HttpRpcClient("http://localhost/", { fetch });
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
    */
   register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
     name: string,
@@ -79,6 +90,17 @@ export class RpcHandler implements AsyncDisposable {
    * Refuses new calls, and waits for the running ones.
    *
    * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
+   *
+   * @example
+   * ```ts
+   * import { RpcHandler } from "@groundwork/std/rpc/http";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * const handler = new RpcHandler({ services: { Text } });
+   * await handler.close({ timeoutMs: 5_000 });
+   * assertEquals(handler.stats().active, 0);
+   * ```
    */
   async close(options: { timeoutMs?: number } = {}): Promise<void> {
     const { clock, deadlines, limits } = this.#host;

@@ -165,7 +165,8 @@ function accountRoutes(db: orm.Database, sign: (id: number) => Promise<string>) 
     json: body({ user: all(ACCOUNT) }),
     responses: { 201: USER },
   }, async (c, { json: { user: { username, email, password } } }) => {
-    await db.insert(users).values({ username, email, passwordHash: await hashPassword(password) });
+    await db.insert(users).values({ username, email, passwordHash: await hashPassword(password) })
+      .run();
     return c.json(await account(eq(users.email, email)), 201);
   });
   const logIn = validate({
@@ -189,7 +190,7 @@ function accountRoutes(db: orm.Database, sign: (id: number) => Promise<string>) 
     responses: { 200: USER },
   }, async (c, { json: { user: { password, ...changes } } }) => {
     const passwordHash = password === undefined ? undefined : await hashPassword(password);
-    await db.update(users).set({ ...changes, passwordHash }).where(eq(users.id, c.get("me")));
+    await db.update(users).set({ ...changes, passwordHash }).where(eq(users.id, c.get("me"))).run();
     return c.json(await account(eq(users.id, c.get("me"))));
   });
   return new App<Variables>()
@@ -210,9 +211,9 @@ function profileRoutes(db: orm.Database) {
       return c.json({ profile: profileOf(await read()) });
     });
   const follow = (userId: number, followerId: number) =>
-    db.insert(follows).values({ userId, followerId }).onConflict({});
+    db.insert(follows).values({ userId, followerId }).onConflict({}).run();
   const unfollow = (userId: number, me: number) =>
-    db.delete(follows).where(and(eq(follows.userId, userId), eq(follows.followerId, me)));
+    db.delete(follows).where(and(eq(follows.userId, userId), eq(follows.followerId, me))).run();
   return new App<Variables, "/:username">()
     .get("/", handler("Shows a profile"))
     .post("/follow", loggedIn, handler("Follows a user", follow))
@@ -294,8 +295,8 @@ function articleRoutes(db: orm.Database, popularTags: LruCache<string, string[]>
     return { article: found(article, "article") };
   };
   const setTags = async (tx: orm.Transaction, articleId: number, names: string[]) => {
-    await tx.delete(tags).where(eq(tags.articleId, articleId));
-    await tx.insert(tags).values(names.map((name) => ({ articleId, name })));
+    await tx.delete(tags).where(eq(tags.articleId, articleId)).run();
+    await tx.insert(tags).values(names.map((name) => ({ articleId, name }))).run();
   };
   const forgetTags: Middleware = (_c, next) => next().finally(() => popularTags.clear());
   const create = validate({
@@ -305,7 +306,7 @@ function articleRoutes(db: orm.Database, popularTags: LruCache<string, string[]>
   }, async (c, { json: { article: { tagList = [], ...draft } } }) => {
     const id = await db.transaction(async (tx) => {
       const values = { ...draft, slug: slugOf(draft.title), authorId: c.get("me") };
-      const [row] = await tx.insert(articles).values(values).returning();
+      const [row] = await tx.insert(articles).values(values).returning().find();
       await setTags(tx, row!.id, tagList);
       return row!.id;
     });
@@ -321,7 +322,7 @@ function articleRoutes(db: orm.Database, popularTags: LruCache<string, string[]>
     const { title = row.title } = changes;
     const slug = title === row.title ? row.slug : slugOf(title);
     await db.transaction(async (tx) => {
-      await tx.update(articles).set({ ...changes, slug }).where(eq(articles.id, row.id));
+      await tx.update(articles).set({ ...changes, slug }).where(eq(articles.id, row.id)).run();
       if (tagList !== undefined) await setTags(tx, row.id, tagList);
     });
     return c.json(await show(row.id, c.get("me")));
@@ -331,7 +332,7 @@ function articleRoutes(db: orm.Database, popularTags: LruCache<string, string[]>
     async (c) => {
       const row = await findArticle(db, c.param("slug"));
       checkAuthor(row, c.get("me"));
-      await db.delete(articles).where(eq(articles.id, row.id));
+      await db.delete(articles).where(eq(articles.id, row.id)).run();
       return c.body(null, 204);
     },
   );
@@ -343,9 +344,9 @@ function articleRoutes(db: orm.Database, popularTags: LruCache<string, string[]>
       return c.json(await show(id, c.get("me")));
     });
   const like = (articleId: number, userId: number) =>
-    db.insert(favorites).values({ articleId, userId }).onConflict({});
+    db.insert(favorites).values({ articleId, userId }).onConflict({}).run();
   const unlike = (id: number, me: number) =>
-    db.delete(favorites).where(and(eq(favorites.articleId, id), eq(favorites.userId, me)));
+    db.delete(favorites).where(and(eq(favorites.articleId, id), eq(favorites.userId, me))).run();
   return new App<Variables>()
     .post("/", loggedIn, forgetTags, create)
     .get("/:slug", handler("Shows an article"))
@@ -379,7 +380,7 @@ function commentRoutes(db: orm.Database) {
   }, async (c, { json }) => {
     const { id: articleId } = await findArticle(db, c.param("slug"));
     const values = { articleId, authorId: c.get("me"), body: json.comment.body };
-    const [row] = await db.insert(comments).values(values).returning();
+    const [row] = await db.insert(comments).values(values).returning().find();
     const [comment] = await read(c.get("me"), eq(comments.id, row!.id));
     return c.json({ comment: found(comment, "comment") });
   });
@@ -392,7 +393,7 @@ function commentRoutes(db: orm.Database) {
     const where = and(eq(comments.articleId, id), eq(comments.id, params.id));
     const row = await db.select().from(comments).where(where).first();
     checkAuthor(found(row, "comment"), c.get("me"));
-    await db.delete(comments).where(where);
+    await db.delete(comments).where(where).run();
     return c.body(null, 204);
   });
   return new App<Variables, "/:slug">()

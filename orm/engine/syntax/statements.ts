@@ -103,8 +103,10 @@ function set(p: Parser): Statement {
   return { ...head, changes: [[name, value]] };
 }
 
-/** A list of columns is given as JSON, with `true` for `*`. */
-/** With `isStrict`, no option may be given twice. */
+/**
+ * A list of columns is given as JSON, with `true` for `*`. With `isStrict`, no option may be given
+ * twice.
+ */
 function optionList(p: Parser, isStrict = false): Map<string, string> {
   if (!p.at("(") || QUERY_STARTS.has(p.keyword(1))) return new Map();
   const options = new Map<string, string>();

@@ -112,6 +112,22 @@ function inertOptions(options: object, context: AdapterContext): object {
  * the server's errors have the forms that `pg` gives them. Callbacks are refused, and whatever else
  * differs from `pg` writes a warning.
  *
+ * - Values and errors are as with `pg`: `count(*)` is a string, a `timestamp` is in local time, and
+ *   `error.code` is the SQLSTATE.
+ * - To share the ORM's pool, make `driver = new PostgresDriver(url, postgresDialect)`, and use `new
+ *   Database(driver)` and `asPgPool(driver.pool)`. Its sessions use UTC and ISO 8601 intervals.
+ * - A `SET` lasts until its connection is released. Put lasting settings in the pool's `settings`.
+ *   A listener of `connect` works too, but runs again after each such reset, following a `remove`.
+ * - A transaction needs `connect()`. `pool.query("BEGIN")` is refused, and any other query that
+ *   leaves a transaction open is rolled back with a warning.
+ * - `query_timeout` works. With the second argument, so do `pg.defaults.query_timeout` and
+ *   `parseInputDatesAsUTC`. The other defaults and `pool.options` have no effect: the connections
+ *   are those of the `PostgresPool`.
+ * - A lost connection emits `error` only if there is a listener. A second `end()` does nothing.
+ * - `end()`, which Kysely's `destroy()` calls, closes the pool for everyone.
+ * - Callbacks and `pg`'s plug-ins are refused. The events `notice` and `drain`, binary results and
+ *   a field's `dataTypeSize` are not supported, and write a warning.
+ *
  * @throws {DatabaseError} With code `bad_query` if `pool` is not a {@linkcode PostgresPool}.
  *
  * @example

@@ -115,7 +115,21 @@ export interface PgPool {
   on(event: "connect" | "acquire" | "remove", listener: (client: PgClient) => void): this;
   /** Listens for the release of a client, or for the loss of an idle one. */
   on(event: "release" | "error", listener: (error: Error, client: PgClient) => void): this;
-  /** Runs a statement on any connection. */
+  /**
+   * Runs a statement on any connection.
+   *
+   * @example
+   * ```ts
+   * import { asPgPool, PostgresPool } from "@groundwork/std/orm/postgres";
+   * import { startPostgres } from "@groundwork/std/testing";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using server = await startPostgres();
+   * await using pool = new PostgresPool(server.url);
+   * const { rows } = await asPgPool(pool).query("SELECT count(*) AS n");
+   * assertEquals(rows, [{ n: "1" }]);
+   * ```
+   */
   query<Row = Record<string, unknown>>(
     query: string | PgQuery,
     values?: readonly unknown[],
