@@ -28,7 +28,7 @@
  *
  * @module
  */
-export * from "./arithmetic.ts";
+export * from "./values/arithmetic.ts";
 export {
   Change,
   type ChangeResult,
@@ -39,7 +39,7 @@ export {
 } from "./change.ts";
 export * from "./column.ts";
 export * from "./database.ts";
-export * from "./dates.ts";
+export * from "./values/dates.ts";
 export { Delete } from "./delete.ts";
 export type {
   ArrayKind,
