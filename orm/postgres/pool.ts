@@ -207,7 +207,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
    * import { startPostgres } from "@groundwork/std/testing";
    * import { assertEquals } from "@std/assert";
    *
-   * await using server = await startPostgres();
+   * await using server = await startPostgres({ settings: { wal_level: "logical" } });
    * await using pool = new PostgresPool(server.url);
    * await pool.query("CREATE TABLE orders (id int PRIMARY KEY)");
    * await pool.query("CREATE PUBLICATION orders FOR TABLE orders");
