@@ -30,7 +30,11 @@ import { JsonPointer } from "./pointer.ts";
 export { JsonSchemaError } from "./_schema_documents.ts";
 export type { SchemaIssue } from "./_schema_problems.ts";
 
-/** Options of a {@linkcode JsonSchema}. */
+/**
+ * Options of a {@linkcode JsonSchema}.
+ *
+ * @category JSON Schema
+ */
 export interface JsonSchemaOptions {
   /** Other schemas that references lead to, by URI. Nothing is fetched. */
   documents?: Readonly<Record<string, unknown>>;
@@ -54,6 +58,8 @@ export interface JsonSchemaOptions {
  * A value that {@linkcode JsonSchema.parse} has refused.
  *
  * @see {@linkcode JsonSchema.parse} for an example.
+ *
+ * @category JSON Schema
  */
 export class SchemaValidationError extends Error {
   /** Always `"SchemaValidationError"`. */
@@ -121,7 +127,7 @@ type Instance<Source, Filled = false> = Source extends { const: infer Value } ? 
  * nothing unless you set `checkFormats`, and `content…` never does. Patterns are ECMAScript's and run in the host: take schemas from
  * people you trust. Apart from patterns, the work is linear in the size of the value.
  *
- * A member that is `undefined` counts as absent. A `Map`, a `Date` or an instance of a class with getters is not an object.
+ * A member that is `undefined` counts as absent. A `Map`, a `Date` or an instance with only getters is not an object, and of an instance only the own properties count.
  *
  * @example
  * ```ts
@@ -134,6 +140,8 @@ type Instance<Source, Filled = false> = Source extends { const: infer Value } ? 
  *   { path: "/port", keyword: "type", message: 'must be an integer, not "80"' },
  * ]);
  * ```
+ *
+ * @category Start here
  */
 export class JsonSchema<Value = unknown, Output = Value> {
   /** Exists for the type checker only. */

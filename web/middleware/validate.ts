@@ -13,6 +13,7 @@ import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../con
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 import { responseFilter } from "./_declared_responses.ts";
+import { fromText } from "./_from_text.ts";
 import { mayBeOptional } from "./optional_body.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
@@ -36,22 +37,36 @@ const RULES: OptionRules<RouteDescription> = {
 /**
  * A schema, or a function that returns the value in its right form and throws an error whose message
  * tells the client what is wrong. A failure of the network, a file or a database is a 500 instead.
+ *
+ * @category Validation
  */
 // deno-lint-ignore no-explicit-any
 export type Validator = StandardSchema<any, any> | ((value: any) => any);
 
-/** The output of a validator. */
+/**
+ * The output of a validator.
+ *
+ * @category Validation
+ */
 export type ValidatorOutput<Given> = Given extends StandardSchema<infer _Input, infer Output>
   ? Output
   : Given extends (...args: never[]) => infer Result ? Awaited<Result>
   : never;
 
-/** The input of a validator. */
+/**
+ * The input of a validator.
+ *
+ * @category Validation
+ */
 export type ValidatorInput<Given> = Given extends StandardSchema<infer Input, infer _Output> ? Input
   : Given extends (value: infer Input) => unknown ? Input
   : never;
 
-/** Validators for the parts of a request. */
+/**
+ * Validators for the parts of a request.
+ *
+ * @category Validation
+ */
 export interface RequestValidators {
   /** The body as JSON. */
   readonly json?: Validator;
@@ -72,7 +87,11 @@ export interface RequestValidators {
  */
 export type ResponseSchemas = { readonly [Status in number | "default"]?: StandardSchema | null };
 
-/** The validators of a route, and what else its OpenAPI operation says. */
+/**
+ * The validators of a route, and what else its OpenAPI operation says.
+ *
+ * @category Validation
+ */
 export interface RouteDescription extends RequestValidators {
   /** The responses. The type checker holds the handler to them; see `strict` for what is sent. */
   readonly responses?: ResponseSchemas;
@@ -142,17 +161,29 @@ type Allowed<Schemas> =
       & { readonly [Other in `~${OtherStatus<Status, keyof Schemas & number>}`]?: never };
   }[keyof Schemas];
 
-/** The parts of a request that were checked, with their types. */
+/**
+ * The parts of a request that were checked, with their types.
+ *
+ * @category Validation
+ */
 export type ValidInput<Validators> = {
   readonly [Part in keyof Validators]: ValidatorOutput<Validators[Part]>;
 };
 
-/** The input that a client has to send. */
+/**
+ * The input that a client has to send.
+ *
+ * @category Validation
+ */
 export type ClientInput<Validators> = {
   readonly [Part in keyof Validators]: ValidatorInput<Validators[Part]>;
 };
 
-/** One thing that is wrong with a request. */
+/**
+ * One thing that is wrong with a request.
+ *
+ * @category Validation
+ */
 export interface ValidationIssue {
   /** The part of the request. */
   readonly in: keyof RequestValidators;
@@ -162,7 +193,11 @@ export interface ValidationIssue {
   readonly message: string;
 }
 
-/** The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457). */
+/**
+ * The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457).
+ *
+ * @category Validation
+ */
 export interface ValidationProblem {
   /** Always `Invalid request`. */
   readonly title: string;
@@ -177,6 +212,8 @@ export interface ValidationProblem {
  * {@linkcode ValidationIssue}s under `errors`.
  *
  * @see {@linkcode validate} for an example.
+ *
+ * @category Validation
  */
 export class ValidationError extends HttpError {
   /** Always `ValidationError`. */
@@ -255,27 +292,6 @@ async function read(
 /** A function that takes apart what is not there fails in the engine's words, which help no client. */
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
-
-/** A JSON Schema, as far as it tells the type of a field. */
-interface FieldSchema {
-  readonly type?: string | readonly string[];
-  readonly items?: FieldSchema;
-  readonly properties?: Readonly<Record<string, FieldSchema>>;
-}
-
-/** Reads text as the numbers, booleans and lists that a JSON Schema asks for, where it spells them. */
-function fromText(value: unknown, { type, items = {}, properties }: FieldSchema = {}): unknown {
-  const types = [type].flat();
-  if (types.includes("array")) return [value].flat().map((item) => fromText(item, items));
-  if (properties !== undefined && typeof value === "object") {
-    const fields = Object.entries(value as Parts);
-    return Object.fromEntries(fields.map(([key, text]) => [key, fromText(text, properties[key])]));
-  }
-  if (typeof value !== "string" || types.includes("string")) return value;
-  if (types.includes("boolean") && /^(?:true|false)$/.test(value)) return value === "true";
-  const isNumber = types.includes("number") || types.includes("integer");
-  return isNumber && /^-?\d{1,15}(?:\.\d+)?$/.test(value) ? Number(value) : value;
-}
 
 /** A list of one arrives as its item: where the schema asks for a list, it gets one. */
 async function checkFields(schema: StandardSchema, fields: Parts): Promise<SchemaResult<unknown>> {
@@ -392,6 +408,8 @@ function filterOf(
  * ```
  *
  * @throws {TypeError} If a part is not one, or has no validator, or if `strict` has no `responses`.
+ *
+ * @category Start here
  */
 export function validate<
   const Validators extends RouteDescription & { readonly responses?: undefined },
@@ -470,7 +488,11 @@ export function validate(
   return Object.assign(validated, { "~description": description });
 }
 
-/** A handler that tells the type checker what a client has to send; see {@linkcode client}. */
+/**
+ * A handler that tells the type checker what a client has to send; see {@linkcode client}.
+ *
+ * @category Validation
+ */
 export type ValidatedHandler<PathParameters, Variables extends object, Input, Result> =
   & RouteHandler<PathParameters, Variables>
   & ((context: Context<PathParameters, Variables>) => Promise<Result>)
