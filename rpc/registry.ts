@@ -118,6 +118,9 @@ interface Service {
  * Over HTTP, `PUT /services/NAME` with `{ "url": …, "ttlMs": … }` registers or renews an endpoint, `DELETE /services/NAME?url=…` takes it
  * out, `GET /services/NAME` gives the endpoints. With `?after=REVISION` that waits for a change; as `text/event-stream` it sends each one.
  *
+ * The leases are in the memory of one process. After a restart, it learns of each server at that
+ * server's next renewal.
+ *
  * @example
  * ```ts
  * import { registerEndpoint, registryResolver, RpcRegistry } from "@groundwork/std/rpc";
@@ -196,6 +199,15 @@ export class RpcRegistry implements AsyncDisposable {
    * Starts a registry.
    *
    * @throws {ListenError} If the port can't be had.
+   *
+   * @example
+   * ```ts
+   * import { RpcRegistry } from "@groundwork/std/rpc";
+   * import { assertStringIncludes } from "@std/assert";
+   *
+   * await using registry = await RpcRegistry.start({ port: 0 });
+   * assertStringIncludes(registry.url, "http://127.0.0.1:");
+   * ```
    */
   // deno-lint-ignore require-await -- so that errors reject
   static async start(options: RpcRegistryOptions = {}): Promise<RpcRegistry> {

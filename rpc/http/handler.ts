@@ -16,6 +16,8 @@ const NOT_A_CALL =
  * Serves the calls of an {@linkcode HttpRpcClient} as a fetch handler, with only Web APIs. Streams
  * and remote objects need a connection, and so an `RpcServer`.
  *
+ * It does not answer preflight requests: for pages of another origin, put `cors()` before it.
+ *
  * @example
  * ```ts
  * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
@@ -45,9 +47,20 @@ export class RpcHandler implements AsyncDisposable {
   }
 
   /**
-   * Offers the methods of an object, as `RpcServer.register()` does.
+   * Adds a service, as `RpcServer.register()` does.
    *
    * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name a missing method, or the object has none.
+   *
+   * @example
+   * ```ts
+   * import { HttpRpcClient, RpcHandler } from "@groundwork/std/rpc/http";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * const { fetch } = new RpcHandler().register("Text", Text, { methods: ["upper"] });
+   * const client = new HttpRpcClient("http://localhost/", { fetch });
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
    */
   register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
     name: string,
@@ -74,9 +87,20 @@ export class RpcHandler implements AsyncDisposable {
   }
 
   /**
-   * Takes no more calls, and waits for those that run.
+   * Refuses new calls, and waits for the running ones.
    *
    * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
+   *
+   * @example
+   * ```ts
+   * import { RpcHandler } from "@groundwork/std/rpc/http";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * const handler = new RpcHandler({ services: { Text } });
+   * await handler.close({ timeoutMs: 5_000 });
+   * assertEquals(handler.stats().active, 0);
+   * ```
    */
   async close(options: { timeoutMs?: number } = {}): Promise<void> {
     const { clock, deadlines, limits } = this.#host;
