@@ -4,7 +4,11 @@ import { DatabaseError } from "./errors.ts";
 import type { CompiledQuery, StoredColumn } from "./sql.ts";
 import type { TableInfo } from "./table.ts";
 
-/** The event that a hook receives. */
+/**
+ * The event that a hook receives.
+ *
+ * @category Database
+ */
 export interface HookEvent {
   /** What happens. */
   readonly operation: "select" | "insert" | "update" | "delete";
@@ -18,13 +22,25 @@ export interface HookEvent {
   readonly changes: number;
 }
 
-/** A hook. It throws to refuse the operation. */
+/**
+ * A hook. It throws to refuse the operation.
+ *
+ * @category Database
+ */
 export type Hook = (event: HookEvent) => void | Promise<void>;
 
-/** The moments at which hooks run. */
+/**
+ * The moments at which hooks run.
+ *
+ * @category Database
+ */
 export type HookMoment = "before" | "after";
 
-/** The part of a session that a query needs in order to run. */
+/**
+ * The part of a session that a query needs in order to run.
+ *
+ * @category Database
+ */
 export interface Executor {
   /** How the database spells things. */
   readonly dialect: Dialect;

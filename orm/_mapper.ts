@@ -17,7 +17,12 @@ type MapperFactory = (
 const MAPPERS = new Map<string, MapperFactory>();
 const MAX_MAPPERS = 1_000;
 
-/** The fields of a query: expressions, tables and objects of such, by the names they get in the rows. */
+/**
+ * The fields of a query: expressions, tables and objects of such, by the names they get in the
+ * rows.
+ *
+ * @category Queries
+ */
 export type SelectionFields = { readonly [name: string]: Sql | TableBase | SelectionFields };
 
 const MAX_NESTING = 16;
@@ -39,7 +44,11 @@ interface Group {
   readonly witnesses: readonly number[];
 }
 
-/** The layout of a query's selected fields. */
+/**
+ * The layout of a query's selected fields.
+ *
+ * @category Queries
+ */
 export interface Selection {
   /** The expressions in the order of the statement. */
   readonly expressions: readonly Sql[];

@@ -1,6 +1,8 @@
 /**
  * The result of awaiting a change: its rows after `returning()`, otherwise their count. The `run()`
  * of rows is not in their type, so that a test may compare them with rows that it writes out.
+ *
+ * @category Queries
  */
 export type Outcome<Row> = [Row] extends [never] ? number & { run(): Promise<number> } : Row[];
 

@@ -25,6 +25,8 @@ type Template = CompiledTemplate | CheckedTemplate;
  * An insert, an update or a delete that was compiled once and runs often. No hooks run.
  *
  * @see {@linkcode placeholder} for an example.
+ *
+ * @category Queries
  */
 export class PreparedChange<Row> {
   readonly #executor: Executor;
@@ -135,6 +137,8 @@ export interface ChangeResult {
  * assertEquals(await db.update(users).set({ name: "Grace" }).where(eq(users.id, 1)).run(), 1);
  * assertEquals(await db.delete(users).all().run(), 1);
  * ```
+ *
+ * @category Queries
  */
 export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   #outcome: Promise<Outcome<Row>> | undefined;
@@ -248,6 +252,8 @@ const NO_CHANGE: ChangeState = {
  * The base class of updates and deletes, which selects the rows to change. Immutable.
  *
  * @see {@linkcode Change} for an example.
+ *
+ * @category Queries
  */
 export abstract class RowChange<Row> extends Change<Row> {
   readonly #executor: Executor;

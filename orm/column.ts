@@ -11,13 +11,23 @@ import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
 /**
  * The values that an insert may give a column: nothing or NULL (`optional`), always a value (`required`),
  * a value or else the default (`default`), never anything (`never`: the database computes it).
+ *
+ * @category Tables and columns
  */
 export type InsertMode = "optional" | "required" | "default" | "never";
 
-/** The action on a row when the row that it references is updated or deleted. */
+/**
+ * The action on a row when the row that it references is updated or deleted.
+ *
+ * @category Tables and columns
+ */
 export type ReferentialAction = "cascade" | "restrict" | "set null" | "set default" | "no action";
 
-/** Options of a foreign key. */
+/**
+ * Options of a foreign key.
+ *
+ * @category Tables and columns
+ */
 export interface ReferenceOptions {
   /** When the target is deleted; `no action` by default. */
   onDelete?: ReferentialAction;
@@ -25,7 +35,11 @@ export interface ReferenceOptions {
   onUpdate?: ReferentialAction;
 }
 
-/** Everything a column's declaration said. */
+/**
+ * Everything a column's declaration said.
+ *
+ * @category Tables and columns
+ */
 export interface ColumnDefinition {
   /** How values are stored and read. */
   readonly kind: ValueKind;
@@ -113,6 +127,8 @@ export interface ColumnDefinition {
  * const row = await db.insert(products).values({ name: "Tea", price: "4.5" }).returning().first();
  * assertEquals([row?.price, row?.views, row?.isListed], ["4.50", 0n, true]);
  * ```
+ *
+ * @category Tables and columns
  */
 export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMode> {
   /** Never set: it carries the type only. */
@@ -524,6 +540,8 @@ function storedColumn(
  * A column of a table, an expression wherever one is expected. `N` is the table's name.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export class Column<out T = unknown, out N extends string = string> extends Sql<T> {
   /** The table's name, or its alias. */
@@ -560,6 +578,8 @@ function plainColumn<T>(kind: ValueKind, given: readonly unknown[]): ColumnBuild
  * A safe integer. As for the other types, the argument is its name in the database.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function integer(...given: [name?: string]): ColumnBuilder<number | null, "optional"> {
   return plainColumn("integer", given);
@@ -569,6 +589,8 @@ export function integer(...given: [name?: string]): ColumnBuilder<number | null,
  * A 64-bit integer, read as `bigint`.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function bigint(...given: [name?: string]): ColumnBuilder<bigint | null, "optional"> {
   return plainColumn("bigint", given);
@@ -578,6 +600,8 @@ export function bigint(...given: [name?: string]): ColumnBuilder<bigint | null, 
  * A double.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function real(...given: [name?: string]): ColumnBuilder<number | null, "optional"> {
   return plainColumn("real", given);
@@ -598,6 +622,8 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
  * `0 <= scale <= precision`.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function numeric(
   ...given:
@@ -628,6 +654,8 @@ const MAX_PRECISION = 1_000;
  * Text without NUL.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function text(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("text", given);
@@ -637,6 +665,8 @@ export function text(...given: [name?: string]): ColumnBuilder<string | null, "o
  * One of a few texts; the table gets a check.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function enumeration<const V extends string>(
   ...values: readonly V[]
@@ -648,12 +678,18 @@ export function enumeration<const V extends string>(
  * True or false.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function boolean(...given: [name?: string]): ColumnBuilder<boolean | null, "optional"> {
   return plainColumn("boolean", given);
 }
 
-/** Options of {@linkcode timestamp}. */
+/**
+ * Options of {@linkcode timestamp}.
+ *
+ * @category Tables and columns
+ */
 export interface TimestampOptions {
   /**
    * How SQLite keeps it, for columns that other programs write: as ISO 8601 (`iso`, the default), as
@@ -705,6 +741,8 @@ const TIMESTAMP_RULES = { format: oneOf("iso", "datetime", "milliseconds", "seco
  * assert(row?.createdAt instanceof Date);
  * assertEquals([row.day, row.start, row.length], ["2025-01-15", "10:00:00", "PT45M"]);
  * ```
+ *
+ * @category Tables and columns
  */
 export function timestamp(
   ...given: [options?: TimestampOptions] | [name: string, options?: TimestampOptions]
@@ -723,6 +761,8 @@ export function timestamp(
  * takes text with a zone, a `Date`, and `Temporal.Instant`.
  *
  * @see {@linkcode timestamp} for an example.
+ *
+ * @category Tables and columns
  */
 export function instant(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("instant", given);
@@ -732,6 +772,8 @@ export function instant(...given: [name?: string]): ColumnBuilder<string | null,
  * A day, as text: `2025-01-15`. It takes `Temporal.PlainDate`, too.
  *
  * @see {@linkcode timestamp} for an example.
+ *
+ * @category Tables and columns
  */
 export function date(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("date", given);
@@ -741,6 +783,8 @@ export function date(...given: [name?: string]): ColumnBuilder<string | null, "o
  * A time of day, as text: `10:00:00`, with up to six digits after the point.
  *
  * @see {@linkcode timestamp} for an example.
+ *
+ * @category Tables and columns
  */
 export function time(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("time", given);
@@ -750,6 +794,8 @@ export function time(...given: [name?: string]): ColumnBuilder<string | null, "o
  * A span of time, as text in ISO 8601: `P1DT2H`. It takes `Temporal.Duration`, too.
  *
  * @see {@linkcode timestamp} for an example.
+ *
+ * @category Tables and columns
  */
 export function interval(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("interval", given);
@@ -759,6 +805,8 @@ export function interval(...given: [name?: string]): ColumnBuilder<string | null
  * A UUID, as text in small letters.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function uuid(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
   return plainColumn("uuid", given);
@@ -770,6 +818,8 @@ export function uuid(...given: [name?: string]): ColumnBuilder<string | null, "o
  * @throws {DatabaseError} With code `bad_query` unless it is a whole number from 1 to 10,485,760.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function varchar(
   ...given:
@@ -798,6 +848,8 @@ const MAX_LENGTH = 10_485_760;
  * Bytes.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null, "optional"> {
   return plainColumn("blob", given);
@@ -810,6 +862,8 @@ export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null
  * Its numbers are read as doubles.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function json<T>(...given: [name?: string]): ColumnBuilder<T | null, "optional"> {
   return plainColumn("json", given);
@@ -820,6 +874,8 @@ export function json<T>(...given: [name?: string]): ColumnBuilder<T | null, "opt
  * as it was.
  *
  * @see {@linkcode ColumnBuilder} for an example.
+ *
+ * @category Tables and columns
  */
 export function dynamic(
   ...given: [name?: string]

@@ -25,6 +25,8 @@ const RETRY_BACKOFF = { baseMs: 1, maxMs: 1_000 };
  * await db.script("CREATE TABLE notes (body TEXT); INSERT INTO notes VALUES ('hello')");
  * assertEquals(await db.query(sql`SELECT body FROM notes`), [{ body: "hello" }]);
  * ```
+ *
+ * @category Database
  */
 export class Database extends Session implements AsyncDisposable {
   readonly #driver: Driver;

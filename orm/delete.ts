@@ -11,6 +11,8 @@ import type { InferSelect, TableBase, TableInfo } from "./table.ts";
  * called.
  *
  * @see {@linkcode Change} for an example.
+ *
+ * @category Queries
  */
 export class Delete<T extends TableBase, Row> extends RowChange<Row> {
   /** Programs call `db.delete()`. */

@@ -4,7 +4,11 @@ import type { TableBase } from "./table.ts";
 import type { ColumnDefinition } from "./column.ts";
 import type { StoredColumn } from "./sql.ts";
 
-/** The kinds of values that every database here can store; each names what a program sees. */
+/**
+ * The kinds of values that every database here can store; each names what a program sees.
+ *
+ * @category Drivers
+ */
 export type ValueKind =
   /** A safe integer (`number`). */
   | "integer"
@@ -45,7 +49,11 @@ export type ValueKind =
   /** A list of values of one kind. */
   | ArrayKind;
 
-/** The kinds of lists. */
+/**
+ * The kinds of lists.
+ *
+ * @category Drivers
+ */
 export type ArrayKind = `${
   | "integer"
   | "bigint"
@@ -65,10 +73,18 @@ export type ArrayKind = `${
   | "blob"
   | "json"}[]`;
 
-/** The kinds of single values. */
+/**
+ * The kinds of single values.
+ *
+ * @category Drivers
+ */
 export type ScalarKind = Exclude<ValueKind, ArrayKind>;
 
-/** A value as a driver takes and gives it. */
+/**
+ * A value as a driver takes and gives it.
+ *
+ * @category Drivers
+ */
 export type DriverValue =
   | null
   | string
@@ -77,10 +93,18 @@ export type DriverValue =
   | boolean
   | Uint8Array<ArrayBuffer>;
 
-/** The text that goes before and after an expression to wrap it. */
+/**
+ * The text that goes before and after an expression to wrap it.
+ *
+ * @category Drivers
+ */
 export type Wrapping = readonly [before: string, after: string];
 
-/** How JSON is read. `column` is an expression of kind `json`, `path` names and indexes. */
+/**
+ * How JSON is read. `column` is an expression of kind `json`, `path` names and indexes.
+ *
+ * @category Drivers
+ */
 export interface JsonDialect {
   /** A part as JSON. */
   value(column: string, path: readonly (string | number)[]): string;
@@ -96,7 +120,11 @@ export interface JsonDialect {
   readonly contains: readonly [before: string, between: string, after: string];
 }
 
-/** How a schema is read, compared and changed. */
+/**
+ * How a schema is read, compared and changed.
+ *
+ * @category Drivers
+ */
 export interface SchemaDialect {
   /** Describes what is there. Tables whose names start with an underscore are left out. */
   introspect(connection: DriverConnection, schemas?: readonly string[]): Promise<SchemaDescription>;
@@ -148,7 +176,11 @@ export interface StoredValueChecks {
   ): StoredColumn[] | Promise<StoredColumn[]>;
 }
 
-/** How one kind of database spells things. Small, so that a further one needs no change elsewhere. */
+/**
+ * How one kind of database spells things. Small, so that a further one needs no change elsewhere.
+ *
+ * @category Drivers
+ */
 export interface Dialect {
   /** `sqlite` or `postgres`. */
   readonly name: string;

@@ -1,7 +1,11 @@
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { CompiledQuery } from "./sql.ts";
 
-/** The result of a statement. */
+/**
+ * The result of a statement.
+ *
+ * @category Drivers
+ */
 export interface DriverResult {
   /** The columns' names, in order; two may be the same. */
   readonly columns: readonly string[];
@@ -11,7 +15,11 @@ export interface DriverResult {
   readonly changes: number;
 }
 
-/** Options of one statement. */
+/**
+ * Options of one statement.
+ *
+ * @category Drivers
+ */
 export interface DriverQueryOptions {
   /** Whether integers are read as `bigint`, which costs time, or else refused past 2^53. */
   wide: boolean;
@@ -19,7 +27,11 @@ export interface DriverQueryOptions {
   replica?: boolean;
 }
 
-/** Options of a statement whose rows are read in batches. */
+/**
+ * Options of a statement whose rows are read in batches.
+ *
+ * @category Drivers
+ */
 export interface StreamQueryOptions extends DriverQueryOptions {
   /** The most rows in a batch. */
   batchRows: number;
@@ -29,7 +41,11 @@ export interface StreamQueryOptions extends DriverQueryOptions {
   onColumns?: (names: readonly string[]) => void;
 }
 
-/** One session with a database, used by one caller at a time until it is released. */
+/**
+ * One session with a database, used by one caller at a time until it is released.
+ *
+ * @category Drivers
+ */
 export interface DriverConnection {
   /**
    * Runs one statement. A driver that works in this thread answers at once, without a promise.
@@ -49,7 +65,11 @@ export interface DriverConnection {
   release(): void;
 }
 
-/** How a kind of database is reached. */
+/**
+ * How a kind of database is reached.
+ *
+ * @category Drivers
+ */
 export interface Driver {
   /** How it spells things. */
   readonly dialect: Dialect;

@@ -15,6 +15,8 @@ import { CodedError } from "../_internal/coded_error.ts";
  * - `unknown_outcome`: the connection was lost while a commit was in progress: it may have happened;
  * - `aborted`: the caller's signal ended the wait;
  * - `other`: anything else the database reports; see `sqlState`.
+ *
+ * @category Database
  */
 export type DatabaseErrorCode =
   | "unique"
@@ -35,7 +37,11 @@ export type DatabaseErrorCode =
   | "aborted"
   | "other";
 
-/** Where an error came from, as far as the database says. */
+/**
+ * Where an error came from, as far as the database says.
+ *
+ * @category Database
+ */
 export interface DatabaseErrorDetails extends ErrorOptions {
   /** The table. */
   table?: string | undefined;
@@ -65,6 +71,8 @@ export interface DatabaseErrorDetails extends ErrorOptions {
  * await add();
  * assertEquals((await assertRejects(add, DatabaseError)).code, "unique");
  * ```
+ *
+ * @category Database
  */
 export class DatabaseError extends CodedError {
   /** `DatabaseError`. */

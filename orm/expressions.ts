@@ -34,13 +34,19 @@ import {
   valueFor,
 } from "./sql.ts";
 
-/** A value, an expression, or a query of one column. */
+/**
+ * A value, an expression, or a query of one column.
+ *
+ * @category Expressions
+ */
 export type Operand<T> = T | Sql<T> | Sql<NonNullable<T>> | Sql<T | null> | SqlSource;
 
 /**
  * An expression to sort by.
  *
  * @see {@linkcode Select} for an example.
+ *
+ * @category Expressions
  */
 export class Order {
   /** What to sort by. */
@@ -120,6 +126,8 @@ export function comparable(
  * Sorts in ascending order.
  *
  * @see {@linkcode Select} for an example.
+ *
+ * @category Expressions
  */
 export function asc(expression: Sql): Order {
   return new Order(expression, "ASC");
@@ -129,6 +137,8 @@ export function asc(expression: Sql): Order {
  * Sorts in descending order.
  *
  * @see {@linkcode Select} for an example.
+ *
+ * @category Expressions
  */
 export function desc(expression: Sql): Order {
   return new Order(expression, "DESC");
@@ -258,6 +268,8 @@ function compare(left: Sql, operator: string, right: unknown, sorts = false): Sq
  * assertEquals(await matches(and(isNotNull(age), not(between(age, 18, 65)))), 1);
  * assertEquals(await matches(and(inArray(age, [17, 30]), notInArray(age, [30]))), 1);
  * ```
+ *
+ * @category Start here
  */
 export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("eq", arguments, 2);
@@ -267,6 +279,8 @@ export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  * `left <> right`.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("ne", arguments, 2);
@@ -276,6 +290,8 @@ export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  * `left < right`.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("lt", arguments, 2);
@@ -285,6 +301,8 @@ export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  * `left <= right`.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("lte", arguments, 2);
@@ -294,6 +312,8 @@ export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  * `left > right`.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("gt", arguments, 2);
@@ -303,6 +323,8 @@ export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  * `left >= right`.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function gte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
   refuseExtra("gte", arguments, 2);
@@ -326,6 +348,8 @@ function combine(name: "and" | "or", conditions: readonly (Sql | undefined)[]): 
  * gives every row, and a change is refused.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
   return combine("and", conditions);
@@ -335,6 +359,8 @@ export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
  * gives no row, and a change is refused. For filters that may all be absent, use {@linkcode optionalOr}.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
   return combine("or", conditions);
@@ -357,6 +383,8 @@ export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
  * const filter = and(eq(items.id, 1), optionalOr(undefined, undefined));
  * assertEquals(await db.select().from(items).where(filter).find(), [{ id: 1 }]);
  * ```
+ *
+ * @category Expressions
  */
 export function optionalOr(...conditions: (Sql | undefined)[]): Sql<boolean> | undefined {
   const given = conditions.filter((condition) => {
@@ -371,6 +399,8 @@ export function optionalOr(...conditions: (Sql | undefined)[]): Sql<boolean> | u
  * Negates a condition.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function not(condition: Sql): Sql<boolean> {
   refuseExtra("not", arguments, 1);
@@ -383,6 +413,8 @@ export function not(condition: Sql): Sql<boolean> {
  * `left IN (…)`; false for an empty list.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function inArray<T>(
   left: Sql<T>,
@@ -395,6 +427,8 @@ export function inArray<T>(
  * `left NOT IN (…)`; true for an empty list.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function notInArray<T>(
   left: Sql<T>,
@@ -461,6 +495,8 @@ const MAX_SEPARATE = 8;
  * assertEquals(await matches(like(lower(title), "tea%")), 1);
  * assertEquals(await matches(eq(upper(title), "500 TEAS")), 1);
  * ```
+ *
+ * @category Expressions
  */
 export function like(left: Sql<string> | Sql<string | null>, pattern: string | Sql): Sql<boolean> {
   refuseExtra("like", arguments, 2);
@@ -470,6 +506,8 @@ export function like(left: Sql<string> | Sql<string | null>, pattern: string | S
  * Case-insensitive {@linkcode like}. It covers the same letters as {@linkcode lower}.
  *
  * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
  */
 export function ilike(
   left: Sql<string> | Sql<string | null>,
@@ -490,6 +528,8 @@ function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<b
  * Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern.
  *
  * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
  */
 export function escapeLike(content: string): string {
   return content.replaceAll(/[\\%_]/g, "\\$&");
@@ -498,6 +538,8 @@ export function escapeLike(content: string): string {
  * `low <= left <= high`.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function between<T>(
   left: Sql<T>,
@@ -512,6 +554,8 @@ export function between<T>(
  * Whether it is NULL.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function isNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNull", arguments, 1);
@@ -521,6 +565,8 @@ export function isNull(expression: Sql): Sql<boolean> {
  * Whether it is not NULL.
  *
  * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
  */
 export function isNotNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNotNull", arguments, 1);
@@ -546,6 +592,8 @@ export function isNotNull(expression: Sql): Sql<boolean> {
  * assertEquals(await db.select().from(users).where(exists(written)).find(), [{ id: 1 }]);
  * assertEquals(await db.select().from(users).where(notExists(written)).find(), [{ id: 2 }]);
  * ```
+ *
+ * @category Expressions
  */
 export function exists(query: SqlSource): Sql<boolean> {
   refuseExtra("exists", arguments, 1);
@@ -555,6 +603,8 @@ export function exists(query: SqlSource): Sql<boolean> {
  * Whether a query gives no row.
  *
  * @see {@linkcode exists} for an example.
+ *
+ * @category Expressions
  */
 export function notExists(query: SqlSource): Sql<boolean> {
   refuseExtra("notExists", arguments, 1);
@@ -594,6 +644,8 @@ export function notExists(query: SqlSource): Sql<boolean> {
  * assertEquals([await of(min(total)), await of(max(total))], [10, 40]);
  * assertEquals(await of(filter(count(), gt(total, 20))), 1);
  * ```
+ *
+ * @category Expressions
  */
 export function count(expression?: Sql): Sql<number> {
   return sql<number>`count(${
@@ -604,6 +656,8 @@ export function count(expression?: Sql): Sql<number> {
  * The number of different values.
  *
  * @see {@linkcode count} for an example.
+ *
+ * @category Expressions
  */
 export function countDistinct(expression: Sql): Sql<number> {
   return sql<number>`count(DISTINCT ${comparable(typed(expressionOf(expression)))})`.reads(
@@ -626,6 +680,8 @@ function aggregate<T>(
  * The sum; null for no rows.
  *
  * @see {@linkcode count} for an example.
+ *
+ * @category Expressions
  */
 export function sum<T>(expression: Sql<T>): Sql<T | null> {
   return markSum(aggregate("sum", expression, expression.kind ?? "real"));
@@ -634,6 +690,8 @@ export function sum<T>(expression: Sql<T>): Sql<T | null> {
  * The mean as a decimal with at least 16 significant digits, as PostgreSQL gives it; null for no rows.
  *
  * @see {@linkcode count} for an example.
+ *
+ * @category Expressions
  */
 export function avg(expression: Sql, options: { exact: true }): Sql<string | null>;
 /**
@@ -659,6 +717,8 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
  * The least value; null for no rows.
  *
  * @see {@linkcode count} for an example.
+ *
+ * @category Expressions
  */
 export function min<T>(expression: Sql<T>): Sql<T | null> {
   return aggregate("min", expression, expression.kind);
@@ -667,6 +727,8 @@ export function min<T>(expression: Sql<T>): Sql<T | null> {
  * The greatest value; null for no rows.
  *
  * @see {@linkcode count} for an example.
+ *
+ * @category Expressions
  */
 export function max<T>(expression: Sql<T>): Sql<T | null> {
   return aggregate("max", expression, expression.kind);
@@ -675,6 +737,8 @@ export function max<T>(expression: Sql<T>): Sql<T | null> {
  * An aggregate over those rows only that meet a condition.
  *
  * @see {@linkcode count} for an example.
+ *
+ * @category Expressions
  */
 export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
   refuseExtra("filter", arguments, 2);
@@ -689,6 +753,8 @@ export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
  * The first of the values that is not NULL.
  *
  * @see {@linkcode add} for an example.
+ *
+ * @category Expressions
  */
 export function coalesce<T>(
   expression: Sql<T | null> | Sql<T>,
@@ -705,6 +771,8 @@ export function coalesce<T>(
  * `CASE WHEN … THEN … ELSE … END`.
  *
  * @see {@linkcode add} for an example.
+ *
+ * @category Expressions
  */
 export function caseWhen<T>(
   branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
@@ -734,6 +802,8 @@ export function caseWhen<T>(
  * Days and times of day are those of UTC. A value that the kind does not have fails with `bad_value`.
  *
  * @see {@linkcode add} for an example.
+ *
+ * @category Expressions
  */
 export function cast<T = unknown>(
   expression: Sql | string | number | bigint,
@@ -760,12 +830,18 @@ function castSpelling(dialect: Dialect, given: Sql, to: ValueKind): readonly [st
  * The present moment by the database's clock: for a default, or to compare with.
  *
  * @see {@linkcode timestamp} for an example.
+ *
+ * @category Expressions
  */
 export function now<T extends Date | string | null = Date>(): Sql<T> {
   return new Sql<T>([NOW], "timestamp");
 }
 
-/** Options of {@linkcode lower}, {@linkcode upper} and {@linkcode ilike}. */
+/**
+ * Options of {@linkcode lower}, {@linkcode upper} and {@linkcode ilike}.
+ *
+ * @category Expressions
+ */
 export interface CaseOptions {
   /**
    * Covers all letters, not only A to Z. PostgreSQL takes them from the database's locale, which
@@ -794,6 +870,8 @@ function inUnicode(name: "lower" | "upper", expression: Sql): Sql<string> {
  * in PostgreSQL columns with `COLLATE "C"`, which `text()` and `varchar()` create.
  *
  * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
  */
 export function lower<E extends Sql<string | null>>(
   expression: Sql<string> | E,
@@ -809,6 +887,8 @@ export function lower(expression: Sql, options?: CaseOptions): Sql<string> {
  * Converts text to upper case. It covers the same letters as {@linkcode lower}.
  *
  * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
  */
 export function upper<E extends Sql<string | null>>(
   expression: Sql<string> | E,
@@ -821,7 +901,11 @@ export function upper(expression: Sql, options?: CaseOptions): Sql<string> {
   return sql<string>`upper(${expression})`.reads("text");
 }
 
-/** Where a window's frame begins or ends. */
+/**
+ * Where a window's frame begins or ends.
+ *
+ * @category Expressions
+ */
 export type FrameBound =
   | "unbounded preceding"
   | "current row"
@@ -829,7 +913,11 @@ export type FrameBound =
   | { readonly preceding: number }
   | { readonly following: number };
 
-/** Which rows of its group a window function sees. */
+/**
+ * Which rows of its group a window function sees.
+ *
+ * @category Expressions
+ */
 export interface WindowFrame {
   /** What the bounds count: rows, values, or groups of equal values. */
   unit: "rows" | "range" | "groups";
@@ -841,7 +929,11 @@ export interface WindowFrame {
   exclude?: "current row" | "group" | "ties";
 }
 
-/** A window. */
+/**
+ * A window.
+ *
+ * @category Expressions
+ */
 export interface WindowOptions {
   /** What makes the groups. */
   partitionBy?: readonly Sql[];
@@ -943,6 +1035,8 @@ function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
  * assertEquals(await column(lastValue(points)), [10, 10, 20, 30]);
  * assertEquals(await column(nthValue(points, 3)), [null, null, 20, 20]);
  * ```
+ *
+ * @category Expressions
  */
 export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> {
   window = checkOptions("over()", window, WINDOW_RULES, BAD_QUERY);
@@ -962,6 +1056,8 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
  * The row's number within its window, from 1.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function rowNumber(): Sql<number> {
   return new Sql(["row_number()"], "integer");
@@ -970,6 +1066,8 @@ export function rowNumber(): Sql<number> {
  * The row's rank within its window, from 1, with gaps after ties.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function rank(): Sql<number> {
   return new Sql(["rank()"], "integer");
@@ -978,6 +1076,8 @@ export function rank(): Sql<number> {
  * The row's rank within its window, from 1, without gaps.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function denseRank(): Sql<number> {
   return new Sql(["dense_rank()"], "integer");
@@ -986,6 +1086,8 @@ export function denseRank(): Sql<number> {
  * The row's rank as a fraction from 0 to 1.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function percentRank(): Sql<number> {
   return new Sql(["percent_rank()"], "real");
@@ -994,6 +1096,8 @@ export function percentRank(): Sql<number> {
  * The fraction of the rows that come before the row or with it.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function cumeDist(): Sql<number> {
   return new Sql(["cume_dist()"], "real");
@@ -1002,6 +1106,8 @@ export function cumeDist(): Sql<number> {
  * The number, from 1, of the row's bucket out of so many.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function ntile(buckets: number): Sql<number> {
   return new Sql([`ntile(${whole(buckets, 1)})`], "integer");
@@ -1010,6 +1116,8 @@ export function ntile(buckets: number): Sql<number> {
  * The value of the row so many rows before; null, or what is given, where there is none.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function lag<T>(
   expression: Sql<T>,
@@ -1022,6 +1130,8 @@ export function lag<T>(
  * The value of the row so many rows after; null, or what is given, where there is none.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function lead<T>(
   expression: Sql<T>,
@@ -1034,6 +1144,8 @@ export function lead<T>(
  * The value of the frame's first row.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function firstValue<T>(expression: Sql<T>): Sql<T> {
   return new Sql<T>(
@@ -1046,6 +1158,8 @@ export function firstValue<T>(expression: Sql<T>): Sql<T> {
  * The value of the frame's last row.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function lastValue<T>(expression: Sql<T>): Sql<T> {
   return new Sql<T>(
@@ -1058,6 +1172,8 @@ export function lastValue<T>(expression: Sql<T>): Sql<T> {
  * The value of the frame's row with this number, from 1; null where there is none.
  *
  * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
  */
 export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
   const tail = `, ${whole(number, 1)})`;
@@ -1102,7 +1218,11 @@ export function orderList(orders: readonly (Sql | Order)[], nullable = true): Sq
   );
 }
 
-/** A step into JSON: the name of an object's member, or an array's index; -1 is the last one. */
+/**
+ * A step into JSON: the name of an object's member, or an array's index; -1 is the last one.
+ *
+ * @category Expressions
+ */
 export type JsonStep = string | number;
 
 function jsonPart<T>(
@@ -1140,6 +1260,8 @@ function jsonPart<T>(
  *   .from(events).where(jsonHas(data, "tags")).first();
  * assertEquals(row, { tags: ["a", "b"], size: 2 });
  * ```
+ *
+ * @category Expressions
  */
 export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): Sql<T | null> {
   return jsonPart("value", column, path, "json");
@@ -1166,6 +1288,8 @@ export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): Sql<T | 
  * }).from(events).where(jsonContains(events.data, { tags: ["a"] })).find();
  * assertEquals(rows, [{ tag: "b", size: 3 }]);
  * ```
+ *
+ * @category Expressions
  */
 export function jsonText(column: Sql, ...path: JsonStep[]): Sql<string | null> {
   return jsonPart("text", column, path, "text");
@@ -1174,6 +1298,8 @@ export function jsonText(column: Sql, ...path: JsonStep[]): Sql<string | null> {
  * A number in a JSON column; null where there is none.
  *
  * @see {@linkcode jsonText} for an example.
+ *
+ * @category Expressions
  */
 export function jsonNumber(column: Sql, ...path: JsonStep[]): Sql<number | null> {
   return jsonPart("number", column, path, "real");
@@ -1182,6 +1308,8 @@ export function jsonNumber(column: Sql, ...path: JsonStep[]): Sql<number | null>
  * Whether a JSON column has this part.
  *
  * @see {@linkcode jsonGet} for an example.
+ *
+ * @category Expressions
  */
 export function jsonHas(column: Sql, ...path: JsonStep[]): Sql<boolean> {
   return jsonPart("has", column, path, "boolean");
@@ -1190,6 +1318,8 @@ export function jsonHas(column: Sql, ...path: JsonStep[]): Sql<boolean> {
  * How many elements an array in a JSON column has; null where there is none.
  *
  * @see {@linkcode jsonGet} for an example.
+ *
+ * @category Expressions
  */
 export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null> {
   return jsonPart("length", column, path, "integer");
@@ -1199,6 +1329,8 @@ export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null>
  * of another in any order. On SQLite it reads each row's JSON, on PostgreSQL an index may help.
  *
  * @see {@linkcode jsonText} for an example.
+ *
+ * @category Expressions
  */
 export function jsonContains(column: Sql, part: unknown): Sql<boolean> {
   const piece = (index: 0 | 1 | 2) => text((dialect) => dialect.json.contains[index]);
@@ -1247,6 +1379,8 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
  * assertEquals(await matches(arrayContained(posts.tags, ["deno", "git"])), 1);
  * assertEquals(await matches(arrayOverlaps(posts.tags, ["deno", "git"])), 2);
  * ```
+ *
+ * @category Expressions
  */
 export function arrayContains<T extends unknown[] | null>(
   array: Sql<T>,
@@ -1258,6 +1392,8 @@ export function arrayContains<T extends unknown[] | null>(
  * Whether an array has no elements other than these (`<@`).
  *
  * @see {@linkcode arrayContains} for an example.
+ *
+ * @category Expressions
  */
 export function arrayContained<T extends unknown[] | null>(
   array: Sql<T>,
@@ -1269,6 +1405,8 @@ export function arrayContained<T extends unknown[] | null>(
  * Whether an array has one of these elements (`&&`).
  *
  * @see {@linkcode arrayContains} for an example.
+ *
+ * @category Expressions
  */
 export function arrayOverlaps<T extends unknown[] | null>(
   array: Sql<T>,

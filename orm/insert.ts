@@ -43,7 +43,11 @@ import {
   type TableInfo,
 } from "./table.ts";
 
-/** Options for an insert that conflicts with an existing row. */
+/**
+ * Options for an insert that conflicts with an existing row.
+ *
+ * @category Queries
+ */
 export interface ConflictOptions<T extends TableBase> {
   /** The columns whose constraint decides; any constraint where they are left out. */
   columns?: readonly Column[];
@@ -101,6 +105,8 @@ interface InsertState {
  * }
  * assertEquals(await db.select().from(stock).find(), [{ item: "tea", left: 5 }]);
  * ```
+ *
+ * @category Queries
  */
 export function excluded<T>(column: Column<T>): Sql<T> {
   const value = new Sql<T>(
@@ -116,6 +122,8 @@ export function excluded<T>(column: Column<T>): Sql<T> {
  * An insert of one row, of many, or of a query's rows. Immutable; it runs when it is awaited.
  *
  * @see {@linkcode Change} for an example.
+ *
+ * @category Queries
  */
 export class Insert<T extends TableBase, Row> extends Change<Row> {
   readonly #executor: Executor;

@@ -1,7 +1,11 @@
 import { DatabaseError } from "./errors.ts";
 import { type InferSelect, TABLE, type TableBase } from "./table.ts";
 
-/** A class whose objects are rows of a table. */
+/**
+ * A class whose objects are rows of a table.
+ *
+ * @category Tables and columns
+ */
 export interface ModelClass<T extends TableBase> {
   /** The table. */
   readonly table: T;
@@ -50,6 +54,8 @@ export interface ModelClass<T extends TableBase> {
  * const [user] = User.of(await db.select().from(User.table).find());
  * assertEquals(user?.greet(), "Hello, Ada");
  * ```
+ *
+ * @category Tables and columns
  */
 export function model<T extends TableBase>(table: T): ModelClass<T> {
   for (const key of table[TABLE].columns.keys()) {

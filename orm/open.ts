@@ -18,6 +18,8 @@ import { toPoolOptions } from "./postgres/pool_driver.ts";
 /**
  * Options of {@linkcode open}. Of those of SQLite, `readOnly`, `log` and `slowMs` count for PostgreSQL,
  * too.
+ *
+ * @category Database
  */
 export interface OpenOptions extends SqliteDatabaseOptions {
   /**
@@ -101,6 +103,8 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  * await using db = open("sqlite::memory:");
  * assertEquals(await db.query(sql`SELECT 1 AS one`), [{ one: 1 }]);
  * ```
+ *
+ * @category Start here
  */
 export function open(url: string, options: OpenOptions = {}): Database {
   const { connections, maxConnections = connections, prepare, postgres, replicas = [], ...own } =

@@ -6,6 +6,8 @@ import { queryDialect } from "./postgres/query_dialect.ts";
 /**
  * PostgreSQL's spelling, of version 12 and later. Text columns sort by their bytes (`COLLATE "C"`),
  * as they do in SQLite. Generated columns are always stored.
+ *
+ * @category Drivers
  */
 export const postgresDialect: Dialect = /* @__PURE__ */ withMigrations();
 

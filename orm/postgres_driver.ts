@@ -26,6 +26,8 @@ import { copyInOf } from "./postgres/copy_in.ts";
  * await using db = new Database(new PostgresDriver(server.url, postgresDialect));
  * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
  * ```
+ *
+ * @category Drivers
  */
 export class PostgresDriver implements Driver {
   /** How the database spells things. */

@@ -57,10 +57,18 @@ import {
   type TableInfo,
 } from "./table.ts";
 
-/** The tables that a select reads, by their names: their rows, with null where a join may miss. */
+/**
+ * The tables that a select reads, by their names: their rows, with null where a join may miss.
+ *
+ * @category Queries
+ */
 export type Scope = Record<string, unknown>;
 
-/** The type of one field of a select. */
+/**
+ * The type of one field of a select.
+ *
+ * @category Queries
+ */
 export type FieldValue<F, S extends Scope, Outer = never> = F extends Column<infer T, infer N>
   ? N extends keyof S ? null extends S[N] ? T | null : T
   : string extends N ? T
@@ -74,6 +82,8 @@ export type FieldValue<F, S extends Scope, Outer = never> = F extends Column<inf
 /**
  * The rows of a select: what its fields say; without fields the row of its only table, or where
  * there are joins an object of the tables' rows. `Outer` names the other tables that its fields may read.
+ *
+ * @category Queries
  */
 export type ResultOf<
   F,
@@ -84,23 +94,43 @@ export type ResultOf<
   : J extends true ? { [K in keyof S]: S[K] }
   : S[keyof S];
 
-/** A query under a name, to select from. */
+/**
+ * A query under a name, to select from.
+ *
+ * @category Queries
+ */
 export type Subquery<N extends string, Row> =
   & { readonly [TABLE]: TableBase<N>[typeof TABLE] }
   & { readonly [K in keyof Row]: Column<Row[K], N> };
 
-/** The row of a table or of a named query. */
+/**
+ * The row of a table or of a named query.
+ *
+ * @category Queries
+ */
 export type RowOfSource<T> = T extends TableBase
   ? string extends keyof ColumnsOf<T> ? SubqueryRow<T> : InferSelect<T>
   : never;
 
-/** The row of a named query. */
+/**
+ * The row of a named query.
+ *
+ * @category Queries
+ */
 export type SubqueryRow<T> = { [K in keyof T as K extends string ? K : never]: ValueOf<T[K]> };
 
-/** The type of an expression's value. */
+/**
+ * The type of an expression's value.
+ *
+ * @category Queries
+ */
 export type ValueOf<C> = C extends Sql<infer T> ? T : never;
 
-/** The same tables where an outer join may miss each. */
+/**
+ * The same tables where an outer join may miss each.
+ *
+ * @category Queries
+ */
 export type Nullable<S extends Scope> = { [K in keyof S]: S[K] | null };
 
 interface Joined {
@@ -157,7 +187,11 @@ interface Compiled {
   readonly map: (rows: DriverValue[][]) => unknown[];
 }
 
-/** Options of a stream. */
+/**
+ * Options of a stream.
+ *
+ * @category Queries
+ */
 export interface StreamOptions {
   /** How many rows are read at a time; 256 by default. */
   batchRows?: number;
@@ -165,7 +199,11 @@ export interface StreamOptions {
   signal?: AbortSignal;
 }
 
-/** Options of a lock on rows. */
+/**
+ * Options of a lock on rows.
+ *
+ * @category Queries
+ */
 export interface LockOptions {
   /** The tables whose rows are locked; all of the query where it is left out. */
   of?: readonly TableBase[];
@@ -179,6 +217,8 @@ export interface LockOptions {
  * A query that was compiled once and runs often.
  *
  * @see {@linkcode placeholder} for an example.
+ *
+ * @category Queries
  */
 export class PreparedQuery<Row> {
   readonly #executor: Executor;
@@ -321,6 +361,8 @@ let aligned: (query: SqlSource, names: readonly string[], compared: boolean) => 
  * ).limit(2);
  * assertEquals(await best.find(), [{ name: "Ada" }, { name: "Bob" }]);
  * ```
+ *
+ * @category Queries
  */
 export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   readonly #executor: Executor;
@@ -1406,6 +1448,8 @@ function kindOf(order: Sql | Order): ValueKind | undefined {
  * const rows = await db.with(chain).select({ id: chain.id }).from(chain).find();
  * assertEquals(rows, [{ id: 3 }, { id: 2 }, { id: 1 }]);
  * ```
+ *
+ * @category Queries
  */
 export function recursive<const N extends string, F, S extends Scope, J extends boolean>(
   name: N,

@@ -17,7 +17,11 @@ const RULES = {
   signal: "signal",
 } as const;
 
-/** The request that {@linkcode runInProcess} sends to its process. */
+/**
+ * The request that {@linkcode runInProcess} sends to its process.
+ *
+ * @category Drivers
+ */
 export interface ProcessRequest {
   /** The database's file. */
   readonly path: string;
@@ -33,7 +37,11 @@ export interface ProcessRequest {
   readonly types?: boolean;
 }
 
-/** The result of a statement. */
+/**
+ * The result of a statement.
+ *
+ * @category Drivers
+ */
 export interface ProcessAnswer {
   /** The columns' names. */
   readonly columns: readonly string[];
@@ -47,7 +55,11 @@ export interface ProcessAnswer {
   readonly isCut: boolean;
 }
 
-/** Options of {@linkcode runInProcess}. */
+/**
+ * Options of {@linkcode runInProcess}.
+ *
+ * @category Drivers
+ */
 export interface RunInProcessOptions {
   /** How long the statement may run once its process has started, in milliseconds; 5,000 by default. */
   timeoutMs?: number;
@@ -90,6 +102,8 @@ export interface RunInProcessOptions {
  * await assertRejects(() => runInProcess(path, endless, { timeoutMs: 500 }), DatabaseError, "0.5 s");
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category Drivers
  */
 export async function runInProcess(
   path: string,

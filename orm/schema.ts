@@ -27,13 +27,25 @@ const FIND_RULES = {
   withDeleted: "boolean",
 } as const;
 
-/** The property that links two tables, or the properties of a composite key in order. */
+/**
+ * The property that links two tables, or the properties of a composite key in order.
+ *
+ * @category Relations
+ */
 export type RelationKey = string | readonly string[];
 
-/** Tables by the names under which a program knows them. */
+/**
+ * Tables by the names under which a program knows them.
+ *
+ * @category Relations
+ */
 export type TableMap = { readonly [name: string]: TableBase };
 
-/** A relation from one table to another. */
+/**
+ * A relation from one table to another.
+ *
+ * @category Relations
+ */
 export interface Relation<
   To extends string = string,
   Kind extends "one" | "many" = "one" | "many",
@@ -59,7 +71,11 @@ export interface Relation<
   };
 }
 
-/** The relations of each table. */
+/**
+ * The relations of each table.
+ *
+ * @category Relations
+ */
 export type RelationMap<T extends TableMap> = {
   readonly [K in keyof T]?: { readonly [name: string]: Relation<keyof T & string> };
 };
@@ -68,6 +84,8 @@ export type RelationMap<T extends TableMap> = {
  * A relation to exactly one row, which is never `null`: reading it fails if the row is missing.
  *
  * @see {@linkcode Schema} for an example.
+ *
+ * @category Relations
  */
 export function one<const To extends string>(
   to: To,
@@ -90,6 +108,8 @@ export function one(
  * A relation to many rows.
  *
  * @see {@linkcode Schema} for an example.
+ *
+ * @category Relations
  */
 export function many<const To extends string>(
   to: To,
@@ -138,6 +158,8 @@ export function many<const To extends string>(
  *   tags: [{ name: "deno" }],
  * }]);
  * ```
+ *
+ * @category Relations
  */
 export function manyThrough<const To extends string>(
   to: To,
@@ -156,25 +178,47 @@ export function manyThrough<const To extends string>(
 /**
  * The relations of one table. A lookup of one name, since `K extends keyof R` would write out the
  * names of all tables at every use; the index gives tables that have none `unknown`.
+ *
+ * @category Relations
  */
 export type RelationsOf<R, K> = NonNullable<(R & { readonly [name: string]: unknown })[K & string]>;
 
-/** The names of a table's relations. */
+/**
+ * The names of a table's relations.
+ *
+ * @category Relations
+ */
 export type RelationNames<R, K> = K extends string ? keyof RelationsOf<R, K> & string : never;
 
-/** One relation of a table. */
+/**
+ * One relation of a table.
+ *
+ * @category Relations
+ */
 export type RelationOf<R, K, P> = K extends string
   ? P extends keyof RelationsOf<R, K> ? RelationsOf<R, K>[P] : never
   : never;
 
-/** One relation of a table; `unknown` where it has none of the name. */
+/**
+ * One relation of a table; `unknown` where it has none of the name.
+ *
+ * @category Relations
+ */
 export type RelationAt<R, K, P> =
   (RelationsOf<R, K> & { readonly [name: string]: unknown })[P & string];
 
-/** The table that a relation leads to. */
+/**
+ * The table that a relation leads to.
+ *
+ * @category Relations
+ */
 export type TargetOf<R, K, P> = RelationAt<R, K, P> extends Relation<infer To> ? To : never;
 
-/** Which rows to read, and what with them. In a relation, limit and offset count per parent. */
+/**
+ * Which rows to read, and what with them. In a relation, limit and offset count per parent.
+ *
+ * @category Relations
+ */
 export interface FindOptions<T extends TableMap, R, K> {
   /** The condition. */
   where?: Sql | undefined;
@@ -196,7 +240,11 @@ export interface FindOptions<T extends TableMap, R, K> {
   withDeleted?: boolean | undefined;
 }
 
-/** Which page of the rows to read, and what with them. */
+/**
+ * Which page of the rows to read, and what with them.
+ *
+ * @category Relations
+ */
 export interface FindPageOptions<T extends TableMap, R, K>
   extends Omit<FindOptions<T, R, K>, "limit" | "offset">, PageOptions {}
 
@@ -216,24 +264,40 @@ type Closed = { readonly [TABLE]?: never };
  */
 type Spelt<Given, Known> = [Given] extends [never] ? Given : Known;
 
-/** The relations to read: `true`, or more closely. */
+/**
+ * The relations to read: `true`, or more closely.
+ *
+ * @category Relations
+ */
 export type Include<T extends TableMap, R, K> = {
   readonly [P in RelationNames<R, K>]?: true | FindOptions<T, R, TargetOf<R, K, P>>;
 };
 
-/** A row with the relations that were asked for. */
+/**
+ * A row with the relations that were asked for.
+ *
+ * @category Relations
+ */
 export type Loaded<T extends TableMap, R, K, O> = K extends string
   ? O extends { with: infer W } ? ChosenRow<InferSelect<T[K]>, O> & LoadedRelations<T, R, K, W>
   : ChosenRow<InferSelect<T[K]>, O>
   : never;
 
-/** A row with the columns, the counts and the computed properties that were asked for. */
+/**
+ * A row with the columns, the counts and the computed properties that were asked for.
+ *
+ * @category Relations
+ */
 export type ChosenRow<Row, O> =
   & (O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row> : Row)
   & (O extends { count: infer C } ? { _count: { -readonly [P in keyof C]: number } } : unknown)
   & (O extends { computed: infer C } ? { -readonly [P in keyof C]: ValueOf<C[P]> } : unknown);
 
-/** The relations that were asked for: a row or null, or a list. */
+/**
+ * The relations that were asked for: a row or null, or a list.
+ *
+ * @category Relations
+ */
 export type LoadedRelations<T extends TableMap, R, K, W> = {
   [P in keyof W]: RelationAt<R, K, P> extends Relation<infer To, infer Kind>
     ? Kind extends "many" ? Loaded<T, R, To, W[P]>[]
@@ -299,6 +363,8 @@ interface Batch {
  *   { id: 2, name: "Bob", posts: [] },
  * ]);
  * ```
+ *
+ * @category Start here
  */
 export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   readonly #tables: ReadonlyMap<string, TableBase>;

@@ -31,6 +31,8 @@ import { Update } from "./update.ts";
 /**
  * The log entry of one statement. Its message is `statement`, and its level is `error` if the
  * statement failed, `warn` if it was slow, and otherwise `debug`.
+ *
+ * @category Database
  */
 export interface LogEntry extends SharedLogEntry {
   /** The statement. */
@@ -45,7 +47,11 @@ export interface LogEntry extends SharedLogEntry {
   readonly error?: unknown;
 }
 
-/** Options of a database. */
+/**
+ * Options of a database.
+ *
+ * @category Database
+ */
 export interface DatabaseOptions {
   /** Called after each statement. */
   log?: (entry: LogEntry) => void;
@@ -68,7 +74,11 @@ export interface DatabaseOptions {
   waitTimeoutMs?: number;
 }
 
-/** Options of a transaction. */
+/**
+ * Options of a transaction.
+ *
+ * @category Database
+ */
 export interface TransactionOptions {
   /**
    * The isolation level. SQLite's transactions are always serializable; the level is for servers.
@@ -91,6 +101,8 @@ const SQLITE = { "db.system.name": "sqlite" };
  * The base class of databases and transactions.
  *
  * @see {@linkcode Database} for an example.
+ *
+ * @category Database
  */
 export abstract class Session implements Executor {
   /** How the database spells things. */

@@ -52,6 +52,8 @@ function explained(statement: string): string | undefined {
  * const { output } = await shell.feed("SELECT 1 AS one;\n");
  * assertEquals(output, "┌─────┐\n│ one │\n├─────┤\n│ 1   │\n└─────┘\n(1 row)\n");
  * ```
+ *
+ * @category Drivers
  */
 export class Shell implements AsyncDisposable {
   readonly #database: Database;

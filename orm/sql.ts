@@ -4,7 +4,11 @@ import { isDated } from "./_times.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
-/** A value that is sent beside the statement, never inside its text. */
+/**
+ * A value that is sent beside the statement, never inside its text.
+ *
+ * @category Expressions
+ */
 export interface Parameter {
   /** What part it is. */
   readonly type: "parameter";
@@ -18,7 +22,11 @@ export interface Parameter {
   readonly target?: Sql;
 }
 
-/** A value that is given when a prepared query runs. */
+/**
+ * A value that is given when a prepared query runs.
+ *
+ * @category Expressions
+ */
 export interface NamedPlaceholder {
   /** What part it is. */
   readonly type: "placeholder";
@@ -34,7 +42,11 @@ export interface NamedPlaceholder {
   readonly target?: Sql;
 }
 
-/** Many values that are sent as one. */
+/**
+ * Many values that are sent as one.
+ *
+ * @category Expressions
+ */
 export interface ParameterList {
   /** What part it is. */
   readonly type: "list";
@@ -48,7 +60,11 @@ export interface ParameterList {
   readonly target?: Sql;
 }
 
-/** One or more names, joined by dots. */
+/**
+ * One or more names, joined by dots.
+ *
+ * @category Expressions
+ */
 export interface Identifier {
   /** What part it is. */
   readonly type: "identifier";
@@ -58,7 +74,11 @@ export interface Identifier {
   readonly stored?: StoredColumn;
 }
 
-/** The place of a table in the database. */
+/**
+ * The place of a table in the database.
+ *
+ * @category Expressions
+ */
 export interface TableName {
   /** Its name. */
   readonly name: string;
@@ -66,7 +86,11 @@ export interface TableName {
   readonly schema?: string | undefined;
 }
 
-/** A column as it is stored, whatever alias its table has in a statement. */
+/**
+ * A column as it is stored, whatever alias its table has in a statement.
+ *
+ * @category Expressions
+ */
 export interface StoredColumn {
   /** Its table. */
   readonly table: TableName;
@@ -80,7 +104,11 @@ export interface StoredColumn {
   readonly isComputed?: boolean;
 }
 
-/** The conversion between stored values and a type of the program's. It never sees null. */
+/**
+ * The conversion between stored values and a type of the program's. It never sees null.
+ *
+ * @category Expressions
+ */
 export interface Codec<T = unknown, Stored = unknown> {
   /** Converts a value that was read. */
   read(stored: Stored): T;
@@ -88,7 +116,11 @@ export interface Codec<T = unknown, Stored = unknown> {
   write(value: T): Stored;
 }
 
-/** Text that depends on the dialect. */
+/**
+ * Text that depends on the dialect.
+ *
+ * @category Expressions
+ */
 export interface DialectText {
   /** What part it is. */
   readonly type: "dialect";
@@ -96,7 +128,11 @@ export interface DialectText {
   readonly render: (dialect: Dialect) => string;
 }
 
-/** A part of a statement. */
+/**
+ * A part of a statement.
+ *
+ * @category Expressions
+ */
 export type SqlChunk =
   | string
   | Parameter
@@ -110,13 +146,19 @@ export type SqlChunk =
  * with a method of that name must stay data.
  *
  * @see {@linkcode exists} for an example.
+ *
+ * @category Expressions
  */
 export abstract class SqlSource {
   /** The piece. */
   abstract toSql(): Sql;
 }
 
-/** A statement as a driver gets it. */
+/**
+ * A statement as a driver gets it.
+ *
+ * @category Expressions
+ */
 export interface CompiledQuery {
   /** The text, with the dialect's placeholders. */
   readonly text: string;
@@ -124,7 +166,11 @@ export interface CompiledQuery {
   readonly parameters: readonly DriverValue[];
 }
 
-/** A statement whose named placeholders are still open. */
+/**
+ * A statement whose named placeholders are still open.
+ *
+ * @category Expressions
+ */
 export interface CompiledTemplate {
   /** The text, with the dialect's placeholders. */
   readonly text: string;
@@ -137,6 +183,8 @@ export interface CompiledTemplate {
  * `T` is the type of its value where it is an expression.
  *
  * @see {@linkcode sql} for an example.
+ *
+ * @category Expressions
  */
 export class Sql<T = unknown> {
   /** Never set: it carries the type only. */
@@ -308,6 +356,8 @@ type NullOf<Operands> = SqlSource extends Operands ? never
 /**
  * An expression that is NULL where one of its operands is, also by an outer join. The marks of its
  * tables are optional, so that it stays interchangeable with any other of its type.
+ *
+ * @category Expressions
  */
 export type Derived<T, Operands> =
   & Sql<T | NullOf<Operands>>
@@ -330,6 +380,8 @@ export type Derived<T, Operands> =
  * await add.run({ name: "Ada" });
  * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
  * ```
+ *
+ * @category Expressions
  */
 export function placeholder<T = unknown>(name: string, kind?: ValueKind): Sql<T> {
   return new Sql([{ type: "placeholder", name, kind }], kind);
@@ -351,6 +403,8 @@ export function placeholder<T = unknown>(name: string, kind?: ValueKind): Sql<T>
  *   'SELECT * FROM "users" WHERE id IN (?, ?) LIMIT 5',
  * );
  * ```
+ *
+ * @category Expressions
  */
 export function identifier(...names: string[]): Sql {
   if (names.length === 0 || names.some((name) => name === "" || name.includes("\0"))) {
@@ -363,6 +417,8 @@ export function identifier(...names: string[]): Sql {
  * A value as a parameter. A piece of SQL is itself.
  *
  * @see {@linkcode identifier} for an example.
+ *
+ * @category Expressions
  */
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
@@ -440,6 +496,8 @@ export function expressionOf<T>(content: Sql<T>): Sql<T> {
  * Text that is pasted into the statement as it is. Never give it what a user wrote.
  *
  * @see {@linkcode identifier} for an example.
+ *
+ * @category Expressions
  */
 export function raw(text: string): Sql {
   return new Sql([text]);
@@ -454,6 +512,8 @@ export function dialectText(render: (dialect: Dialect) => string): Sql {
  * Joins pieces with a separator between them.
  *
  * @see {@linkcode identifier} for an example.
+ *
+ * @category Expressions
  */
 export function join(pieces: Iterable<Sql>, separator = ", "): Sql {
   const chunks: SqlChunk[] = [];
@@ -511,6 +571,8 @@ const isDecimal = (content: unknown) => content instanceof Sql && content.kind =
  * assertEquals(text, "SELECT 1 WHERE name = ? AND age > ?");
  * assertEquals(parameters, [name, 30n]);
  * ```
+ *
+ * @category Expressions
  */
 export function sql<T = unknown>(
   strings: TemplateStringsArray,

@@ -6,13 +6,25 @@ import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from ".
 import { DatabaseError } from "./errors.ts";
 import { AS_SOURCE, describe, identifier, Sql, sql } from "./sql.ts";
 
-/** The property under which a table keeps its description, out of the way of the columns' names. */
+/**
+ * The property under which a table keeps its description, out of the way of the columns' names.
+ *
+ * @category Tables and columns
+ */
 export const TABLE: unique symbol = Symbol("table");
 
-/** The columns of a table as they are declared. */
+/**
+ * The columns of a table as they are declared.
+ *
+ * @category Tables and columns
+ */
 export type ColumnMap = { [name: string]: ColumnBuilder<unknown, InsertMode> };
 
-/** An index. */
+/**
+ * An index.
+ *
+ * @category Tables and columns
+ */
 export interface IndexDefinition {
   /** Its name; made of the table's and the columns' where it is left out. */
   name?: string;
@@ -24,7 +36,11 @@ export interface IndexDefinition {
   where?: Sql;
 }
 
-/** A foreign key of several columns. */
+/**
+ * A foreign key of several columns.
+ *
+ * @category Tables and columns
+ */
 export interface ForeignKeyDefinition {
   /** The columns here. */
   columns: readonly Column[];
@@ -34,7 +50,11 @@ export interface ForeignKeyDefinition {
   options?: ReferenceOptions;
 }
 
-/** Options that apply to a whole table. */
+/**
+ * Options that apply to a whole table.
+ *
+ * @category Tables and columns
+ */
 export interface TableOptions {
   /**
    * The schema that holds the table, `auth` for `auth.users`; on SQLite the name of a database that is
@@ -60,7 +80,11 @@ export interface TableOptions {
   version?: Column;
 }
 
-/** The description of a table, of an alias of one, or of a subquery. */
+/**
+ * The description of a table, of an alias of one, or of a subquery.
+ *
+ * @category Tables and columns
+ */
 export interface TableInfo {
   /** The name in the database. */
   readonly name: string;
@@ -78,7 +102,11 @@ export interface TableInfo {
   readonly view?: { readonly query: Sql | undefined };
 }
 
-/** The base type of all tables, whatever their columns. */
+/**
+ * The base type of all tables, whatever their columns.
+ *
+ * @category Tables and columns
+ */
 export interface TableBase<N extends string = string, C extends ColumnMap = ColumnMap> {
   /** The description. */
   readonly [TABLE]: TableInfo & { readonly types?: { readonly name: N; readonly columns: C } };
@@ -87,42 +115,80 @@ export interface TableBase<N extends string = string, C extends ColumnMap = Colu
 /**
  * A table: each column is a property. Annotate a model that you publish with it:
  * `Table<"users", { id: ColumnBuilder<number, "default">; name: ColumnBuilder<string, "required"> }>`.
+ *
+ * @category Tables and columns
  */
 export type Table<N extends string, C extends ColumnMap> =
   & TableBase<N, C>
   & { readonly [K in keyof C]: Column<C[K]["valueType"], N> };
 
-/** A table's name as a type. */
+/**
+ * A table's name as a type.
+ *
+ * @category Tables and columns
+ */
 export type NameOf<T extends TableBase> = T extends TableBase<infer N, ColumnMap> ? N : never;
 
-/** The declared columns of a table. */
+/**
+ * The declared columns of a table.
+ *
+ * @category Tables and columns
+ */
 export type ColumnsOf<T extends TableBase> = T extends TableBase<string, infer C> ? C : never;
 
-/** A row of a table as a select gives it. */
+/**
+ * A row of a table as a select gives it.
+ *
+ * @category Tables and columns
+ */
 export type InferSelect<T extends TableBase> = RowOf<ColumnsOf<T>>;
 
-/** A row of these columns. */
+/**
+ * A row of these columns.
+ *
+ * @category Tables and columns
+ */
 export type RowOf<C extends ColumnMap> = { [K in keyof C]: C[K]["valueType"] };
 
-/** The columns of which an insert must say this. */
+/**
+ * The columns of which an insert must say this.
+ *
+ * @category Tables and columns
+ */
 export type KeysOf<C extends ColumnMap, M extends InsertMode> = {
   [K in keyof C]: C[K]["insertMode"] extends M ? K : never;
 }[keyof C];
 
-/** A row of these columns as an insert takes it. */
+/**
+ * A row of these columns as an insert takes it.
+ *
+ * @category Tables and columns
+ */
 export type InsertOf<C extends ColumnMap> =
   & { [K in KeysOf<C, "required">]: C[K]["valueType"] | Sql }
   & { [K in KeysOf<C, "optional" | "default">]?: C[K]["valueType"] | Sql };
 
-/** A row of a table as an insert takes it. */
+/**
+ * A row of a table as an insert takes it.
+ *
+ * @category Tables and columns
+ */
 export type InferInsert<T extends TableBase> = InsertOf<ColumnsOf<T>>;
 
-/** New values of these columns. */
+/**
+ * New values of these columns.
+ *
+ * @category Tables and columns
+ */
 export type UpdateOf<C extends ColumnMap> = {
   [K in KeysOf<C, "required" | "optional" | "default">]?: C[K]["valueType"] | Sql;
 };
 
-/** The values that an update of a table may set. */
+/**
+ * The values that an update of a table may set.
+ *
+ * @category Tables and columns
+ */
 export type InferUpdate<T extends TableBase> = UpdateOf<ColumnsOf<T>>;
 
 /**
@@ -228,6 +294,8 @@ function checkName(what: string, name: string): void {
  * const found = await db.select().from(users).where(eq(users.name, "Tom")).first();
  * assertEquals(found, { id: 1, name: "Tom", age: 30 });
  * ```
+ *
+ * @category Start here
  */
 export function table<const N extends string, C extends ColumnMap>(
   name: N,
@@ -265,7 +333,11 @@ export function table<const N extends string, C extends ColumnMap>(
   return makeTable<N, C>({ name, alias: name, columns: map, options: resolved });
 }
 
-/** Conventions that several tables share. */
+/**
+ * Conventions that several tables share.
+ *
+ * @category Tables and columns
+ */
 export interface TableConventions {
   /** The spelling of columns' names in the database, unless `named()` gives one; the property's by default. */
   casing?: "snake_case" | "camelCase";
@@ -291,6 +363,8 @@ const CASINGS = {
  * const table = tableWith({ casing: "snake_case" });
  * assertEquals(table("users", { avatarURL: text() }).avatarURL.name, "avatar_url");
  * ```
+ *
+ * @category Tables and columns
  */
 export function tableWith(conventions: TableConventions): typeof table {
   const rules = { casing: oneOf(...Object.keys(CASINGS)), schema: "string" } as const;
@@ -351,6 +425,8 @@ export function makeTable<N extends string, C extends ColumnMap>(info: TableInfo
  * );
  * assertEquals(await pairs.find(), [{ name: "Bob", boss: "Ada" }]);
  * ```
+ *
+ * @category Tables and columns
  */
 export function alias<const A extends string, T extends TableBase>(
   original: T,

@@ -29,6 +29,8 @@ import type { CompiledQuery } from "./sql.ts";
  * );
  * assertEquals(await db.select().from(users).count(), 0);
  * ```
+ *
+ * @category Database
  */
 export class Transaction extends Session {
   readonly #connection: DriverConnection;

@@ -13,6 +13,8 @@ import type { InferSelect, InferUpdate, OrUndefined, TableBase, TableInfo } from
  * called.
  *
  * @see {@linkcode Change} for an example.
+ *
+ * @category Queries
  */
 export class Update<T extends TableBase, Row> extends RowChange<Row> {
   /** Programs call `db.update()`. */

@@ -12,7 +12,11 @@ import { DatabaseError } from "./errors.ts";
 import type { Sql } from "./sql.ts";
 import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./table.ts";
 
-/** One thing that is wrong with a row. */
+/**
+ * One thing that is wrong with a row.
+ *
+ * @category Tables and columns
+ */
 export interface RowIssue {
   /** The reason. */
   readonly message: string;
@@ -20,12 +24,20 @@ export interface RowIssue {
   readonly path?: readonly string[];
 }
 
-/** A valid row, or what is wrong with the input. */
+/**
+ * A valid row, or what is wrong with the input.
+ *
+ * @category Tables and columns
+ */
 export type RowResult<Row> = { readonly value: Row; readonly issues?: undefined } | {
   readonly issues: readonly RowIssue[];
 };
 
-/** A synchronous validator of rows, in the shape of Standard Schema 1. */
+/**
+ * A synchronous validator of rows, in the shape of Standard Schema 1.
+ *
+ * @category Tables and columns
+ */
 export interface RowSchema<Row, Input = unknown> {
   /** The properties that the standard prescribes. */
   readonly "~standard": {
@@ -37,7 +49,11 @@ export interface RowSchema<Row, Input = unknown> {
   };
 }
 
-/** Options of {@linkcode insertSchema} and {@linkcode updateSchema}. */
+/**
+ * Options of {@linkcode insertSchema} and {@linkcode updateSchema}.
+ *
+ * @category Tables and columns
+ */
 export interface RowSchemaOptions<K extends string> {
   /** Properties that the input must not have, since the program sets them: a key, an owner, a role. */
   omit?: readonly K[];
@@ -45,7 +61,11 @@ export interface RowSchemaOptions<K extends string> {
   managed?: boolean;
 }
 
-/** A validated row: values only, without the omitted properties. */
+/**
+ * A validated row: values only, without the omitted properties.
+ *
+ * @category Tables and columns
+ */
 export type ValidRow<Row, K extends string> = {
   [P in keyof Row as Exclude<P, K>]: Exclude<Row[P], Sql>;
 };
@@ -323,6 +343,8 @@ function rowSchema(
  * const { validate } = insertSchema(users, { omit: ["id"] })["~standard"];
  * assertEquals(validate({}), { issues: [{ message: "Is required", path: ["name"] }] });
  * ```
+ *
+ * @category Tables and columns
  */
 export function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(
   table: T,
@@ -343,6 +365,8 @@ export function insertSchema<T extends TableBase, K extends keyof InferInsert<T>
  * const { validate } = updateSchema(users)["~standard"];
  * assertEquals(validate({ age: 30 }), { value: { age: 30 } });
  * ```
+ *
+ * @category Tables and columns
  */
 export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
   table: T,

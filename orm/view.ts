@@ -15,7 +15,11 @@ import {
   type TableInfo,
 } from "./table.ts";
 
-/** The builder of a view's query, which belongs to no database. */
+/**
+ * The builder of a view's query, which belongs to no database.
+ *
+ * @category Tables and columns
+ */
 export type ViewBuilder = Pick<Session, "select">;
 
 const BUILDER = {
@@ -39,6 +43,8 @@ const BUILDER = {
  * await db.insert(users).values([{ age: 7 }, { age: 36 }]).run();
  * assertEquals(await db.select().from(adults).find(), [{ id: 2 }]);
  * ```
+ *
+ * @category Tables and columns
  */
 export function view<const N extends string, F, S extends Scope, J extends boolean>(
   name: N,

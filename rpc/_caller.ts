@@ -10,7 +10,11 @@ import type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";
 
-/** Options of a single call. */
+/**
+ * Options of a single call.
+ *
+ * @category Clients
+ */
 export interface CallOptions {
   /** Gives up the call when it aborts; the server is told. */
   signal?: AbortSignal;

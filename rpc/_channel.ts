@@ -12,7 +12,11 @@ import { ByteReader } from "./_byte_reader.ts";
 import { ValueWriter } from "./_value_writer.ts";
 import { RpcError } from "./rpc_error.ts";
 
-/** The transport of a connection. `Deno.Conn` and `ByteStream` of `web` fit. */
+/**
+ * The transport of a connection. `Deno.Conn` and `ByteStream` of `web` fit.
+ *
+ * @category Clients
+ */
 export interface RpcStream {
   /** Reads up to the buffer's length; `null` at the end. */
   read(buffer: Uint8Array): Promise<number | null>;

@@ -10,7 +10,11 @@ import { withoutSecrets } from "./http/credentials.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";
 
-/** Options of a connection. */
+/**
+ * Options of a connection.
+ *
+ * @category Clients
+ */
 export interface DialOptions {
   /** Certificates to trust besides the system's, as PEM text, for `tls:`, `https:` and `wss:`. */
   caCerts?: string[];

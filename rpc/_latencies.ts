@@ -1,4 +1,8 @@
-/** The call counts and latencies of a method. */
+/**
+ * The call counts and latencies of a method.
+ *
+ * @category Balancing and discovery
+ */
 export interface MethodStats {
   /** Calls that have ended. */
   calls: number;

@@ -11,10 +11,18 @@ import { RpcError, type RpcIssue } from "./rpc_error.ts";
 // deno-lint-ignore no-explicit-any -- arguments and results are the service's own affair
 export type Method = (...args: any[]) => unknown;
 
-/** Checks the arguments of a call: returns them, changed or not, or throws. It may be asynchronous. */
+/**
+ * Checks the arguments of a call: returns them, changed or not, or throws. It may be asynchronous.
+ *
+ * @category Server
+ */
 export type ArgumentsSchema = (args: unknown[]) => unknown[] | PromiseLike<unknown[]>;
 
-/** Options of {@linkcode RpcServer.register} and of an {@linkcode RpcTarget}. */
+/**
+ * Options of {@linkcode RpcServer.register} and of an {@linkcode RpcTarget}.
+ *
+ * @category Server
+ */
 export interface RegisterOptions {
   /** The methods that can be called, inherited ones included. @default {those that the object's own class defines} */
   methods?: readonly string[];

@@ -1,7 +1,11 @@
 import { pickByKey, pickInTurn } from "../_internal/balance/strategies.ts";
 import type { Endpoint } from "./endpoint.ts";
 
-/** A connection, or a place for one, that a policy may choose. */
+/**
+ * A connection, or a place for one, that a policy may choose.
+ *
+ * @category Balancing and discovery
+ */
 export interface Candidate {
   /** Where it leads. */
   readonly endpoint: Endpoint;
@@ -9,7 +13,11 @@ export interface Candidate {
   readonly active: number;
 }
 
-/** The details of a call that a policy can use. */
+/**
+ * The details of a call that a policy can use.
+ *
+ * @category Balancing and discovery
+ */
 export interface PickContext {
   /** Calls with the same key go to the same endpoint, where the policy cares. */
   readonly key?: string;
@@ -18,19 +26,27 @@ export interface PickContext {
 /**
  * Chooses where a call goes. The candidates are never none, and their order stays the same while the endpoints do. A policy keeps
  * state: make one for each client.
+ *
+ * @category Balancing and discovery
  */
 export type BalancePolicy = <C extends Candidate>(
   candidates: readonly C[],
   context: PickContext,
 ) => C;
 
-/** Numbers from 0 up to 1, as `Math.random` gives them. */
+/**
+ * Numbers from 0 up to 1, as `Math.random` gives them.
+ *
+ * @category Balancing and discovery
+ */
 export type Random = () => number;
 
 /**
  * Any endpoint, each as often as the others.
  *
  * @see {@linkcode roundRobin} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function random(next: Random = Math.random): BalancePolicy {
   return (candidates) => candidates[Math.floor(next() * candidates.length)]!;
@@ -67,6 +83,8 @@ export function random(next: Random = Math.random): BalancePolicy {
  * assertEquals(pick(consistentHash()), pick(consistentHash()));
  * assertEquals(pick(zoneAware("eu", random())), near);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export function roundRobin(next: Random = Math.random): BalancePolicy {
   let turn = Math.floor(next() * 0x1_0000);
@@ -78,6 +96,8 @@ export function roundRobin(next: Random = Math.random): BalancePolicy {
  * nginx does it).
  *
  * @see {@linkcode roundRobin} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function weighted(): BalancePolicy {
   let credits = new Map<string, number>();
@@ -96,6 +116,8 @@ export function weighted(): BalancePolicy {
  * The endpoint with the fewest calls for its weight; of equals any.
  *
  * @see {@linkcode roundRobin} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function leastLoaded(next: Random = Math.random): BalancePolicy {
   return (candidates) => {
@@ -114,6 +136,8 @@ export function leastLoaded(next: Random = Math.random): BalancePolicy {
  * rush to the least loaded one.
  *
  * @see {@linkcode roundRobin} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function powerOfTwo(next: Random = Math.random): BalancePolicy {
   return (candidates) => {
@@ -134,6 +158,8 @@ function load({ active, endpoint: { weight = 1 } }: Candidate): number {
  * Ravishankar 1998). Calls without a key go by chance.
  *
  * @see {@linkcode roundRobin} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function consistentHash(next: Random = Math.random): BalancePolicy {
   const anywhere = random(next);
@@ -154,6 +180,8 @@ const weightOf = ({ endpoint }: Candidate) => endpoint.weight ?? 1;
  * @param least The fewest endpoints of the zone that are worth staying for.
  *
  * @see {@linkcode roundRobin} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function zoneAware(zone: string, policy: BalancePolicy, least = 1): BalancePolicy {
   return (candidates, context) => {

@@ -28,7 +28,11 @@ import { backoffMs, type BackoffOptions, RetryBudget, type RetryBudgetOptions } 
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
 
-/** When a second call is sent because the first one is late. */
+/**
+ * When a second call is sent because the first one is late.
+ *
+ * @category Balancing and discovery
+ */
 export interface HedgingOptions {
   /** How long to wait for the first one, in milliseconds. @default {what 95 of 100 calls stay below} */
   delayMs?: number;
@@ -38,7 +42,11 @@ export interface HedgingOptions {
   budget?: RetryBudgetOptions;
 }
 
-/** Options of a {@linkcode BalancedClient}. */
+/**
+ * Options of a {@linkcode BalancedClient}.
+ *
+ * @category Balancing and discovery
+ */
 export interface BalancedClientOptions extends RpcClientOptions {
   /** Chooses the endpoint of each call. @default {powerOfTwo()} */
   policy?: BalancePolicy;
@@ -65,7 +73,11 @@ export interface BalancedClientOptions extends RpcClientOptions {
   refreshMs?: number;
 }
 
-/** Options of a single call. */
+/**
+ * Options of a single call.
+ *
+ * @category Balancing and discovery
+ */
 export interface BalancedCallOptions extends CallOptions {
   /** For policies that send the same key to the same endpoint. */
   key?: string;
@@ -206,6 +218,8 @@ class Race {
  * assertEquals(names.sort(), ["a", "b"]);
  * assertEquals(await client.broadcast("Place.name"), ["a", "b"]);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export class BalancedClient implements AsyncDisposable {
   readonly #options: BalancedClientOptions;

@@ -13,7 +13,11 @@ import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
 
-/** Options of a client on any transport. */
+/**
+ * Options of a client on any transport.
+ *
+ * @category Clients
+ */
 export interface BaseRpcClientOptions {
   /** Codecs to choose from, the preferred one first. @default {MessagePack, JSON, CBOR} */
   codecs?: readonly RpcCodec[];
@@ -33,7 +37,11 @@ export interface BaseRpcClientOptions {
   signal?: AbortSignal;
 }
 
-/** Figures of a client. */
+/**
+ * Figures of a client.
+ *
+ * @category Clients
+ */
 export interface RpcClientStats {
   /** Whether there is a connection now. */
   connected: boolean;
@@ -50,6 +58,8 @@ export interface RpcClientStats {
  * own, for `protobufCodec()`, or for an interceptor that reads `args`.
  *
  * @see {@linkcode RpcServer} for an example.
+ *
+ * @category Clients
  */
 export abstract class BaseRpcClient implements AsyncDisposable {
   readonly #options: BaseRpcClientOptions;

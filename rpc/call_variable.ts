@@ -29,6 +29,8 @@ import { RpcError } from "./rpc_error.ts";
  * await using client = await RpcClient.connect(server);
  * assertEquals(await client.call("Who.am"), "Ada");
  * ```
+ *
+ * @category Start here
  */
 export class CallVariable<Value> {
   readonly #values = new WeakMap<object, Value>();

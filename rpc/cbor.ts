@@ -26,6 +26,8 @@ const JSON_TAG = 262;
  * const value = new CborTag(1234, new CborSimple(16));
  * assertEquals(decodeCbor(encodeCbor(value)), value);
  * ```
+ *
+ * @category Codecs
  */
 export class CborTag {
   /** The tag's number. */
@@ -44,6 +46,8 @@ export class CborTag {
  * A simple value that is neither false, true, null nor undefined.
  *
  * @see {@linkcode CborTag} for an example.
+ *
+ * @category Codecs
  */
 export class CborSimple {
   /** Its number, 0 to 255. */
@@ -76,6 +80,8 @@ export class CborSimple {
  * assertEquals(bytes, new Uint8Array([0xa1, 0x61, 0x61, 0x82, 1, 0xf9, 0x3e, 0]));
  * assertEquals(decodeCbor(bytes), { a: [1, 1.5] });
  * ```
+ *
+ * @category Codecs
  */
 export function encodeCbor(
   value: unknown,
@@ -324,6 +330,8 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
  *
  * @see {@linkcode encodeCbor} for an example.
+ *
+ * @category Codecs
  */
 export function decodeCbor(bytes: Uint8Array, options: PreserveOptions): unknown;
 /** Reads a value in CBOR with the default options. */

@@ -2,7 +2,11 @@ import { checkOptions } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import { BREAKER_POLICY, BREAKER_RULES } from "./_balance_options.ts";
 
-/** Options of a {@linkcode CircuitBreaker}. */
+/**
+ * Options of a {@linkcode CircuitBreaker}.
+ *
+ * @category Balancing and discovery
+ */
 export interface CircuitBreakerOptions {
   /** Failures in a row that open it. @default {5} */
   failures?: number;
@@ -33,6 +37,8 @@ export interface CircuitBreakerOptions {
  * breaker.succeeded();
  * assertEquals(breaker.state, "closed");
  * ```
+ *
+ * @category Balancing and discovery
  */
 export class CircuitBreaker {
   readonly #failures: number;

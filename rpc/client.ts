@@ -11,7 +11,11 @@ import type { RpcServer } from "./server.ts";
 
 export type { BaseRpcClient, BaseRpcClientOptions, CallOptions, DialOptions, RpcClientStats };
 
-/** Options of an {@linkcode RpcClient}. */
+/**
+ * Options of an {@linkcode RpcClient}.
+ *
+ * @category Clients
+ */
 export interface RpcClientOptions extends BaseRpcClientOptions, DialOptions {
   /** Codecs to choose from, the preferred one first. */
   codecs?: NonNullable<BaseRpcClientOptions["codecs"]>;
@@ -39,6 +43,8 @@ type Open = (options: RpcClientOptions, signal: AbortSignal) => Promise<RpcStrea
  * `unavailable`, and the next one connects again.
  *
  * @see {@linkcode RpcServer} for an example.
+ *
+ * @category Start here
  */
 export class RpcClient extends BaseRpcClient {
   private constructor(address: string, open: Open, options: RpcClientOptions) {

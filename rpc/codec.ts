@@ -11,7 +11,11 @@ import { decodeWholeCbor, readCbor, writeCbor } from "./cbor.ts";
 import { CodecError } from "./codec_error.ts";
 import { decodeMessagePack, readMessagePack, writeMessagePack } from "./message_pack.ts";
 
-/** The description of a message that a codec gets. */
+/**
+ * The description of a message that a codec gets.
+ *
+ * @category Codecs
+ */
 export interface CodecMessage {
   /** The service's name. */
   readonly service: string;
@@ -27,6 +31,8 @@ export interface CodecMessage {
  * `encodeMessagePack()`, `encodeCbor()` and their decoders preserve all the types that the built-in
  * codecs do only with `preserveTypes: true`. A codec of your own needs these functions to preserve
  * them on a connection.
+ *
+ * @category Codecs
  */
 export interface RpcCodec {
   /** What the handshake calls it. */
@@ -37,7 +43,11 @@ export interface RpcCodec {
   decode(bytes: Uint8Array, message: CodecMessage): unknown;
 }
 
-/** A codec that also works without a call, as for a snapshot or a file. */
+/**
+ * A codec that also works without a call, as for a snapshot or a file.
+ *
+ * @category Codecs
+ */
 export interface StandaloneCodec extends RpcCodec {
   /**
    * Writes a value.
@@ -113,7 +123,12 @@ const directJson: DirectCodec = {
   },
 };
 
-/** JSON: a `Date` arrives as a string; `bigint`, bytes, `Map`, `Set`, `NaN` and `Infinity` are errors. */
+/**
+ * JSON: a `Date` arrives as a string; `bigint`, bytes, `Map`, `Set`, `NaN` and `Infinity` are
+ * errors.
+ *
+ * @category Codecs
+ */
 export const jsonCodec: StandaloneCodec = directJson;
 
 /**
@@ -141,6 +156,8 @@ const directMessagePack: DirectCodec = {
  *
  * With a peer of version 0.3.0 or earlier, it refuses a `bigint` of more than 64 bits, and replaces
  * a lone surrogate.
+ *
+ * @category Codecs
  */
 export const messagePackCodec: StandaloneCodec = directMessagePack;
 
@@ -157,6 +174,8 @@ const directCbor: DirectCodec = {
  *
  * With a peer of version 0.3.0 or earlier, it turns a small `bigint` into a number, and replaces a
  * lone surrogate.
+ *
+ * @category Codecs
  */
 export const cborCodec: StandaloneCodec = directCbor;
 
@@ -209,6 +228,8 @@ const LATER_VERSIONS = new WeakMap<RpcCodec, DirectCodec[]>([
  * await using client = await RpcClient.connect(server);
  * await assertRejects(() => client.call("Users.get"), Error, "an instance of User");
  * ```
+ *
+ * @category Codecs
  */
 export function strictCodec(codec: RpcCodec): StandaloneCodec {
   if (!DEFAULT_CODECS.includes(codec)) {

@@ -11,6 +11,8 @@
  *   "truncated",
  * );
  * ```
+ *
+ * @category Codecs
  */
 export class CodecError extends Error {
   /** `CodecError`. */

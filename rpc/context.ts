@@ -2,7 +2,11 @@ import type { AsyncLocalStorage } from "node:async_hooks";
 import { builtIn } from "../_internal/built_in.ts";
 import { RpcError } from "./rpc_error.ts";
 
-/** A call as the server sees it. */
+/**
+ * A call as the server sees it.
+ *
+ * @category Server
+ */
 export interface RpcContext {
   /** The service's name; for a method of an `RpcTarget`, the name of its class. */
   readonly service: string;
@@ -46,6 +50,8 @@ let storage: AsyncLocalStorage<RpcContext | undefined> | undefined;
  * await using client = await RpcClient.connect(server.url);
  * assertEquals(await client.service<Who>("Who", { metadata: { user: "ada" } }).am(), "ada");
  * ```
+ *
+ * @category Server
  */
 export function callContext(): RpcContext {
   const context = runningCall();

@@ -1,4 +1,8 @@
-/** A place where a service runs. */
+/**
+ * A place where a service runs.
+ *
+ * @category Balancing and discovery
+ */
 export interface Endpoint {
   /** What a client connects to, such as `tcp://10.0.0.5:4000`. */
   readonly url: string;
@@ -12,7 +16,12 @@ export interface Endpoint {
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-/** Finds out where a service runs. The registry, DNS, files and lists are behind this; others need no more. */
+/**
+ * Finds out where a service runs. The registry, DNS, files and lists are behind this; others need
+ * no more.
+ *
+ * @category Balancing and discovery
+ */
 export interface Resolver {
   /** The endpoints of this moment. Asked again when a connection drops. */
   resolve(signal: AbortSignal): Promise<readonly Endpoint[]>;

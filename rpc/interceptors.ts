@@ -13,10 +13,16 @@ import type { RpcContext } from "./context.ts";
  * The client gets the message of a refusal by an interceptor or a schema. If either fails because
  * of the network, a file or a database, it gets only "The call failed". A `catch` here does not see
  * the errors of a stream, but the server's `log` and `mapError` do.
+ *
+ * @category Server
  */
 export type RpcServerInterceptor = (context: RpcContext, next: () => unknown) => unknown;
 
-/** A call that a client is about to make. */
+/**
+ * A call that a client is about to make.
+ *
+ * @category Server
+ */
 export interface RpcClientRequest {
   /** The service's name. */
   readonly service: string;
@@ -30,13 +36,21 @@ export interface RpcClientRequest {
   timeoutMs: number | undefined;
 }
 
-/** Runs around the calls of a client. */
+/**
+ * Runs around the calls of a client.
+ *
+ * @category Server
+ */
 export type RpcClientInterceptor = (
   request: RpcClientRequest,
   next: () => Promise<unknown>,
 ) => unknown;
 
-/** An entry in the log of calls: `call` at the level `info`, or `call failed` at `error`. */
+/**
+ * An entry in the log of calls: `call` at the level `info`, or `call failed` at `error`.
+ *
+ * @category Server
+ */
 export interface RpcCallEntry extends LogEntry {
   /** Whose side it is. */
   side: "server" | "client";
@@ -66,6 +80,8 @@ export interface RpcCallEntry extends LogEntry {
  * });
  * await server.close();
  * ```
+ *
+ * @category Server
  */
 export function logCalls(
   log: (entry: RpcCallEntry) => void,

@@ -1,4 +1,8 @@
-/** Bounds on what the clients of an {@linkcode RpcServer} may do. */
+/**
+ * Bounds on what the clients of an {@linkcode RpcServer} may do.
+ *
+ * @category Server
+ */
 export interface RpcServerLimits {
   /** The longest message, with its files, in bytes. A longer one fails its call with `too_large`; the connection goes on. @default {16777216} */
   messageBytes: number;
@@ -18,7 +22,11 @@ export interface RpcServerLimits {
   shutdownTimeoutMs: number;
 }
 
-/** The default {@linkcode RpcServerLimits}. */
+/**
+ * The default {@linkcode RpcServerLimits}.
+ *
+ * @category Server
+ */
 export const DEFAULT_RPC_SERVER_LIMITS: Readonly<RpcServerLimits> = {
   messageBytes: 16_777_216,
   callsPerConnection: 4_096,

@@ -26,6 +26,8 @@ const UINT64_MAX = 2n ** 64n - 1n;
  * const point = new MessagePackExtension(42, Uint8Array.of(3, 4));
  * assertEquals(decodeMessagePack(encodeMessagePack(point)), point);
  * ```
+ *
+ * @category Codecs
  */
 export class MessagePackExtension {
   /** The type, -128 to 127. */
@@ -40,7 +42,11 @@ export class MessagePackExtension {
   }
 }
 
-/** Options of {@linkcode decodeMessagePack}. */
+/**
+ * Options of {@linkcode decodeMessagePack}.
+ *
+ * @category Codecs
+ */
 export interface MessagePackDecodeOptions extends PreserveOptions {
   /** Turns extensions into values; without it they are `MessagePackExtension`. */
   extension?: (type: number, data: Uint8Array) => unknown;
@@ -81,6 +87,8 @@ const DECODE_RULES = {
  * assertEquals(bytes, new Uint8Array([0x81, 0xa1, 0x61, 0x93, 1, 0xa1, 0x78, 0xc3]));
  * assertEquals(decodeMessagePack(bytes), { a: [1, "x", true] });
  * ```
+ *
+ * @category Codecs
  */
 export function encodeMessagePack(
   value: unknown,
@@ -367,6 +375,8 @@ function timestampBytes(date: Date): Uint8Array {
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
  *
  * @see {@linkcode encodeMessagePack} for an example.
+ *
+ * @category Codecs
  */
 export function decodeMessagePack(
   bytes: Uint8Array,

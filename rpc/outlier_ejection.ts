@@ -2,7 +2,11 @@ import { checkOptions } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import { OUTLIER_RULES } from "./_balance_options.ts";
 
-/** Options of an {@linkcode OutlierEjection}. */
+/**
+ * Options of an {@linkcode OutlierEjection}.
+ *
+ * @category Balancing and discovery
+ */
 export interface OutlierEjectionOptions {
   /** How often the endpoints are compared, in milliseconds. @default {10000} */
   intervalMs?: number;
@@ -41,6 +45,8 @@ interface Record {
  * }
  * assertEquals([outliers.isEjected("a"), outliers.isEjected("c")], [false, true]);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export class OutlierEjection {
   readonly #options: Required<OutlierEjectionOptions>;

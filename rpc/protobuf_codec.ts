@@ -4,7 +4,11 @@ import type { CodecMessage, RpcCodec } from "./codec.ts";
 // These name only what the codec needs, so that `rpc` does not download `rpc/protobuf` for its
 // types.
 
-/** The part of a `MessageType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
+/**
+ * The part of a `MessageType` of `rpc/protobuf` that {@linkcode protobufCodec} uses.
+ *
+ * @category Codecs
+ */
 export interface ProtobufMessageType {
   /** Returns the bytes of a message. */
   encode(message: object): Uint8Array<ArrayBuffer>;
@@ -12,7 +16,11 @@ export interface ProtobufMessageType {
   decode(bytes: Uint8Array): unknown;
 }
 
-/** The part of a `MethodType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
+/**
+ * The part of a `MethodType` of `rpc/protobuf` that {@linkcode protobufCodec} uses.
+ *
+ * @category Codecs
+ */
 export interface ProtobufMethodType {
   /** The name in the `.proto` file. */
   readonly name: string;
@@ -24,7 +32,11 @@ export interface ProtobufMethodType {
   readonly output: ProtobufMessageType;
 }
 
-/** The part of a `ServiceType` of `rpc/protobuf` that {@linkcode protobufCodec} uses. */
+/**
+ * The part of a `ServiceType` of `rpc/protobuf` that {@linkcode protobufCodec} uses.
+ *
+ * @category Codecs
+ */
 export interface ProtobufServiceType {
   /** The name without the package. */
   readonly name: string;
@@ -56,6 +68,8 @@ export interface ProtobufServiceType {
  * await using client = await RpcClient.connect(server.url, { codecs });
  * assertEquals(await client.call("Arith.add", [{ a: 2, b: 3 }]), { value: 5 });
  * ```
+ *
+ * @category Codecs
  */
 export function protobufCodec(...services: readonly ProtobufServiceType[]): RpcCodec {
   const methods = new Map<string, ProtobufMethodType>();

@@ -15,7 +15,11 @@ import { type Deadline, Deadlines } from "./_deadlines.ts";
 import { limitsOf, TRACER } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
 
-/** Bounds on what an {@linkcode RpcRegistry} holds. */
+/**
+ * Bounds on what an {@linkcode RpcRegistry} holds.
+ *
+ * @category Balancing and discovery
+ */
 export interface RpcRegistryLimits {
   /** Endpoints in all; 507 beyond, and also when the heap is nearly full. @default {100000} */
   endpoints: number;
@@ -27,7 +31,11 @@ export interface RpcRegistryLimits {
   waitMs: number;
 }
 
-/** The default {@linkcode RpcRegistryLimits}. */
+/**
+ * The default {@linkcode RpcRegistryLimits}.
+ *
+ * @category Balancing and discovery
+ */
 export const DEFAULT_RPC_REGISTRY_LIMITS: Readonly<RpcRegistryLimits> = {
   endpoints: 100_000,
   endpointBytes: 16_384,
@@ -35,7 +43,11 @@ export const DEFAULT_RPC_REGISTRY_LIMITS: Readonly<RpcRegistryLimits> = {
   waitMs: 60_000,
 };
 
-/** Options of an {@linkcode RpcRegistry}. */
+/**
+ * Options of an {@linkcode RpcRegistry}.
+ *
+ * @category Balancing and discovery
+ */
 export interface RpcRegistryOptions {
   /** The port; 0 for a free one. @default {9999} */
   port?: number;
@@ -59,7 +71,11 @@ export interface RpcRegistryOptions {
   tracer?: Tracer;
 }
 
-/** Counts of a registry. */
+/**
+ * Counts of a registry.
+ *
+ * @category Balancing and discovery
+ */
 export interface RpcRegistryStats {
   /** Open connections. */
   connections: number;
@@ -69,7 +85,11 @@ export interface RpcRegistryStats {
   endpoints: number;
 }
 
-/** The endpoints of a service at one moment. */
+/**
+ * The endpoints of a service at one moment.
+ *
+ * @category Balancing and discovery
+ */
 export interface ServiceEndpoints {
   /** Grows with each change. A registry that starts again begins above all it has given before. */
   revision: number;
@@ -131,6 +151,8 @@ interface Service {
  * const resolver = registryResolver(registry.url, "Arith");
  * assertEquals(await resolver.resolve(AbortSignal.timeout(1_000)), [{ url: "tcp://127.0.0.1:4000" }]);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export class RpcRegistry implements AsyncDisposable {
   /** The address that clients reach it at. */

@@ -8,13 +8,21 @@ import { traceFields } from "./_trace.ts";
 import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
 import { RpcError } from "./rpc_error.ts";
 
-/** Options for talking to an `RpcRegistry`. */
+/**
+ * Options for talking to an `RpcRegistry`.
+ *
+ * @category Balancing and discovery
+ */
 export interface RegistryClientOptions {
   /** The registry's token, if it has one. */
   token?: string;
 }
 
-/** Options of {@linkcode registerEndpoint}. */
+/**
+ * Options of {@linkcode registerEndpoint}.
+ *
+ * @category Balancing and discovery
+ */
 export interface RegisterEndpointOptions extends RegistryClientOptions {
   /** How long the endpoint stays in the registry without a sign of life, in milliseconds. @default {15000} */
   ttlMs?: number;
@@ -22,13 +30,21 @@ export interface RegisterEndpointOptions extends RegistryClientOptions {
   onError?: (error: unknown) => void;
 }
 
-/** An endpoint that is kept in a registry. */
+/**
+ * An endpoint that is kept in a registry.
+ *
+ * @category Balancing and discovery
+ */
 export interface Registration extends AsyncDisposable {
   /** Takes the endpoint out and stops renewing it. */
   close(): Promise<void>;
 }
 
-/** Options of {@linkcode registryResolver}. */
+/**
+ * Options of {@linkcode registryResolver}.
+ *
+ * @category Balancing and discovery
+ */
 export interface RegistryResolverOptions extends RegistryClientOptions {
   /** How long known endpoints are kept after the registry restarts, so that they can register again, in milliseconds. @default {15000} */
   restartGraceMs?: number;
@@ -88,6 +104,8 @@ function pathOf(service: string): string {
  * @throws {RpcError} With the code `unavailable` if the registry can't be reached or refuses.
  *
  * @see {@linkcode RpcRegistry} for an example.
+ *
+ * @category Balancing and discovery
  */
 export async function registerEndpoint(
   registry: string | URL,
@@ -168,6 +186,8 @@ class RestartGrace {
  * away the last list stays.
  *
  * @see {@linkcode RpcRegistry} for an example.
+ *
+ * @category Balancing and discovery
  */
 export function registryResolver(
   registry: string | URL,

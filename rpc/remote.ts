@@ -2,16 +2,29 @@ import type { Received, Sent } from "./_types.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import type { RpcTarget } from "./rpc_target.ts";
 
-/** An argument as a client gives it: the value, or a call whose result it will be. */
+/**
+ * An argument as a client gives it: the value, or a call whose result it will be.
+ *
+ * @category Clients
+ */
 export type RemoteArgument<T> = T | RpcCall<T>;
 
-/** The return value of a remote method: a result to await, which for a stream can also be iterated. */
+/**
+ * The return value of a remote method: a result to await, which for a stream can also be iterated.
+ *
+ * @category Clients
+ */
 export type RemoteResult<R> = R extends RpcTarget ? RpcCall<RemoteObject<R>>
   : R extends AsyncIterable<infer Item> | Generator<infer Item, unknown, unknown>
     ? RpcCall<AsyncIterableIterator<Received<Item>>> & AsyncIterable<Received<Item>>
   : RpcCall<Received<R>>;
 
-/** A service as its clients see it: the methods of its class, each asynchronous. No code is generated for this. */
+/**
+ * A service as its clients see it: the methods of its class, each asynchronous. No code is
+ * generated for this.
+ *
+ * @category Clients
+ */
 export type Remote<T> = {
   readonly [
     Name in keyof T as T[Name] extends (...args: never[]) => unknown ? Name : never
@@ -21,5 +34,9 @@ export type Remote<T> = {
     : never;
 };
 
-/** An object that stayed on the server. Release it by `using` or `[Symbol.dispose]()`. */
+/**
+ * An object that stayed on the server. Release it by `using` or `[Symbol.dispose]()`.
+ *
+ * @category Clients
+ */
 export type RemoteObject<T> = Remote<T> & Disposable;

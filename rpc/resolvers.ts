@@ -27,6 +27,8 @@ const NAME_SERVER_RULES = { ipAddr: "string", port: "port" } as const;
  *   url: "tcp://127.0.0.1:4000",
  * }]);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resolver {
   const checked = endpoints.map(checkEndpoint);
@@ -49,6 +51,8 @@ export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resol
  * }]);
  * await Deno.remove(path);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export function fileResolver(path: string | URL, options: { pollMs?: number } = {}): Resolver {
   const { pollMs = 1_000 } = checkOptions("fileResolver()", options, { pollMs: NON_NEGATIVE });
@@ -76,7 +80,11 @@ export function fileResolver(path: string | URL, options: { pollMs?: number } = 
   };
 }
 
-/** Options of {@linkcode dnsResolver}. */
+/**
+ * Options of {@linkcode dnsResolver}.
+ *
+ * @category Balancing and discovery
+ */
 export interface DnsResolverOptions {
   /** The port of A and AAAA records; SRV records bring their own. */
   port?: number;
@@ -102,6 +110,8 @@ export interface DnsResolverOptions {
  * assertEquals(typeof resolver.resolve, "function");
  * assertThrows(() => dnsResolver("billing.internal"), TypeError, "need a port");
  * ```
+ *
+ * @category Balancing and discovery
  */
 export function dnsResolver(name: string, options: DnsResolverOptions = {}): Resolver {
   const { type = "A", port, ...rest } = checkOptions("dnsResolver()", options, DNS_RULES);

@@ -4,7 +4,11 @@ import { callerClock } from "../_internal/time.ts";
 import { BACKOFF_RULES, BUDGET_RULES } from "./_balance_options.ts";
 import type { Random } from "./balance.ts";
 
-/** Options of a {@linkcode RetryBudget}. */
+/**
+ * Options of a {@linkcode RetryBudget}.
+ *
+ * @category Balancing and discovery
+ */
 export interface RetryBudgetOptions {
   /** Retries for each call that was made: 0.2 is one for five. @default {0.2} */
   ratio?: number;
@@ -32,6 +36,8 @@ export interface RetryBudgetOptions {
  * budget.deposit();
  * assertEquals(budget.withdraw(), true);
  * ```
+ *
+ * @category Balancing and discovery
  */
 export class RetryBudget {
   readonly #ratio: number;
@@ -69,7 +75,11 @@ export class RetryBudget {
   }
 }
 
-/** How long to wait before a retry. */
+/**
+ * How long to wait before a retry.
+ *
+ * @category Balancing and discovery
+ */
 export interface BackoffOptions {
   /** The longest wait before the first retry, in milliseconds. @default {50} */
   baseMs?: number;
@@ -91,6 +101,8 @@ export interface BackoffOptions {
  * const options = { baseMs: 100, random: () => 0.5 };
  * assertEquals(backoffMs(2, options), 2 * backoffMs(1, options));
  * ```
+ *
+ * @category Balancing and discovery
  */
 export function backoffMs(attempt: number, options: BackoffOptions = {}): number {
   const { baseMs = 50, maxMs = 2_000, random } = checkOptions(

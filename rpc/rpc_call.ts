@@ -26,6 +26,8 @@ export interface CallOwner {
  * call.cancel();
  * assertEquals((await assertRejects(() => call, RpcError)).code, "canceled");
  * ```
+ *
+ * @category Clients
  */
 export class RpcCall<T> extends Promise<T> {
   /** The number of the call on its connection. */

@@ -1,6 +1,10 @@
 import { CodedError } from "../_internal/coded_error.ts";
 
-/** Why a call failed without its method's doing. */
+/**
+ * Why a call failed without its method's doing.
+ *
+ * @category Errors
+ */
 export type RpcErrorCode =
   /** The caller gave up, or the connection's owner closed it. */
   | "canceled"
@@ -21,7 +25,11 @@ export type RpcErrorCode =
   /** The codec or version is not supported, or the call needs a connection. */
   | "unsupported";
 
-/** One thing that a schema found wrong with the arguments of a call. */
+/**
+ * One thing that a schema found wrong with the arguments of a call.
+ *
+ * @category Errors
+ */
 export interface RpcIssue {
   /** The index of the argument, from 0. It is absent if one function checks all arguments. */
   readonly argument?: number;
@@ -50,6 +58,8 @@ export interface RpcIssue {
  * await assertRejects(() => client.call("Arith.root"), RemoteError, "negative");
  * await assertRejects(() => client.call("Arith.cube"), RpcError);
  * ```
+ *
+ * @category Start here
  */
 export class RpcError extends CodedError {
   /** `RpcError`. */
@@ -86,6 +96,8 @@ export class RpcError extends CodedError {
  * was made.
  *
  * @see {@linkcode RpcError} for an example.
+ *
+ * @category Errors
  */
 export class RemoteError extends Error {
   /** The name of the error on the server, such as `RangeError`. */

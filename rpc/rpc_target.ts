@@ -27,6 +27,8 @@ import { checkRegisterOptions, type RegisterOptions, targetOptions } from "./_me
  * await counter.add(2);
  * assertEquals(await counter.add(3), 5);
  * ```
+ *
+ * @category Server
  */
 export class RpcTarget {
   /** Tells the type from others with the same methods; there is no such property. */

@@ -43,7 +43,11 @@ export type {
   RpcStream,
 };
 
-/** Where an {@linkcode RpcServer} listens. */
+/**
+ * Where an {@linkcode RpcServer} listens.
+ *
+ * @category Server
+ */
 export interface RpcListenOptions {
   /** The port; 0 for a free one. @default {0} */
   port?: number;
@@ -94,6 +98,8 @@ const TLS_POLICY = { aliases: { requestCert: "authorities" } };
  * const arith = client.service<Arith>("Arith");
  * assertEquals(await arith.multiply({ a: 7, b: 8 }), 56);
  * ```
+ *
+ * @category Start here
  */
 export class RpcServer implements AsyncDisposable {
   /** The address that it listens on; empty for a Unix socket and before {@linkcode RpcServer.listen}. */

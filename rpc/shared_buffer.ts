@@ -7,7 +7,11 @@ const LARGEST_BYTES = 1_024;
 let slab: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 let used = 0;
 
-/** How the result of an encoder is handed over. */
+/**
+ * How the result of an encoder is handed over.
+ *
+ * @category Codecs
+ */
 export interface EncodeOptions {
   /**
    * Whether small results may be parts of a buffer that they share, as those of Node.js' `Buffer` are. That is two to three times as fast
@@ -18,7 +22,11 @@ export interface EncodeOptions {
   shared?: boolean;
 }
 
-/** An option of the encoders and decoders of MessagePack and CBOR. */
+/**
+ * An option of the encoders and decoders of MessagePack and CBOR.
+ *
+ * @category Codecs
+ */
 export interface PreserveOptions {
   /**
    * Whether each `Map`, `Set`, `bigint`, `undefined` item and lone surrogate is kept. Set it for both encoding and decoding. CBOR

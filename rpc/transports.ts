@@ -93,6 +93,8 @@ class ChunkStream implements RpcStream {
  * await using client = await RpcClient.over(() => fromMessagePort(port1));
  * assertEquals(await client.call("Text.upper", ["hello"]), "HELLO");
  * ```
+ *
+ * @category Clients
  */
 export function fromMessagePort(port: MessagePort | Worker): RpcStream {
   const stream = new ChunkStream(
@@ -138,6 +140,8 @@ export function fromMessagePort(port: MessagePort | Worker): RpcStream {
  * );
  * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
  * ```
+ *
+ * @category Clients
  */
 export function fromWebSocket(socket: WebSocketConnection | WebSocket): RpcStream {
   if (!("receive" in socket)) return fromPlatformWebSocket(socket);

@@ -9,7 +9,11 @@ import { PEM_TEXT, PEM_TEXTS } from "./pem_rules.ts";
 
 export { PEM_TEXT, PEM_TEXTS };
 
-/** A certificate with its key, as PEM text. One text may hold both. */
+/**
+ * A certificate with its key, as PEM text. One text may hold both.
+ *
+ * @category Shared types
+ */
 export interface TlsCertificate {
   /** The certificate chain, the server's own first. */
   cert: string;
@@ -29,7 +33,11 @@ export interface TlsFiles {
   keyFile: string | URL;
 }
 
-/** How a server checks the certificates of clients. All values are PEM text. */
+/**
+ * How a server checks the certificates of clients. All values are PEM text.
+ *
+ * @category Shared types
+ */
 export interface TlsClientChecks {
   /** Requires a client certificate from one of these authorities. */
   authorities?: readonly string[];
@@ -42,6 +50,8 @@ export interface TlsClientChecks {
 /**
  * The `tls` option of a server: a certificate as text, one in files, or several that are chosen by
  * the name that a client asks for (the first is the default).
+ *
+ * @category Shared types
  */
 export type ServerTls =
   & (TlsCertificate | TlsFiles | { certificates: readonly TlsCertificate[] })

@@ -11,7 +11,11 @@ import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import { schemaDialectOf } from "../postgres_dialect.ts";
 
-/** Two migrations of different branches that disagree. */
+/**
+ * Two migrations of different branches that disagree.
+ *
+ * @category Migrations
+ */
 export interface MigrationConflict {
   /** Their names, in the order in which they would run. */
   readonly migrations: readonly [string, string];

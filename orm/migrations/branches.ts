@@ -26,7 +26,11 @@ import type { TableBase } from "../table.ts";
 
 export type { MigrationConflict };
 
-/** Migrations that were written on different branches, and that no migration has joined yet. */
+/**
+ * Migrations that were written on different branches, and that no migration has joined yet.
+ *
+ * @category Migrations
+ */
 export interface MigrationBranches {
   /** The names of the migrations since the branches parted. */
   readonly migrations: readonly string[];
@@ -122,6 +126,8 @@ async function chooseReplaced(
  * order in which that database has applied them is examined too. Nothing in it is changed.
  *
  * @see {@linkcode mergeMigrations} for an example.
+ *
+ * @category Migrations
  */
 export async function findBranches(
   migrations: readonly Migration[],
@@ -224,6 +230,8 @@ function withStepsAdvice(error: unknown): unknown {
  * const merge = (await orm.mergeMigrations(migrations, users("guest"), "merge"))!;
  * assertEquals(await orm.findBranches([...migrations, merge]), undefined);
  * ```
+ *
+ * @category Migrations
  */
 export async function mergeMigrations(
   migrations: readonly Migration[],

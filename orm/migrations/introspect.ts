@@ -14,7 +14,11 @@ import type { Renames, SchemaDescription, SchemaDiff } from "./schema_descriptio
 import type { TableBase } from "../table.ts";
 import { schemaDialectOf } from "../postgres_dialect.ts";
 
-/** Options of {@linkcode introspect}. */
+/**
+ * Options of {@linkcode introspect}.
+ *
+ * @category Migrations
+ */
 export interface IntrospectOptions {
   /**
    * Whether to read the rows of a SQLite database, too, and to tell what each column holds: its type
@@ -51,6 +55,8 @@ const INTROSPECT_RULES = { values: truthy, schemas: "strings" } as const;
  * const users = table("users", { id: integer().primaryKey(), name: text() });
  * assertStringIncludes(migrationText(await checkSchema(db, [users])), 'ADD COLUMN "name"');
  * ```
+ *
+ * @category Migrations
  */
 export function introspect(
   db: Database,
@@ -75,6 +81,8 @@ export function introspect(
  * own, which is rolled back, in the database that is given.
  *
  * @see {@linkcode diffSchemas} for an example.
+ *
+ * @category Migrations
  */
 export function describeModels(
   tables: Iterable<TableBase>,
@@ -89,6 +97,8 @@ export function describeModels(
  * database; see {@linkcode TrialOptions}.
  *
  * @see {@linkcode diffSchemas} for an example.
+ *
+ * @category Migrations
  */
 export function describeMigrations(
   migrations: readonly Migration[],
@@ -151,6 +161,8 @@ export function fingerprint(schema: SchemaDescription): string {
  * );
  * assertEquals(migrationText(diff), 'ALTER TABLE "users" ADD COLUMN "name" TEXT;\n');
  * ```
+ *
+ * @category Migrations
  */
 export function diffSchemas(
   from: SchemaDescription,
@@ -165,6 +177,8 @@ export function diffSchemas(
  * Finds what of the models a database lacks; no statements where it has everything.
  *
  * @see {@linkcode introspect} for an example.
+ *
+ * @category Migrations
  */
 export async function checkSchema(
   db: Database,

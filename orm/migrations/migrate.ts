@@ -39,7 +39,11 @@ import type { Renames } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
 import { schemaDialectOf } from "../postgres_dialect.ts";
 
-/** One migration, as it is kept in two files. */
+/**
+ * One migration, as it is kept in two files.
+ *
+ * @category Migrations
+ */
 export interface Migration {
   /** Its name, which starts with its number: `0001_users`. */
   readonly name: string;
@@ -49,7 +53,11 @@ export interface Migration {
   readonly down: string;
 }
 
-/** Where a migration stands. */
+/**
+ * Where a migration stands.
+ *
+ * @category Migrations
+ */
 export interface MigrationStatus {
   /** Its name. */
   readonly name: string;
@@ -78,13 +86,19 @@ export interface MigrationStatus {
  *
  * A shadow database stays empty even if the command is killed. If the migrations act on the whole
  * server, for example by creating replication slots, put it on another server.
+ *
+ * @category Migrations
  */
 export interface TrialOptions {
   /** An empty PostgreSQL database to replay them in instead. Everything in it is rolled back. */
   shadowDatabase?: Database | undefined;
 }
 
-/** Options of {@linkcode migrateUp} and {@linkcode migrateDown}. */
+/**
+ * Options of {@linkcode migrateUp} and {@linkcode migrateDown}.
+ *
+ * @category Migrations
+ */
 export interface MigrateOptions extends TrialOptions {
   /**
    * Allows what loses data: all of it, or, as a list, what is named there in the words of the
@@ -114,13 +128,21 @@ export interface MigrateOptions extends TrialOptions {
   onMigration?: (name: string) => void;
 }
 
-/** Options of {@linkcode migrateDown}. */
+/**
+ * Options of {@linkcode migrateDown}.
+ *
+ * @category Migrations
+ */
 export interface MigrateDownOptions extends MigrateOptions {
   /** The one migration to revert, instead of the last by name. No applied migration may need it. */
   name?: string;
 }
 
-/** Options of {@linkcode migrateUp}. */
+/**
+ * Options of {@linkcode migrateUp}.
+ *
+ * @category Migrations
+ */
 export interface MigrateUpOptions extends MigrateOptions {
   /**
    * Accepts a database that has all of these migrations and further ones, as the previous release of an
@@ -162,6 +184,8 @@ function statusOf(
  * Says where each migration stands.
  *
  * @see {@linkcode migrateDown} for an example.
+ *
+ * @category Migrations
  */
 export function migrationStatus(
   db: Database,
@@ -512,6 +536,8 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * await using db = memory();
  * assertEquals(await migrateUp(db, [first!, second!]), ["0001_start", "0002_names"]);
  * ```
+ *
+ * @category Start here
  */
 export function migrateUp(
   db: Database,
@@ -548,6 +574,8 @@ export function migrateUp(
  * assertEquals(await migrateDown(db, migrations), ["0001_notes"]);
  * assertEquals(await migrationStatus(db, migrations), [{ name: "0001_notes", state: "pending" }]);
  * ```
+ *
+ * @category Migrations
  */
 export function migrateDown(
   db: Database,
@@ -580,6 +608,8 @@ export function migrateDown(
  * Until then, `migrate check` and `migrate push` compare their rows with the model.
  *
  * @see {@linkcode migrateUp} for an example.
+ *
+ * @category Migrations
  */
 export async function generateMigration(
   migrations: readonly Migration[],
@@ -668,6 +698,8 @@ async function checkAdoptable(
  * assertEquals(baseline?.name, "0001_baseline");
  * assertEquals(await migrateUp(db, [baseline!]), []);
  * ```
+ *
+ * @category Migrations
  */
 export async function adoptDatabase(
   db: Database,
@@ -730,6 +762,8 @@ export async function adoptDatabase(
  * assertEquals(await pushSchema(db, [users]), ['ALTER TABLE "users" ADD COLUMN "name" TEXT']);
  * assertEquals(await pushSchema(db, [users]), []);
  * ```
+ *
+ * @category Migrations
  */
 export async function pushSchema(
   db: Database,

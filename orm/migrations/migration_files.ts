@@ -101,6 +101,8 @@ export function noMigrations(folder: string, entries: MigrationFolder["entries"]
  * `required` or it has files that look like them, such as `001_init.sql`.
  *
  * @see {@linkcode writeMigration} for an example.
+ *
+ * @category Migrations
  */
 export async function readMigrations(
   folder: string,
@@ -144,6 +146,8 @@ export async function setAside(folder: string, { name, down }: Migration): Promi
  * assertEquals(await migrateUp(db, await readMigrations(folder)), ["0001_notes"]);
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category Migrations
  */
 export async function writeMigration(folder: string, migration: Migration): Promise<void> {
   await Deno.mkdir(folder, { recursive: true });

@@ -277,6 +277,8 @@ function ownKey(
  * underscore. It names each on standard error.
  *
  * @see {@linkcode introspect} for an example.
+ *
+ * @category Migrations
  */
 export function modelSource(schema: SchemaDescription): string {
   const used = new Set<string>(["table"]);

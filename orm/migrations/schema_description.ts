@@ -1,6 +1,10 @@
 import type { ValueKind } from "../dialect.ts";
 
-/** A column as the database describes it. */
+/**
+ * A column as the database describes it.
+ *
+ * @category Migrations
+ */
 export interface ColumnDescription {
   /** Its name. */
   readonly name: string;
@@ -31,7 +35,11 @@ export interface ColumnDescription {
   readonly holds?: ValueKind | "mixed";
 }
 
-/** A foreign key of one column. */
+/**
+ * A foreign key of one column.
+ *
+ * @category Migrations
+ */
 export interface ReferenceDescription {
   /** The column here. */
   readonly column: string;
@@ -45,7 +53,11 @@ export interface ReferenceDescription {
   readonly onUpdate: string | null;
 }
 
-/** A constraint that has a name of its own. */
+/**
+ * A constraint that has a name of its own.
+ *
+ * @category Migrations
+ */
 export interface ConstraintDescription {
   /** `primary key`, `unique`, `check`, `foreign key` or `exclusion`. */
   readonly type: string;
@@ -59,7 +71,11 @@ export interface ConstraintDescription {
   readonly targetColumns?: readonly string[];
 }
 
-/** A table as the database describes it. */
+/**
+ * A table as the database describes it.
+ *
+ * @category Migrations
+ */
 export interface TableDescription {
   /** Its name. */
   readonly name: string;
@@ -77,7 +93,11 @@ export interface TableDescription {
   readonly constraints: ReadonlyMap<string, ConstraintDescription>;
 }
 
-/** A view or a trigger. */
+/**
+ * A view or a trigger.
+ *
+ * @category Migrations
+ */
 export interface OtherDescription {
   /** `view`, `trigger`, `virtual table`, `partition`, `policy`, `rule`, or a partition's `index` or `constraint`. */
   readonly type: string;
@@ -89,7 +109,11 @@ export interface OtherDescription {
   readonly sql: string;
 }
 
-/** The schema of a database. */
+/**
+ * The schema of a database.
+ *
+ * @category Migrations
+ */
 export interface SchemaDescription {
   /** The tables by their names; `auth.users` outside the connection's own schema. */
   readonly tables: ReadonlyMap<string, TableDescription>;
@@ -99,7 +123,11 @@ export interface SchemaDescription {
   readonly types?: ReadonlyMap<string, string>;
 }
 
-/** Renamed tables and columns. An undeclared rename drops the old object, with its data. */
+/**
+ * Renamed tables and columns. An undeclared rename drops the old object, with its data.
+ *
+ * @category Migrations
+ */
 export interface Renames {
   /** New names of tables by their old ones. */
   tables?: Readonly<Record<string, string>>;
@@ -112,7 +140,11 @@ export interface Renames {
   kinds?: Readonly<Record<string, ValueKind>>;
 }
 
-/** The way from one schema to another. */
+/**
+ * The way from one schema to another.
+ *
+ * @category Migrations
+ */
 export interface SchemaDiff {
   /** The statements; empty where there is nothing to do. */
   readonly statements: readonly string[];

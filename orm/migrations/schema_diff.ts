@@ -40,6 +40,8 @@ export function lossesOf(text: string): string[] {
  * The text of a file for these statements.
  *
  * @see {@linkcode diffSchemas} for an example.
+ *
+ * @category Migrations
  */
 export function migrationText({ statements, losses }: SchemaDiff): string {
   const head = losses.map((loss) => `${LOSS}${loss.replaceAll(/\s+/g, " ")}\n`).join("");

@@ -11,7 +11,11 @@ import { identifier, join, type Sql, sql, value } from "../sql.ts";
 import { readCursor, writeCursor } from "./_cursor.ts";
 import { after, type PagedShape, reversed, type SortKey, sortKeysOf, termOf } from "./_keys.ts";
 
-/** Which page to read. Without a cursor, it is the first. */
+/**
+ * Which page to read. Without a cursor, it is the first.
+ *
+ * @category Queries
+ */
 export interface PageOptions {
   /** The most rows. */
   limit: number;
@@ -23,7 +27,11 @@ export interface PageOptions {
   key?: readonly Sql[] | undefined;
 }
 
-/** Some rows of a query, and the way to their neighbors. */
+/**
+ * Some rows of a query, and the way to their neighbors.
+ *
+ * @category Queries
+ */
 export interface Page<Row> {
   /** The rows, in the query's order. */
   rows: Row[];

@@ -23,7 +23,11 @@ import { PostgresError, type ServerFields } from "./errors.ts";
 import * as ANSWER from "./_answer_types.ts";
 import * as MESSAGE from "./_message_types.ts";
 
-/** One statement of a batch. */
+/**
+ * One statement of a batch.
+ *
+ * @category Drivers
+ */
 export interface BatchQuery {
   /** The statement. */
   readonly text: string;

@@ -16,7 +16,11 @@ import * as MESSAGE from "./_message_types.ts";
 export const LEAVES =
   /\b(?:set_config|pg_(?:temp|(?:try_)?advisory_lock(?:_shared)?)|temp(?:orary)?(?=\s)(?<=\b(?:CREATE|REPLACE|GLOBAL|LOCAL|(?<!INSERT\s+)INTO)\s+\w+))\b/i;
 
-/** The result of a statement. */
+/**
+ * The result of a statement.
+ *
+ * @category Drivers
+ */
 export interface QueryResult<Row = Record<string, unknown>> {
   /** The rows. */
   rows: Row[];

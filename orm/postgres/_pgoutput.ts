@@ -8,7 +8,11 @@ import { malformed, type MessageReader } from "./_bytes.ts";
 import type { Reader } from "./_plain_readers.ts";
 import { EPOCH_MS } from "./readers.ts";
 
-/** One committed change to a table. */
+/**
+ * One committed change to a table.
+ *
+ * @category Drivers
+ */
 export interface TableChange {
   /** The kind of change. */
   readonly command: "insert" | "update" | "delete" | "truncate";

@@ -2,7 +2,11 @@ import { tryCompileFunction } from "../../_internal/generated_code.ts";
 import { type Bytes, malformed, type MessageReader, readText } from "./_bytes.ts";
 import type { Reader } from "./_plain_readers.ts";
 
-/** A column of a result. */
+/**
+ * A column of a result.
+ *
+ * @category Drivers
+ */
 export interface Field {
   /** Its name. */
   readonly name: string;

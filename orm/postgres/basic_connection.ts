@@ -39,7 +39,11 @@ import type { CatalogQuery, Types } from "./_plain_types.ts";
 import * as ANSWER from "./_answer_types.ts";
 import * as MESSAGE from "./_message_types.ts";
 
-/** Options of one query. */
+/**
+ * Options of one query.
+ *
+ * @category Drivers
+ */
 export interface QueryOptions {
   /** Whether rows are arrays in the order of the columns; `false`, objects, by default. */
   asArray?: boolean;
@@ -65,7 +69,11 @@ export interface QueryOptions {
   signal?: AbortSignal;
 }
 
-/** A message that another session sent with NOTIFY. */
+/**
+ * A message that another session sent with NOTIFY.
+ *
+ * @category Drivers
+ */
 export interface Notification {
   /** The channel. */
   readonly channel: string;
@@ -117,7 +125,11 @@ export const QUERY_RULES = {
   prepare: truthy,
   signal: "signal",
 } as const;
-/** Options of a cursor. */
+/**
+ * Options of a cursor.
+ *
+ * @category Drivers
+ */
 export interface CursorOptions extends QueryOptions {
   /** The most rows in a batch. @default {100} */
   batchRows?: number;
@@ -139,6 +151,8 @@ type MutableChannel = { -readonly [K in keyof Channel]: Channel[K] };
  * base class of `PostgresConnection`.
  *
  * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
  */
 export class BasicConnection implements AsyncDisposable {
   readonly #options: ConnectionOptions;

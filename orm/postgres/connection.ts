@@ -24,7 +24,11 @@ import { type CopyIn, startCopyIn } from "./copy_in.ts";
 export type { BatchQuery, CopyIn, Field, QueryOptions, QueryResult };
 export type { CursorOptions, Notification } from "./basic_connection.ts";
 
-/** A COPY in both directions that has been started. */
+/**
+ * A COPY in both directions that has been started.
+ *
+ * @category Drivers
+ */
 export interface CopyBoth {
   /** The server's messages, one a chunk. */
   readonly readable: ReadableStream<Uint8Array<ArrayBuffer>>;
@@ -47,6 +51,8 @@ export interface CopyBoth {
  * ```
  *
  * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
  */
 export class PostgresConnection extends BasicConnection {
   /** The types. */

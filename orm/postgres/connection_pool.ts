@@ -17,7 +17,11 @@ import {
 } from "./options.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 
-/** Options of a pool, beyond those of its connections. */
+/**
+ * Options of a pool, beyond those of its connections.
+ *
+ * @category Drivers
+ */
 export interface PoolOptions<Connection = PostgresConnection> extends ConnectionOptions {
   /** The most connections; 10 by default. */
   max?: number;
@@ -86,7 +90,11 @@ export interface Lease<Connection> {
   release(): Promise<void>;
 }
 
-/** How a pool is used at the moment. */
+/**
+ * How a pool is used at the moment.
+ *
+ * @category Drivers
+ */
 export interface PoolStatistics {
   /** Connections that are open. */
   readonly open: number;

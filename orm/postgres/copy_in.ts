@@ -5,7 +5,11 @@ import { CopyInOperation } from "./_streams.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 import { LeasedConnection } from "./pool_driver.ts";
 
-/** A COPY into a table that has been started. */
+/**
+ * A COPY into a table that has been started.
+ *
+ * @category Drivers
+ */
 export interface CopyIn {
   /** Where the data goes; text is sent as UTF-8. */
   readonly writable: WritableStream<Uint8Array | string>;

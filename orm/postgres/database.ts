@@ -20,7 +20,11 @@ import { queryDialect } from "./query_dialect.ts";
 
 export type { Database };
 
-/** Options of {@linkcode postgres}. They mean the same as those of `open()`. */
+/**
+ * Options of {@linkcode postgres}. They mean the same as those of `open()`.
+ *
+ * @category Drivers
+ */
 export interface PostgresOptions extends DatabaseOptions {
   /** The most connections to a server at a time; 10 by default. */
   maxConnections?: number;
@@ -71,6 +75,8 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
  * await using db = postgres(server.url);
  * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
  * ```
+ *
+ * @category Drivers
  */
 export function postgres(url: string, options: PostgresOptions = {}): Database {
   options = checkOptions("postgres()", options, POSTGRES_DATABASE_RULES, GUARDS_READ_ONLY);

@@ -1,6 +1,10 @@
 import { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
 
-/** The fields of a server's error or notice (PostgreSQL 15, section 55.8), by what they say. */
+/**
+ * The fields of a server's error or notice (PostgreSQL 15, section 55.8), by what they say.
+ *
+ * @category Drivers
+ */
 export interface ServerFields {
   /** `ERROR`, `FATAL`, `PANIC`, or for a notice `WARNING`, `NOTICE`, `DEBUG`, `INFO`, `LOG`. */
   readonly severity: string;

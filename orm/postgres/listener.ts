@@ -67,7 +67,11 @@ class Subscriber {
   }
 }
 
-/** The messages of one channel. */
+/**
+ * The messages of one channel.
+ *
+ * @category Drivers
+ */
 export interface Subscription extends AsyncIterableIterator<Notification>, AsyncDisposable {
   /** Settles when the server has confirmed that it will send the messages; rejects if it refuses. */
   readonly ready: Promise<void>;
@@ -88,6 +92,8 @@ export interface Subscription extends AsyncIterableIterator<Notification>, Async
  * ```
  *
  * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
  */
 export class PostgresListener implements AsyncDisposable {
   readonly #options: ConnectionOptions;

@@ -26,10 +26,16 @@ import { DatabaseError } from "../errors.ts";
  * - `require`: always, unverified; with `caCertificates` the same as `verify-ca`, as in libpq;
  * - `verify-ca`: always, with a certificate that an authority we trust has signed;
  * - `verify-full`: that, and the certificate names the host.
+ *
+ * @category Drivers
  */
 export type SslMode = "disable" | "allow" | "prefer" | "require" | "verify-ca" | "verify-full";
 
-/** One of several servers. */
+/**
+ * One of several servers.
+ *
+ * @category Drivers
+ */
 export interface HostOptions {
   /** Its name, address or socket folder, as {@linkcode ConnectionOptions.host}. */
   readonly host?: string;
@@ -37,7 +43,11 @@ export interface HostOptions {
   readonly port?: number;
 }
 
-/** A stream of bytes to a server and back, as {@linkcode Deno.Conn} is one. */
+/**
+ * A stream of bytes to a server and back, as {@linkcode Deno.Conn} is one.
+ *
+ * @category Drivers
+ */
 export interface ServerSocket {
   /** Reads some bytes into the buffer and gives their number; `null` at the end. */
   read(into: Uint8Array): Promise<number | null>;
@@ -51,6 +61,8 @@ export interface ServerSocket {
  * The kind of server to accept, with libpq's names: any; one whose sessions may write by
  * default, or may not; a primary; a standby; or `prefer-standby`, a standby if there is
  * one and otherwise any.
+ *
+ * @category Drivers
  */
 export type TargetSessionAttributes =
   | "any"
@@ -60,13 +72,25 @@ export type TargetSessionAttributes =
   | "standby"
   | "prefer-standby";
 
-/** A version of TLS. */
+/**
+ * A version of TLS.
+ *
+ * @category Drivers
+ */
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
-/** A way to log in; `none` if the server does not ask for any proof. */
+/**
+ * A way to log in; `none` if the server does not ask for any proof.
+ *
+ * @category Drivers
+ */
 export type AuthenticationMethod = "scram-sha-256" | "md5" | "password" | "none";
 
-/** How a server is reached and what is asked of it. */
+/**
+ * How a server is reached and what is asked of it.
+ *
+ * @category Drivers
+ */
 export interface ConnectionOptions {
   /** A name, an address, or the folder of a Unix socket (starts with `/`); `127.0.0.1` by default. */
   host?: string;
@@ -155,6 +179,8 @@ export interface ConnectionOptions {
 /**
  * How 64-bit integers are read: as `bigint`; as `number`, refused past 2^53; as `number` within
  * 2^53 and else as `bigint`; or as `string`.
+ *
+ * @category Drivers
  */
 export type IntegerMode = "bigint" | "number" | "mixed" | "string";
 

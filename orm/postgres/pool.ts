@@ -50,6 +50,8 @@ export type { PoolOptions, PoolStatistics };
  *   await transaction.query("UPDATE accounts SET cents = cents + $1 WHERE id = $2", [500, 2]);
  * });
  * ```
+ *
+ * @category Drivers
  */
 export class PostgresPool implements Queryable, AsyncDisposable {
   /** The types, shared by all connections. */

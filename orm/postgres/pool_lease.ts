@@ -13,6 +13,8 @@ import type { Queryable } from "./queryable.ts";
  * A connection of a pool that one caller has to itself until it is released.
  *
  * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
  */
 export class PoolLease implements Queryable, AsyncDisposable {
   readonly #connection: PostgresConnection;

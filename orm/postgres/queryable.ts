@@ -1,6 +1,10 @@
 import type { BatchQuery, QueryOptions, QueryResult } from "./connection.ts";
 
-/** The methods that connections, pools and transactions have in common. */
+/**
+ * The methods that connections, pools and transactions have in common.
+ *
+ * @category Drivers
+ */
 export interface Queryable {
   /** Runs one statement; see {@linkcode PostgresConnection.query}. */
   query<Row = Record<string, unknown>>(

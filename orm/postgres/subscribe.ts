@@ -17,7 +17,11 @@ import { ConnectError, ConnectionLostError, ProtocolError } from "./errors.ts";
 import { type ConnectionOptions, mergeOptions, optionsOf } from "./options.ts";
 import { TypeRegistry } from "./types.ts";
 
-/** Options of {@linkcode subscribe}. */
+/**
+ * Options of {@linkcode subscribe}.
+ *
+ * @category Drivers
+ */
 export interface SubscribeOptions {
   /** The publications (`CREATE PUBLICATION`) whose tables are followed. */
   publications: readonly string[];
@@ -41,7 +45,11 @@ export interface SubscribeOptions {
   signal?: AbortSignal;
 }
 
-/** Committed changes in commit order, for one reader. Leaving the loop closes it. */
+/**
+ * Committed changes in commit order, for one reader. Leaving the loop closes it.
+ *
+ * @category Drivers
+ */
 export interface ChangeStream extends AsyncIterable<TableChange>, AsyncDisposable {
   /** The server process that sends them. */
   readonly processId: number;

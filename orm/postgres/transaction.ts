@@ -90,6 +90,8 @@ async function runWithin<T>(
  * A transaction, or a savepoint within one. It ends with the function that it was made for.
  *
  * @see {@linkcode PostgresPool} for an example.
+ *
+ * @category Drivers
  */
 export class PostgresTransaction implements Queryable {
   readonly #connection: PostgresConnection;

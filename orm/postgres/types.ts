@@ -2,7 +2,11 @@ import { checkOptions, truthy } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { setCatalog, TypeCatalog } from "./_types.ts";
 
-/** How a program reads and writes the values of one type, in their text form. */
+/**
+ * How a program reads and writes the values of one type, in their text form.
+ *
+ * @category Drivers
+ */
 export interface TypeCodec<T = unknown> {
   /** Reads a value. */
   parse(text: string): T;
@@ -10,7 +14,11 @@ export interface TypeCodec<T = unknown> {
   serialize?(value: unknown): string;
 }
 
-/** The description of a type. */
+/**
+ * The description of a type.
+ *
+ * @category Drivers
+ */
 export interface TypeInfo {
   /** Its object identifier. */
   readonly oid: number;
@@ -49,6 +57,8 @@ export interface TypeRegistryOptions {
  * types.register(date, { parse: (text) => new Date(`${text}T00:00:00Z`) });
  * assertEquals(types.info(date)?.name, "date");
  * ```
+ *
+ * @category Drivers
  */
 export class TypeRegistry {
   readonly #catalog: TypeCatalog;

@@ -10,7 +10,11 @@ import { SqliteDriver, type SqliteOptions } from "./sqlite_driver.ts";
 import { SqliteWorkerDriver } from "./sqlite_worker_driver.ts";
 import { Database } from "../database.ts";
 
-/** Options of {@linkcode sqlite}. */
+/**
+ * Options of {@linkcode sqlite}.
+ *
+ * @category Drivers
+ */
 export interface SqliteDatabaseOptions extends SqliteOptions, DatabaseOptions {
   /**
    * How many worker threads run the statements, so that they do not block the event loop
@@ -38,6 +42,8 @@ export interface SqliteDatabaseOptions extends SqliteOptions, DatabaseOptions {
  * await db.close();
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category Drivers
  */
 export function sqlite(path: string, options: SqliteDatabaseOptions = {}): Database {
   options = checkOptions("sqlite()", options, SQLITE_DATABASE_RULES, GUARDS_READ_ONLY);
@@ -53,6 +59,8 @@ export function sqlite(path: string, options: SqliteDatabaseOptions = {}): Datab
  * Opens a SQLite database in memory.
  *
  * @see {@linkcode Database} for an example.
+ *
+ * @category Drivers
  */
 export function memory(options: SqliteDatabaseOptions = {}): Database {
   return sqlite(":memory:", options);

@@ -24,7 +24,11 @@ import { sqliteDialect } from "./sqlite_dialect.ts";
 /** How many compiled statements are kept. */
 const MAX_STATEMENTS = 256;
 
-/** Options of a SQLite database. */
+/**
+ * Options of a SQLite database.
+ *
+ * @category Drivers
+ */
 export interface SqliteOptions {
   /** Refuses writes; the file must exist. `false` by default. */
   readOnly?: boolean;
@@ -66,6 +70,8 @@ type Rows = DriverValue[][];
  * await using db = new Database(new SqliteDriver(":memory:"));
  * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
  * ```
+ *
+ * @category Drivers
  */
 export class SqliteDriver implements Driver {
   /** {@linkcode sqliteDialect}. */

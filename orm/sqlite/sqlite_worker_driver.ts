@@ -154,6 +154,8 @@ class Client {
  * await db.close();
  * await Deno.remove(folder, { recursive: true });
  * ```
+ *
+ * @category Drivers
  */
 export class SqliteWorkerDriver implements Driver {
   /** {@linkcode sqliteDialect}. */

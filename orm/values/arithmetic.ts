@@ -6,7 +6,11 @@ import { DatabaseError } from "../errors.ts";
 import { cast, type Operand } from "../expressions.ts";
 import { type Derived, dialectText, expressionOf, raw, Sql, sql, value, valueFor } from "../sql.ts";
 
-/** Signs and the names of what SQLite has for decimals in their place. */
+/**
+ * Signs and the names of what SQLite has for decimals in their place.
+ *
+ * @category Queries
+ */
 export type ArithmeticOperator = "+" | "-" | "*" | "/";
 
 /**
@@ -137,6 +141,8 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
  * }).from(items).first();
  * assertEquals(row, { gross: 240, due: 200, shipping: 0, label: "200" });
  * ```
+ *
+ * @category Queries
  */
 export function add<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
@@ -160,6 +166,8 @@ export function add(left: Sql, right: unknown): Sql {
  * `left - right`; exact for decimals, on every database.
  *
  * @see {@linkcode add} for an example.
+ *
+ * @category Queries
  */
 export function subtract<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
@@ -183,6 +191,8 @@ export function subtract(left: Sql, right: unknown): Sql {
  * `left * right`; exact for decimals, on every database.
  *
  * @see {@linkcode add} for an example.
+ *
+ * @category Queries
  */
 export function multiply<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
@@ -207,6 +217,8 @@ export function multiply(left: Sql, right: unknown): Sql {
  * on every database. By zero it is an error on PostgreSQL and NULL on SQLite.
  *
  * @see {@linkcode add} for an example.
+ *
+ * @category Queries
  */
 export function divide<T, L extends Sql<T> = Sql<T>, R extends Term<T> = Term<T>>(
   left: Sql<T> | L,
@@ -246,6 +258,8 @@ export function divide(left: Sql, right: unknown): Sql {
  * const gross = round(multiply(items.price, "1.055"), 2);
  * assertEquals(await db.select({ gross }).from(items).first(), { gross: "10.66" });
  * ```
+ *
+ * @category Queries
  */
 export function round<T, E extends Sql<T> = Sql<T>>(
   expression: Sql<T> | E,

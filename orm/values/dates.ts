@@ -12,16 +12,28 @@ import { readInterval } from "../postgres/interval_text.ts";
 import { Interval } from "../postgres/values.ts";
 import { type Derived, expressionOf, Sql, type SqlSource, value } from "../sql.ts";
 
-/** Options of {@linkcode dateAdd}, {@linkcode dateSubtract} and {@linkcode dateTrunc}. */
+/**
+ * Options of {@linkcode dateAdd}, {@linkcode dateSubtract} and {@linkcode dateTrunc}.
+ *
+ * @category Queries
+ */
 export interface DateOptions {
   /** The IANA name of the zone whose calendar counts, such as `Europe/Berlin`. UTC by default. */
   timeZone?: string;
 }
 
-/** The units of {@linkcode dateTrunc}. A week starts on Monday. */
+/**
+ * The units of {@linkcode dateTrunc}. A week starts on Monday.
+ *
+ * @category Queries
+ */
 export type DateUnit = "year" | "quarter" | "month" | "week" | "day" | "hour" | "minute" | "second";
 
-/** A span of time: ISO 8601 text such as `P1DT2H`, or an expression of kind `interval`. */
+/**
+ * A span of time: ISO 8601 text such as `P1DT2H`, or an expression of kind `interval`.
+ *
+ * @category Queries
+ */
 export type IntervalOperand = string | Sql<string> | Sql<string | null> | SqlSource;
 
 const CLOCK_UNITS = ["hour", "minute", "second"];
@@ -131,6 +143,8 @@ function move<T>(start: Sql<T>, sign: "+" | "-", by: unknown, options?: DateOpti
  * }).from(invoices).first();
  * assertEquals(row, { due: "2027-02-28", ordered: "2027-01-24", month: "2027-01-01" });
  * ```
+ *
+ * @category Queries
  */
 export function dateAdd<T, S extends Sql<T> = Sql<T>, I extends IntervalOperand = string>(
   start: Sql<T> | S,
@@ -144,6 +158,8 @@ export function dateAdd<T, S extends Sql<T> = Sql<T>, I extends IntervalOperand 
  * Subtracts an interval from a date, a timestamp or an instant.
  *
  * @see {@linkcode dateAdd} for an example.
+ *
+ * @category Queries
  */
 export function dateSubtract<T, S extends Sql<T> = Sql<T>, I extends IntervalOperand = string>(
   start: Sql<T> | S,
@@ -160,6 +176,8 @@ export function dateSubtract<T, S extends Sql<T> = Sql<T>, I extends IntervalOpe
  * @throws {DatabaseError} With code `bad_query` for another type, or an unknown unit or time zone.
  *
  * @see {@linkcode dateAdd} for an example.
+ *
+ * @category Queries
  */
 export function dateTrunc<T, S extends Sql<T> = Sql<T>>(
   unit: DateUnit,

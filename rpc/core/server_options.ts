@@ -9,7 +9,11 @@ import type { RpcContext } from "../context.ts";
 import type { RpcServerInterceptor } from "../interceptors.ts";
 import type { RpcServerLimits } from "../limits.ts";
 
-/** An entry in a server's log. */
+/**
+ * An entry in a server's log.
+ *
+ * @category Server
+ */
 export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId"> {
   /** `info` for what is usual, `error` for what a person should see. */
   level: "info" | "error";
@@ -21,7 +25,11 @@ export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId
   error?: unknown;
 }
 
-/** Options of an {@linkcode RpcServer} or an {@linkcode RpcHandler}. */
+/**
+ * Options of an {@linkcode RpcServer} or an {@linkcode RpcHandler}.
+ *
+ * @category Server
+ */
 export interface RpcServerOptions {
   /** Services by name, as {@linkcode RpcServer.register} takes them. */
   services?: Readonly<Record<string, object>>;
@@ -51,7 +59,11 @@ export interface RpcServerOptions {
   tracer?: Tracer;
 }
 
-/** Counts of a running server. */
+/**
+ * Counts of a running server.
+ *
+ * @category Server
+ */
 export interface RpcServerStats {
   /** Open connections. */
   connections: number;

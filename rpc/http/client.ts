@@ -32,7 +32,11 @@ import {
   replyKindOf,
 } from "./message.ts";
 
-/** Options of an {@linkcode HttpRpcClient}. */
+/**
+ * Options of an {@linkcode HttpRpcClient}.
+ *
+ * @category Clients
+ */
 export interface HttpRpcClientOptions {
   /** The headers of each request. A function is called for each request, so that it can renew a token. */
   headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
@@ -119,6 +123,8 @@ interface Answer {
  * const files = new HttpRpcClient(web.url).service<typeof Files>("Files");
  * assertEquals(await files.size(new File(["tea"], "list.txt")), 3);
  * ```
+ *
+ * @category Start here
  */
 export class HttpRpcClient implements AsyncDisposable {
   readonly #url: URL;

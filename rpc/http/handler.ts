@@ -31,6 +31,8 @@ const NOT_A_CALL =
  * const client = new HttpRpcClient(web.url);
  * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
  * ```
+ *
+ * @category Server
  */
 export class RpcHandler implements AsyncDisposable {
   readonly #host: ServiceHost;
