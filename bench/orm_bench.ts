@@ -33,7 +33,7 @@ const rows = Array.from({ length: ROWS }, (_, index) => ({
 }));
 
 const db = memory();
-await db.createTable(users);
+await db.createTables(users);
 await db.insert(users).values(rows).run();
 
 const raw = new DatabaseSync(":memory:");

@@ -128,7 +128,7 @@ export interface ChangeResult {
  *
  * const users = table("users", { id: integer().primaryKey(), name: text() });
  * await using db = memory();
- * await db.createTable(users);
+ * await db.createTables(users);
  *
  * assertEquals(await db.insert(users).values({ name: "Ada" }).returning().find(), [{
  *   id: 1,

@@ -122,7 +122,7 @@ export interface ColumnDefinition {
  *   extra: dynamic(),
  * });
  * await using db = memory();
- * await db.createTable(products);
+ * await db.createTables(products);
  *
  * const row = await db.insert(products).values({ name: "Tea", price: "4.5" }).returning().first();
  * assertEquals([row?.price, row?.views, row?.isListed], ["4.50", 0n, true]);
@@ -734,7 +734,7 @@ const TIMESTAMP_RULES = { format: oneOf("iso", "datetime", "milliseconds", "seco
  *   length: interval(),
  * });
  * await using db = memory();
- * await db.createTable(talks);
+ * await db.createTables(talks);
  *
  * const talk = { day: "2025-01-15", start: "10:00:00", length: "PT45M" };
  * const row = await db.insert(talks).values(talk).returning().first();

@@ -65,7 +65,7 @@ export interface DatabaseErrorDetails extends ErrorOptions {
  *
  * const users = table("users", { email: text().unique() });
  * await using db = memory();
- * await db.createTable(users);
+ * await db.createTables(users);
  *
  * const add = () => db.insert(users).values({ email: "ada@example.com" }).run();
  * await add();

@@ -257,7 +257,7 @@ function compare(left: Sql, operator: string, right: unknown, sorts = false): Sq
  *
  * const users = table("users", { age: integer() });
  * await using db = memory();
- * await db.createTable(users);
+ * await db.createTables(users);
  * await db.insert(users).values([{ age: 17 }, { age: 30 }, { age: null }]).run();
  *
  * const { age } = users;
@@ -377,7 +377,7 @@ export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
  *
  * const items = table("items", { id: integer().primaryKey() });
  * await using db = memory();
- * await db.createTable(items);
+ * await db.createTables(items);
  * await db.insert(items).values({ id: 1 }).run();
  *
  * const filter = and(eq(items.id, 1), optionalOr(undefined, undefined));
@@ -485,7 +485,7 @@ const MAX_SEPARATE = 8;
  *
  * const offers = table("offers", { title: text().notNull() });
  * await using db = memory();
- * await db.createTable(offers);
+ * await db.createTables(offers);
  * await db.insert(offers).values([{ title: "Tea, 50% off" }, { title: "500 teas" }]).run();
  *
  * const { title } = offers;
@@ -583,8 +583,8 @@ export function isNotNull(expression: Sql): Sql<boolean> {
  * const users = table("users", { id: integer().primaryKey() });
  * const posts = table("posts", { authorId: integer().notNull() });
  * await using db = memory();
- * await db.createTable(users);
- * await db.createTable(posts);
+ * await db.createTables(users);
+ * await db.createTables(posts);
  * await db.insert(users).values([{ id: 1 }, { id: 2 }]).run();
  * await db.insert(posts).values({ authorId: 1 }).run();
  *
@@ -634,7 +634,7 @@ export function notExists(query: SqlSource): Sql<boolean> {
  *
  * const orders = table("orders", { total: integer().notNull() });
  * await using db = memory();
- * await db.createTable(orders);
+ * await db.createTables(orders);
  * await db.insert(orders).values([{ total: 10 }, { total: 10 }, { total: 40 }]).run();
  *
  * const { total } = orders;
@@ -1014,7 +1014,7 @@ function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
  *
  * const scores = table("scores", { points: integer().notNull() });
  * await using db = memory();
- * await db.createTable(scores);
+ * await db.createTables(scores);
  * await db.insert(scores).values([10, 10, 20, 30].map((points) => ({ points }))).run();
  *
  * const { points } = scores;
@@ -1252,7 +1252,7 @@ function jsonPart<T>(
  *
  * const events = table("events", { data: json<{ tags: string[] }>() });
  * await using db = memory();
- * await db.createTable(events);
+ * await db.createTables(events);
  * await db.insert(events).values({ data: { tags: ["a", "b"] } }).run();
  *
  * const { data } = events;
@@ -1280,7 +1280,7 @@ export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): Sql<T | 
  *   data: json<{ tags: string[]; size: number }>().notNull(),
  * });
  * await using db = memory();
- * await db.createTable(events);
+ * await db.createTables(events);
  * await db.insert(events).values({ data: { tags: ["a", "b"], size: 3 } }).run();
  * const rows = await db.select({
  *   tag: jsonText(events.data, "tags", 1),
@@ -1371,7 +1371,7 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
  *
  * const posts = table("posts", { tags: text().array() });
  * await using db = memory();
- * await db.createTable(posts);
+ * await db.createTables(posts);
  * await db.insert(posts).values([{ tags: ["deno"] }, { tags: ["deno", "sql"] }]).run();
  *
  * const matches = (condition: Sql) => db.select().from(posts).where(condition).count();

@@ -95,7 +95,7 @@ interface InsertState {
  *
  * const stock = table("stock", { item: text().primaryKey(), left: integer() });
  * await using db = memory();
- * await db.createTable(stock);
+ * await db.createTables(stock);
  *
  * for (const left of [3, 5]) {
  *   await db.insert(stock).values({ item: "tea", left }).onConflict({

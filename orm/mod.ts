@@ -21,7 +21,7 @@
  *
  * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
  * await using db = open("sqlite::memory:");
- * await db.createTable(users);
+ * await db.createTables(users);
  * await db.insert(users).values({ name: "Ada" }).run();
  * assertEquals(await db.select().from(users).find(), [{ id: 1, name: "Ada" }]);
  * ```

@@ -49,7 +49,7 @@ export interface ModelClass<T extends TableBase> {
  * }
  *
  * await using db = memory();
- * await db.createTable(User.table);
+ * await db.createTables(User.table);
  * await db.insert(User.table).values({ name: "Ada" }).run();
  * const [user] = User.of(await db.select().from(User.table).find());
  * assertEquals(user?.greet(), "Hello, Ada");

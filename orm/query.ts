@@ -350,7 +350,7 @@ let aligned: (query: SqlSource, names: readonly string[], compared: boolean) => 
  *
  * const scores = table("scores", { name: text(), points: integer() });
  * await using db = memory();
- * await db.createTable(scores);
+ * await db.createTables(scores);
  * await db.insert(scores).values([{ name: "Bob", points: 3 }, { name: "Ada", points: 3 }, {
  *   name: "Cy",
  * }]).run();
@@ -1435,7 +1435,7 @@ function kindOf(order: Sql | Order): ValueKind | undefined {
  *
  * const parts = table("parts", { id: integer().primaryKey(), parent: integer() });
  * await using db = memory();
- * await db.createTable(parts);
+ * await db.createTables(parts);
  * await db.insert(parts).values([{ parent: null }, { parent: 1 }, { parent: 2 }]).run();
  *
  * const chain = recursive(

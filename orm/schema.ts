@@ -351,8 +351,8 @@ interface Batch {
  * });
  *
  * await using db = memory();
- * await db.createTable(users);
- * await db.createTable(posts);
+ * await db.createTables(users);
+ * await db.createTables(posts);
  * await db.insert(users).values([{ name: "Ada" }, { name: "Bob" }]).run();
  * await db.insert(posts).values([{ authorId: 1 }, { authorId: 1 }]).run();
  * const found = await schema.find(db, "users", {

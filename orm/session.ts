@@ -544,7 +544,7 @@ export abstract class Session implements Executor {
     return query;
   }
 
-  /** Creates a table and its indexes from its model. */
+  /** @deprecated Use {@linkcode Session.createTables}, which does the same for one table or more. */
   createTable(table: TableBase): Promise<void> {
     return this.createTables(table);
   }

@@ -373,7 +373,7 @@ export type Derived<T, Operands> =
  *
  * const users = table("users", { id: integer().primaryKey(), name: text() });
  * await using db = memory();
- * await db.createTable(users);
+ * await db.createTables(users);
  *
  * const add = db.insert(users).values({ name: placeholder<string>("name") }).prepare();
  * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();

@@ -289,7 +289,7 @@ function checkName(what: string, name: string): void {
  * });
  *
  * await using db = memory();
- * await db.createTable(users);
+ * await db.createTables(users);
  * await db.insert(users).values([{ name: "Tom", age: 30 }, { name: "Sam" }]).run();
  * const found = await db.select().from(users).where(eq(users.name, "Tom")).first();
  * assertEquals(found, { id: 1, name: "Tom", age: 30 });
@@ -415,7 +415,7 @@ export function makeTable<N extends string, C extends ColumnMap>(info: TableInfo
  *
  * const staff = table("staff", { id: integer().primaryKey(), name: text(), bossId: integer() });
  * await using db = memory();
- * await db.createTable(staff);
+ * await db.createTables(staff);
  * await db.insert(staff).values([{ name: "Ada" }, { name: "Bob", bossId: 1 }]).run();
  *
  * const boss = alias(staff, "boss");

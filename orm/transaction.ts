@@ -19,7 +19,7 @@ import type { CompiledQuery } from "./sql.ts";
  *
  * const users = table("users", { id: integer().primaryKey() });
  * await using db = memory();
- * await db.createTable(users);
+ * await db.createTables(users);
  *
  * await assertRejects(() =>
  *   db.transaction(async (tx: Transaction) => {

@@ -59,7 +59,7 @@ export async function startBoxOffice(
   const redis = resources.use(await RedisClient.connect(urls.redis));
   const etcd = resources.use(await EtcdClient.connect(urls.etcd));
   const pricing = resources.use(await RpcClient.connect(urls.pricing)).service<Pricing>("Pricing");
-  await db.createTable(bookings);
+  await db.createTables(bookings);
 
   const app = new App({ log }).use(logger({ log }), requestId(), trace(tracer));
   app.post("/seats/:seat", async (c) => {

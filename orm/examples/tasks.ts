@@ -253,7 +253,7 @@ export class SqliteTaskStore implements TaskStore {
     const database = sqlite(path);
     try {
       await database.transaction(async (tx) => {
-        if (!await tx.hasTable(tasks)) await tx.createTable(tasks);
+        if (!await tx.hasTable(tasks)) await tx.createTables(tasks);
       });
     } catch (error) {
       await database.close();

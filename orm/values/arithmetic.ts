@@ -129,7 +129,7 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
  *
  * const items = table("items", { price: integer().notNull(), discount: integer() });
  * await using db = memory();
- * await db.createTable(items);
+ * await db.createTables(items);
  * await db.insert(items).values({ price: 200 }).run();
  *
  * const { price, discount } = items;
@@ -252,7 +252,7 @@ export function divide(left: Sql, right: unknown): Sql {
  *
  * const items = table("items", { price: numeric(12, 2).notNull() });
  * await using db = memory();
- * await db.createTable(items);
+ * await db.createTables(items);
  * await db.insert(items).values({ price: "10.10" }).run();
  *
  * const gross = round(multiply(items.price, "1.055"), 2);

@@ -133,7 +133,7 @@ function move<T>(start: Sql<T>, sign: "+" | "-", by: unknown, options?: DateOpti
  *
  * const invoices = table("invoices", { day: date().notNull() });
  * await using db = memory();
- * await db.createTable(invoices);
+ * await db.createTables(invoices);
  * await db.insert(invoices).values({ day: "2027-01-31" }).run();
  *
  * const row = await db.select({
