@@ -25,7 +25,7 @@ export interface ImportColumn extends Conversion {
 
 /** The table that reads the file with the fields' own types, and the one that reads it as text. */
 export type Reading = "detected" | "texts";
-/** Tells for each condition whether no row of the file fails it. */
+/** Tells for each aggregate condition whether the file meets it. */
 export type Survey = (reading: Reading, conditions: readonly string[]) => Promise<boolean[]>;
 
 interface Pair {
@@ -72,13 +72,25 @@ const ZONE = String.raw`\d:\d\d(\.\d+)? ?(Z|UTC|GMT|[+-]\d)`;
 
 const plainName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, "");
 
+/** Whether a column takes no value. An identity takes one, as in `COPY`. */
+function isComputed(column: Structure["columns"][number]): boolean {
+  return column.isGenerated && !column.default.endsWith(" as identity");
+}
+
+/** The engine cuts a field's name to 63 bytes, of which the last character may need four. */
+function isCutName(field: string, column: string): boolean {
+  return new TextEncoder().encode(field).length >= 60 && column.startsWith(field);
+}
+
 /** Pairs fields and columns by name. Equal names go before those that differ in case or punctuation. */
 function pairByName(fields: readonly CsvField[], { columns }: Structure, notes: string[]): Pair[] {
   const free = columns.filter(({ name }) => !fields.some((field) => field.name === name));
   return fields.flatMap((field) => {
     const column = columns.find(({ name }) => name === field.name) ??
-      free.find(({ name }) => plainName(name) === plainName(field.name));
-    if (column === undefined || column.isGenerated) {
+      free.find(({ name }) =>
+        plainName(name) === plainName(field.name) || isCutName(field.name, name)
+      );
+    if (column === undefined || isComputed(column)) {
       notes.push(`The table has no column to take "${field.name}", which is left out.`);
       return [];
     }
@@ -94,14 +106,17 @@ function pairByPosition(
   structure: Structure,
   notes: string[],
 ): Pair[] {
-  const writable = structure.columns.filter(({ isGenerated }) => !isGenerated);
-  const columns = fields.length === writable.length ? writable : structure.columns;
+  const columns = [
+    structure.columns.filter(({ isGenerated }) => !isGenerated),
+    structure.columns.filter((column) => !isComputed(column)),
+  ].find(({ length }) => length === fields.length) ?? structure.columns;
   if (fields.length !== columns.length) {
     throw new Error(`The file has ${fields.length} columns, but the table has ${columns.length}`);
   }
 
-  return columns.flatMap(({ name, type, isGenerated }, at) => {
-    if (!isGenerated) return { field: fields[at]!, name, declared: type };
+  return columns.flatMap((column, at) => {
+    const { name, type } = column;
+    if (!isComputed(column)) return { field: fields[at]!, name, declared: type };
     notes.push(`The table computes "${name}", so the file's column ${at + 1} is left out.`);
     return [];
   });
@@ -116,15 +131,18 @@ async function examine(
   const numbers = pairs.filter(({ field }) => isSqlite && field.type === "numeric");
   const areHeld = await survey(
     "detected",
-    numbers.map(({ field }) => `is_held(${quoteName(field.name)})`),
+    // Versions such as 3.1 and 3.10 must stay apart.
+    numbers.map(({ field }) => quoteName(field.name)).map((name) =>
+      `bool_and(is_held(${name})) AND count(DISTINCT ${name}) = count(DISTINCT ${name}::text)`
+    ),
   );
 
   const times = pairs.filter(({ field, declared }) =>
     (DATE.test(declared) || TIMESTAMP.test(declared)) && (isSqlite || field.type === "text")
   );
   const answers = await survey("texts", [
-    ...times.map(({ field }) => `${quoteName(field.name)} ~ '${SQLITE_TIME}'`),
-    ...times.map(({ field }) => `${quoteName(field.name)} !~ '${ZONE}'`),
+    ...times.map(({ field }) => `bool_and(${quoteName(field.name)} ~ '${SQLITE_TIME}')`),
+    ...times.map(({ field }) => `bool_and(${quoteName(field.name)} !~ '${ZONE}')`),
   ]);
 
   return pairs.map((pair) => {
@@ -219,7 +237,7 @@ export async function planColumns(
       return { ...column, type: structure ? typeFor(pair.declared, findings) : pair.declared };
     }
     if (structure === undefined && pair.declared === "numeric" && !findings.isHeld) {
-      notes.push(`The column "${pair.name}" is text, since SQLite would round its numbers.`);
+      notes.push(`The column "${pair.name}" is text, since SQLite would change its numbers.`);
       return { ...column, declared: "text", type: "numeric" };
     }
     return { ...column, ...forSqlite(pair, findings) };

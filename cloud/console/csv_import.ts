@@ -23,7 +23,7 @@ export const MAX_UPLOAD_BYTES: number = 64 * 2 ** 20;
 /** The options of a foreign table that the user may choose: each with its label, and its values with theirs. */
 const OPTIONS: Readonly<Record<string, [string, Readonly<Record<string, string>>]>> = {
   delimiter: ["Delimiter", { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar" }],
-  header: ["Header", { false: "None" }],
+  header: ["Header", { first: "Line 1", false: "None" }],
   decimal: ["Decimal mark", { ".": "Point: 1,234.5", ",": "Comma: 1.234,5" }],
   dateorder: ["Dates", { dmy: "Day first", mdy: "Month first" }],
   encoding: ["Encoding", {
@@ -84,9 +84,12 @@ async function openCsv(
   const session = parts.use(engine.session({
     onNotice: ({ message, fields }) => notes.push(inWords(`${message}. ${fields.hint ?? ""}`)),
   }));
-  const chosen = Object.keys(OPTIONS).map((name) => [name, String(form.get(name) ?? "")] as const);
-  const options = [["filename", filename] as const, ...chosen].filter(([, value]) => value)
-    .map(([name, value]) => `${name} '${value.replaceAll("'", "''")}'`);
+  const chosen = Object.keys(OPTIONS).map((name) => {
+    const value = String(form.get(name) ?? "");
+    return name === "header" && value === "first" ? ["skip", "0"] : [name, value];
+  });
+  const options = [["filename", filename], ...chosen].filter(([, value]) => value)
+    .map(([name, value]) => `${name} '${value!.replaceAll("'", "''")}'`);
   const create = (table: string, fields: readonly CsvField[]): Promise<unknown> => {
     const columns = fields.map(({ name, type }) => `${quoteName(name)} ${type}`);
     return session.query(
@@ -95,7 +98,7 @@ async function openCsv(
   };
   const survey: Survey = async (reading, conditions) => {
     if (conditions.length === 0) return [];
-    const list = conditions.map((condition) => `bool_and(${condition}) IS NOT FALSE`);
+    const list = conditions.map((condition) => `(${condition}) IS NOT FALSE`);
     const { rows } = await session.query<{ answers: boolean[] }>(
       `SELECT ARRAY[${list}] AS answers FROM ${reading}`,
     );
@@ -130,7 +133,7 @@ async function openCsv(
 
 /** Rewrites the engine's advice on options as advice on this form. */
 function inWords(text: string): string {
-  return text.replace(
+  return text.replace("Add the option skip '0'", 'Choose "Header: Line 1"').replace(
     REFUSED_FOR_SQLITE,
     "SQLite would round a number or drop its first characters",
   )
@@ -181,7 +184,8 @@ async function* statementsOf(
     const values = rows.map((row) =>
       `(${row.map((text, at) => literalOf(view, csv.columns[at]!, text))})`
     );
-    yield `INSERT INTO ${target.sql} (${names}) VALUES ${values}`;
+    const overriding = view.dialect === "postgres" ? "OVERRIDING SYSTEM VALUE" : "";
+    yield `INSERT INTO ${target.sql} (${names}) ${overriding} VALUES ${values}`;
   }
 
   if (view.dialect === "postgres") yield* advancesOf(view, csv, target);

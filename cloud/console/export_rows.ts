@@ -40,6 +40,11 @@ function toCsv(cell: unknown): string {
   return /[",\r\n]|^\s|\s$|^$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
+/** In a file of one column, a reader that detects the delimiter would take these for one. */
+function inQuotesIfNeeded(field: string): string {
+  return /[;|\t]/.test(field) && !field.startsWith('"') ? `"${field}"` : field;
+}
+
 function toSpreadsheet(cell: unknown): string {
   return toCsv(typeof cell === "string" && FORMULA.test(cell) ? `'${cell}` : cell);
 }
@@ -69,7 +74,8 @@ async function* format(
   pages: AsyncIterable<readonly (readonly unknown[])[]>,
 ): AsyncGenerator<string> {
   if (form !== "json") {
-    const toField = form === "csv" ? toCsv : toSpreadsheet;
+    const write = form === "csv" ? toCsv : toSpreadsheet;
+    const toField = columns.length > 1 ? write : (cell: unknown) => inQuotesIfNeeded(write(cell));
     // Without the mark, Excel reads the file in the system's code page.
     yield `${form === "csv" ? "" : "\ufeff"}${columns.map(toField).join(",")}\r\n`;
     for await (const rows of pages) {

@@ -108,3 +108,44 @@ Deno.test("the preview of an import tells of the rows without values that it lea
   assertEquals(rows.length, 2);
   assertMatch(notes.join(), /Leaving out 1 row without values/);
 });
+
+for (const dialect of DIALECTS) {
+  Deno.test(`an import into ${dialect} does not take a row for the header`, async () => {
+    await using db = await consoleOf(dialect);
+    const files = [",price\n0,3.5\n1,4.5\n", "Preis\n1,5\n2,5\n"];
+    for (const [index, text] of files.entries()) {
+      assertEquals(await db.import(`t${index}`, text), 2);
+    }
+    assertEquals(await db.import("notes", "email,\na,x\nb,y\n", { header: "first" }), 2);
+
+    await db.run("CREATE TABLE a (x text)", "INSERT INTO a VALUES ('a;b'), ('c;d'), ('e;f')");
+    await db.import("b", await db.download("a"));
+    assertEquals(await db.rows("SELECT * FROM b"), await db.rows("SELECT * FROM a"));
+  });
+
+  Deno.test(`an import into ${dialect} keeps what only looks like a number`, async () => {
+    await using db = await consoleOf(dialect);
+    await db.import("a", "ip;phone\n192.168.100.200;612 345 678\n");
+    assertEquals(await db.rows("SELECT * FROM a"), [["192.168.100.200", "612 345 678"]]);
+    await db.import("b", "version\n3.1\n3.10\n");
+    assertEquals(await db.download("b"), "version\r\n3.1\r\n3.10\r\n");
+  });
+
+  Deno.test(`an import into ${dialect} takes a header of over 63 bytes`, async () => {
+    await using db = await consoleOf(dialect);
+    const question = `How satisfied are you ${"très ".repeat(12)}?`;
+    await db.run(`CREATE TABLE old (id integer, "${question}" text)`);
+    for (const table of ["old", "fresh"]) {
+      await db.import(table, `id, ${question}\n1, " very "\n`);
+      assertEquals((await db.rows(`SELECT * FROM ${table}`))[0][1], " very ");
+    }
+  });
+}
+
+Deno.test("an import into PostgreSQL keeps the values of an identity, as COPY does", async () => {
+  await using db = await consoleOf("postgres");
+  await db.run("CREATE TABLE t (id integer GENERATED ALWAYS AS IDENTITY, n text)");
+  await db.import("t", "id,n\n5,a\n");
+  await db.import("t", "b\n", { header: "false" });
+  assertEquals(await db.rows("SELECT * FROM t"), [[5, "a"], [6, "b"]]);
+});

@@ -1,5 +1,6 @@
 // The names and types of columns in data that has no SQL schema.
 import { SqlError } from "../sql_error.ts";
+import { truncateName } from "../syntax/lexer.ts";
 
 const SAMPLE_SIZE = 10_000;
 /** The length of a file's start that types are guessed from. Reading it holds up other sessions. */
@@ -49,11 +50,11 @@ function loosely(name: string): string {
   return name.normalize().toLowerCase().replace(/[\s_-]/g, "");
 }
 
-/** The indexes of a name. If it is missing, case, blanks, hyphens and underscores are ignored. */
+/** The indexes of a name. If it is missing, case, blanks, hyphens and underscores are ignored, and so is the end of a long name. */
 export function findName(names: readonly string[], name: string): number[] {
   const matches = names.includes(name)
     ? (one: string) => one === name
-    : (one: string) => loosely(one) === loosely(name);
+    : (one: string) => loosely(one) === loosely(name) || truncateName(one) === name;
   return names.flatMap((one, index) => matches(one) ? index : []);
 }
 

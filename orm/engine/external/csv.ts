@@ -14,6 +14,8 @@ const HEAD_LINES = 50;
 
 /** The delimiter that occurs equally often in the most lines. */
 function findDelimiter(lines: string[]): string {
+  if (lines.some((line) => line.includes(",")) && hasDecimalCommas(lines)) return ";";
+
   const unquoted = lines.join("").replace(/"[^"]*"/g, "").split(/[\r\n]+/).filter(Boolean);
   const scores = DELIMITERS.map((delimiter) => {
     const counts = unquoted.map((line) => line.split(delimiter).length);
@@ -39,7 +41,16 @@ function findHeader(head: CsvRecord[], declared: string[]): CsvRecord | undefine
   const widths = head.map(({ cells }) => cells.filter(isFilled).length);
   const named = declared.length > 0 &&
     head.find(({ cells }) => declared.every((name) => findName(namesOf(cells), name).length > 0));
-  return named || head.find((_, i) => widths[i]! * 2 > Math.max(...widths));
+  // A header may lack its first name, as that of an index, but a title does not stand at the far right.
+  const widest = Math.max(...widths);
+  const endsRight = ({ cells }: CsvRecord) => cells.length === widest && isFilled(cells.at(-1)!);
+  return named || head.find((record, i) => widths[i]! * 2 > widest || endsRight(record));
+}
+
+/** Whether the lines are one column of numbers with a decimal comma, below their header. */
+function hasDecimalCommas([header = "", ...rest]: string[]): boolean {
+  return !header.includes(",") && rest.length > 0 &&
+    rest.every((line) => /^\s*(?:-?[\d.]+(?:,\d+)?)?\s*$/.test(line));
 }
 
 class CsvFile {
@@ -71,9 +82,9 @@ class CsvFile {
   *records(): Generator<CsvRecord> {
     const width = this.names.length;
     for (const record of this.#all()) {
-      const { line, cells } = record;
+      const { line, cells, quoted } = record;
       if (line <= (this.header?.line ?? 0)) continue;
-      if (width > 1 && !cells.some(isFilled) && !(record.hasQuotes && cells.length === width)) {
+      if (width > 1 && !cells.some(isFilled) && !(quoted.length > 0 && cells.length === width)) {
         if (cells.length > 1) this.emptyRecords++;
         continue;
       }
@@ -126,7 +137,9 @@ export const csv: FileFormat = {
     const file = new CsvFile(request, []);
     const { header, names, options } = file;
     if (header && header.line > 1 && !options.skip) {
-      request.backend.notice("NOTICE", "00000", `taking line ${header.line} as the header`);
+      request.backend.notice("NOTICE", "00000", `taking line ${header.line} as the header`, {
+        hint: "Add the option skip '0' if the lines above it are not a title.",
+      });
     }
 
     const guesses = guessColumns(file);
@@ -158,8 +171,10 @@ export const csv: FileFormat = {
     const indexes = fields.map((field) => all[declared.indexOf(field)]!);
     // Blanks are data, unless the header shows that one follows each delimiter.
     const isSpaced = file.header?.cells.slice(1).every((cell) => cell?.startsWith(" "));
-    const text = (cells: CsvRecord["cells"], at: number) =>
-      isSpaced && at > 0 ? cells[at]?.replace(/^ /, "") || null : cells[at]!;
+    const text = ({ cells, quoted }: CsvRecord, at: number) =>
+      isSpaced && at > 0 && !quoted.includes(at)
+        ? cells[at]?.replace(/^ /, "") || null
+        : cells[at]!;
     const notNull = forcedFields(request, "force_not_null");
     const nullable = forcedFields(request, "force_null");
     const nullText = file.options.null ?? "";
@@ -170,8 +185,8 @@ export const csv: FileFormat = {
     const settled = { ...request, options: file.options };
     return {
       records: file.records(),
-      value({ cells }, i) {
-        const cell = forced(text(cells, indexes[i]!), i);
+      value(record, i) {
+        const cell = forced(text(record, indexes[i]!), i);
         const guessed = request.guessed[i] ?? "text";
         if (guessed !== "text" && cell && !holds(guessed, typeOfWritten(cell, file.options))) {
           throw misfit(cell, guessed);

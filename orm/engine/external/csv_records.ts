@@ -13,8 +13,8 @@ export interface CsvRecord {
   /** The number of its first line. */
   line: number;
   cells: (string | null)[];
-  /** Whether any cell is in quotes. */
-  hasQuotes: boolean;
+  /** The indexes of the cells that are in quotes. */
+  quoted: number[];
 }
 
 export class CsvReader {
@@ -28,7 +28,7 @@ export class CsvReader {
   *records(skip: number): Generator<CsvRecord> {
     while (this.#nextLine()) {
       if (this.#line <= skip) continue;
-      const record: CsvRecord = { line: this.#line, cells: [], hasQuotes: false };
+      const record: CsvRecord = { line: this.#line, cells: [], quoted: [] };
       do record.cells.push(this.#cell(record)); while (
         this.#text[this.#at++] === this.dialect.delimiter
       );
@@ -50,7 +50,7 @@ export class CsvReader {
     const plain = this.#unquoted();
     if (plain.trimStart()[0] !== quote) return plain === this.dialect.null ? null : plain;
     this.#at = start + plain.indexOf(quote) + 1;
-    record.hasQuotes = true;
+    record.quoted.push(record.cells.length);
     const quoted = this.#quoted();
     if (this.#unquoted().trim() === "") return quoted;
     throw badFile(

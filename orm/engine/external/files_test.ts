@@ -194,3 +194,9 @@ Deno.test("a field does not fill a column of a similar name beside its own", asy
   const db = await files.load("a.csv", "userid\n1\n", "user_id int, userid int");
   await assertRejects(() => db.query("table t"), SqlError, 'no column "user_id"');
 });
+
+Deno.test("a key of JSON that is too long for a name still fills its column", async () => {
+  await using files = await engineWithFiles();
+  const db = await files.load("a.jsonl", `{"${"é".repeat(40)}":1}`);
+  assertEquals(await valuesOf(db, "table t"), [1]);
+});

@@ -10,6 +10,8 @@ const NUMBERS = {
   ",": /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[.'’\s]\d{3})+)(?:,\d+)?(?:e[+-]?\d+)?$/i,
 };
 const SHORT_DATE = /^(\d\d?)[./-] ?(\d\d?)[./-] ?(\d{4}|\d\d)(?!\d)(.*)$/s;
+/** An IP address or a phone number, unless an option says that the file groups thousands. */
+const GROUPED_DIGITS = /^(?:\d{1,3}(?:\.\d{3}){3}|\d{1,3}(?:\s\d{3}){2,})$/;
 const MONTHS = 12;
 const PATTERNS: [string, RegExp][] = [
   ["boolean", /^(?:true|false)$/i],
@@ -74,6 +76,7 @@ function isInCalendar(text: string): boolean {
 /** The narrowest type of a text. Leading zeros make it text, as in a postal code. */
 export function typeOfWritten(text: string, options: Request["options"]): string | undefined {
   if ((text = text.trim()) === "") return undefined;
+  if (!options.decimal && GROUPED_DIGITS.test(text)) return "text";
   if (options.dateorder) text = plainDate(text, options);
   if (options.decimal || options.delimiter === ";") text = plainNumber(text, options);
 
