@@ -28,7 +28,7 @@ function convert(
     return [value].flat().map((item) => convert(root, items, item, true));
   }
 
-  const lists = schemas.flatMap(({ properties }) => properties as Keywords | undefined ?? []);
+  const lists = schemas.flatMap(({ properties }) => properties ? [properties as Keywords] : []);
   if (lists.length > 0 && typeof value === "object") {
     return Object.fromEntries(
       Object.entries(value!).map(([name, text]) => {
