@@ -3,20 +3,25 @@
 /** How many slots there are. */
 export const SLOTS = 16_384;
 
-/** CRC-16/XMODEM: polynomial 0x1021, starting from 0, not reflected. */
-const TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte << 8;
-  for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1;
-  return crc & 0xffff;
-});
+let builtTable: Uint16Array | undefined;
+
+/** CRC-16/XMODEM: polynomial 0x1021, starting from 0, not reflected. It is built on first use. */
+function crcTable(): Uint16Array {
+  return builtTable ??= Uint16Array.from({ length: 256 }, (_, byte) => {
+    let crc = byte << 8;
+    for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1;
+    return crc & 0xffff;
+  });
+}
 
 const encoder = new TextEncoder();
 
 /** The CRC16 of bytes. */
 export function crc16(bytes: Uint8Array): number {
+  const table = crcTable();
   let crc = 0;
   for (let i = 0; i < bytes.length; i++) {
-    crc = ((crc << 8) & 0xffff) ^ TABLE[(crc >> 8) ^ bytes[i]!]!;
+    crc = ((crc << 8) & 0xffff) ^ table[(crc >> 8) ^ bytes[i]!]!;
   }
   return crc;
 }
@@ -50,11 +55,12 @@ function textSlot(key: string, maxByte: number): number {
       to = close;
     }
   }
+  const table = crcTable();
   let crc = 0;
   for (let i = from; i < to; i++) {
     const code = key.charCodeAt(i);
     if (code > maxByte) return crc16(encoder.encode(key.slice(from, to))) % SLOTS;
-    crc = ((crc << 8) & 0xffff) ^ TABLE[(crc >> 8) ^ code]!;
+    crc = ((crc << 8) & 0xffff) ^ table[(crc >> 8) ^ code]!;
   }
   return crc % SLOTS;
 }
