@@ -116,4 +116,24 @@ export const CORRECTIONS: readonly Correction[] = [
     reason: "A server of version 7.2 digested scores as 7.0 does. These fail beside Redis 7.0, " +
       "which Debian 12 and Ubuntu 24.04 have.",
   },
+  {
+    file: "web/openapi_test.ts",
+    tests: ["`openApi()` describes a route by its validators"],
+    reason: "The document left out the 413 that such a route can return.",
+  },
+  {
+    file: "parser/json/schema_test.ts",
+    tests: ["`JsonSchema()` refuses schemas that are wrong, of another draft, or lead nowhere"],
+    reason: "This pins the refusal of draft-07, which now loads.",
+  },
+  {
+    file: "orm/edges_test.ts",
+    tests: ["a row schema revives what JSON holds, and describes itself"],
+    reason: "The JSON Schema admitted any text for a bigint or a decimal, unlike the validator.",
+  },
+  {
+    file: "orm/engine/text_search/text_search_test.ts",
+    tests: ["a generated tsvector column with a GIN index is searched"],
+    reason: "This pins an error for an empty text in Tamil, which needs no stemmer.",
+  },
 ];
