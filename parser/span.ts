@@ -59,7 +59,17 @@ export class SourceText {
     return this.#starts().length;
   }
 
-  /** Line and column of an offset; an offset past the end counts as the end. */
+  /**
+   * Line and column of an offset; an offset past the end counts as the end.
+   *
+   * @example
+   * ```ts
+   * import { SourceText } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new SourceText("a\nbc").position(3), { line: 2, column: 2 });
+   * ```
+   */
   position(offset: number): SourcePosition {
     const at = clamp(offset, this.text.length);
     const line = this.#lineIndex(at);
