@@ -266,7 +266,7 @@ async function main(): Promise<void> {
     try {
       await client(`http://127.0.0.1:${server.addr.port}/copy.git`);
     } finally {
-      await server.close();
+      await server.shutdown();
     }
   };
   register({
