@@ -358,6 +358,7 @@ function tableFunction(
     run: (value) => [value],
     strict: false,
     volatile: false,
+    isScalar: true,
     args: [expr],
     slots: [],
   });

@@ -1,3 +1,4 @@
+import { bringsCollation } from "../types/collation.ts";
 import { lazy } from "../catalog/lazy.ts";
 import { type Index, liveColumns, ownsIndex, type Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr, junction, sameExpr, type Slot, TRUE } from "../plan/expr.ts";
@@ -66,6 +67,13 @@ function insertSource(
   }, first.map((expr, i) => slots.get(i) ?? expr)];
 }
 
+/** `COLLATE "default"` changes nothing for a value that has no other collation. */
+function withoutNeedlessCollation(key: Expr): Expr {
+  const isNeedless = key.kind === "call" && key.id === 'COLLATE "default"' &&
+    !bringsCollation(key.args[0]!);
+  return isNeedless ? key.args[0]! : key;
+}
+
 function arbiters(scope: Scope, target: WriteTarget, slots: Slot[], node: OnConflict): Index[] {
   const { catalog } = scope.backend;
   const { table } = target;
@@ -99,7 +107,7 @@ function arbiters(scope: Scope, target: WriteTarget, slots: Slot[], node: OnConf
       { position: node.pos, hint: "Name the unique columns, as in ON CONFLICT (id)." },
     );
   }
-  const wanted = node.keys.map((key) => scope.analyzeExpr(key));
+  const wanted = node.keys.map((key) => withoutNeedlessCollation(scope.analyzeExpr(key)));
   const known = conjuncts(node.predicate && condition(scope.in("WHERE"), node.predicate));
   const covers = (all: Expr[], some: Expr[]) => some.every((a) => all.some((b) => sameExpr(a, b)));
   const found = unique.filter((index) => {

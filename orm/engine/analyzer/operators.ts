@@ -284,13 +284,14 @@ export function binary(
     );
   }
   const last = compare(operator, pairs.pop()!);
+  const tie = (pair: Expr[]): Expr => ({ ...compare(`${qualifier}=`, pair), isUncharged: true });
   if (!scope.trace && [left, right].some(isVolatile)) {
     // Each field is computed at most once, and only if those before it are equal.
     const decide = (pair: Expr[], rest: Expr): Expr => (
       {
         kind: "case",
         type: t.bool,
-        args: [compare(`${qualifier}=`, pair), rest, compare(operator, pair)],
+        args: [tie(pair), rest, compare(operator, pair)],
       }
     );
     return pairs.reduceRight(
@@ -302,7 +303,7 @@ export function binary(
     (rest, pair) =>
       junction("or", [
         compare(qualifier + symbol[0], pair),
-        junction("and", [compare(`${qualifier}=`, pair), rest]),
+        junction("and", [tie(pair), rest]),
       ]),
     last,
   );

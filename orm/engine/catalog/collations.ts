@@ -55,7 +55,7 @@ export function builtinLocale(name: string): Locale | undefined {
     : { provider: "libc", locale: name === "ucs_basic" ? "C" : name };
   try {
     orderOfLocale(locale);
-    return /^(?:c|posix)$|-u-|@/.test(name) ? undefined : locale;
+    return /^(?:c|posix)$|-u-(?!va-posix-x-icu$)|@/.test(name) ? undefined : locale;
   } catch {
     return undefined;
   }

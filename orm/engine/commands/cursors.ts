@@ -2,34 +2,49 @@ import type { Scope } from "../analyzer/scope.ts";
 import { OpenCursor } from "../executor/cursor.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Result } from "../executor/result.ts";
+import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
-import type { Of } from "../syntax/ast.ts";
+import type { Of, Query } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import type { CommandContext } from "./context.ts";
 import { needsBlock } from "./transactions.ts";
 
+function hasLock(plan: Plan): boolean {
+  const inputs = plan.kind === "with" ? plan.inputs.slice(0, 1) : plan.inputs;
+  return plan.kind === "lock" || inputs.some(hasLock);
+}
+
+/** The query's locking clause, unless it reads only functions and common tables, which it skips. */
+function lockModeOf(query: Query, plan: Plan): string | undefined {
+  const hasSubquery = query.kind === "select" && query.from.some(({ kind }) => kind === "subquery");
+  return hasSubquery || hasLock(plan) ? query.locking?.[0]?.mode : undefined;
+}
+
 export function* declareCursor(
   scope: Scope<CommandContext>,
-  { name, hold, scroll, binary, query, source = "" }: Of<Statement, "declare"> & {
-    source?: string;
-  },
+  statement: Of<Statement, "declare"> & { source?: string },
   params: Row,
 ): Task {
+  const { name, hold, binary, query, source = "" } = statement;
   const { backend } = scope;
-  if (!hold && !backend.inBlock) throw needsBlock("DECLARE CURSOR");
-  if (backend.cursors.has(name)) throw new SqlError("42P03", `cursor "${name}" already exists`);
-  if (hold && query.locking) {
-    throw new SqlError(
-      "0A000",
-      `DECLARE CURSOR WITH HOLD ... FOR ${query.locking[0]!.mode.toUpperCase()} is not supported`,
-      { detail: "A cursor that outlasts its transaction cannot lock rows." },
-    );
-  }
   const { plan, columns, rowIds = [] } = scope.analyzeQuery(
     query.kind === "select" && !hold ? { ...query, tracksRows: true } : query,
   );
+
+  const lockMode = lockModeOf(query, plan);
+  if (lockMode && (hold || statement.requiresScroll)) {
+    const form = hold ? "CURSOR WITH HOLD" : "SCROLL CURSOR";
+    throw new SqlError(
+      "0A000",
+      `DECLARE ${form} ... FOR ${lockMode.toUpperCase()} is not supported`,
+      { detail: "A cursor that locks rows reads them once, within its transaction." },
+    );
+  }
+  if (!hold && !backend.inBlock) throw needsBlock("DECLARE CURSOR");
+  if (backend.cursors.has(name)) throw new SqlError("42P03", `cursor "${name}" already exists`);
+
   scope.analysis.isOfCursor = true;
   const compiled = new CompiledQuery(scope, {
     plan,
@@ -40,7 +55,7 @@ export function* declareCursor(
     compiled.fields.slice(0, columns.length),
     rowIds.map(({ table }) => table.oid),
     compiled.open([...params]),
-    { sql: source, hold, scroll, binary },
+    { sql: source, hold, scroll: statement.scroll && !lockMode, binary },
     compiled,
   );
   backend.cursors.open(name, cursor);

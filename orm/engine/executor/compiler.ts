@@ -1,7 +1,8 @@
 import { systemClock } from "../../../_internal/time.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Expr, Slot } from "../plan/expr.ts";
-import { isVolatile, outerSlots, type Plan, slotsWithin } from "../plan/plan.ts";
+import { isObservable } from "../plan/observable.ts";
+import { outerSlots, type Plan, slotsWithin } from "../plan/plan.ts";
 import { isRow, type Row } from "../plan/rows.ts";
 import { Optimizer } from "../planner/optimizer.ts";
 import type { Value } from "../types/mod.ts";
@@ -143,7 +144,7 @@ export class Compiler extends CodeBuilder {
   /**
    * Compiles the body of a function whose result is reused within one run, for as long as the outer
    * values that it reads stay the same. `finish` makes the result from its generator. Returns a function
-   * that emits a use of it. If the plan `source` is volatile, each new outer row ends the reuse.
+   * that emits a use of it. If the plan `source` is observable, each new outer row ends the reuse.
    */
   memoized(
     build: () => Code,
@@ -154,7 +155,7 @@ export class Compiler extends CodeBuilder {
   ): () => Code {
     const routine = this.subroutine(build);
     const result = `x.memos[${this.#memos++}]`;
-    const counters = source && this.isRepeated && isVolatile(source)
+    const counters = source && this.isRepeated && isObservable(source)
       ? this.rescans.countersOf(outerSlots(source))
       : [];
     const kept = [...routine.inputs, ...counters].map(() => `x.memos[${this.#memos++}]`);

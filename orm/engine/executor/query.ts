@@ -4,7 +4,7 @@ import type { Analysis, Scope } from "../analyzer/scope.ts";
 import { contains, type Expr } from "../plan/expr.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
-import { evaluate, listNodesOf, plannedExprs, unfoldedParts } from "../planner/folding.ts";
+import { listNodesOf, plannedExprs, throwIfCertain, unfoldedParts } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -136,7 +136,7 @@ export class CompiledQuery {
 
   /** Throws the error of a constant such as `1 / 0`, which PostgreSQL reports before execution. */
   checkConstants(): void {
-    for (const expr of this.compiler.optimizer.unfolded) evaluate(expr);
+    this.compiler.optimizer.unfolded.forEach(throwIfCertain);
   }
 
   /** Whether it only computes one row from its parameters, as most expressions of PL/pgSQL do. */

@@ -1,4 +1,4 @@
-// The stored result of a volatile call lasts until a row that supplies its arguments is replaced,
+// The stored result of an observable call lasts until a row that supplies its arguments is replaced,
 // even by a row with equal values. Such rows are therefore counted.
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Expr } from "../plan/expr.ts";

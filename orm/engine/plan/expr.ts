@@ -38,6 +38,8 @@ export type Expr =
       syntax: Expression;
       /** For a condition of a policy, the number of policies that a row must have passed before. */
       policyLevel: number;
+      /** Whether it repeats the operands of a neighbor, so that PostgreSQL has no cost for it. */
+      isUncharged: true;
     }
   >
   & (

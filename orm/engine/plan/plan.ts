@@ -45,6 +45,8 @@ export interface SetCall {
   run: Implementation<Iterable<Value>>;
   strict: boolean;
   volatile: boolean;
+  /** Whether it only passes on its argument, which is the call of a function without a set. */
+  isScalar?: boolean;
   args: Expr[];
   slots: number[];
   expand?: readonly Field[] | undefined;

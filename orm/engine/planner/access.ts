@@ -77,17 +77,29 @@ function isCostlySearch(expr: Expr): boolean {
     isObservable(expr.plan);
 }
 
+/** Whether a volatile condition in a plan has such a search. */
+export function hasCostlySearch(plan: Plan): boolean {
+  return plan.inputs.some(hasCostlySearch) ||
+    (plan.kind === "filter" &&
+      plan.conditions.some((test) => isVolatile(test) && contains(test, isCostlySearch)));
+}
+
+/** Whether a plan has a volatile condition or column. */
+function callsForEachRow(plan: Plan): boolean {
+  const exprs = plan.kind === "project"
+    ? plan.exprs
+    : plan.kind === "filter"
+    ? plan.conditions
+    : [];
+  return exprs.some(isVolatile) || plan.inputs.some(callsForEachRow);
+}
+
 /**
  * Whether the start of a join decides its method, which is so for a cursor, and where a subquery for each
  * row outweighs the join itself. That matters only where it changes which rows a volatile call sees.
  */
-export function favorsFastStart(planner: Planner, plan: Plan): boolean {
-  if (plan.inputs.some((input) => favorsFastStart(planner, input))) return true;
-  if (planner.isOfCursor && plan.kind === "project") return plan.exprs.some(isVolatile);
-  return plan.kind === "filter" &&
-    plan.conditions.some((test) =>
-      isVolatile(test) && (planner.isOfCursor || contains(test, isCostlySearch))
-    );
+function favorsFastStart(planner: Planner, plan: Plan): boolean {
+  return planner.isOfCursor ? callsForEachRow(plan) : hasCostlySearch(plan);
 }
 
 /** The cost of reading all that is under a naive plan. */

@@ -50,6 +50,18 @@ export function tryEvaluate(expr: Expr): t.Value | undefined {
   return attempt(() => evaluate(expr));
 }
 
+/** The errors that may only mean that the engine lacks a feature, or a part of a pattern's or of XPath's syntax. */
+const UNCERTAIN_CODES = ["0A000", "2201B", "XX000"];
+
+/** Throws the error of a constant expression, unless PostgreSQL may have a value for it. */
+export function throwIfCertain(expr: Expr): void {
+  try {
+    evaluate(expr);
+  } catch (error) {
+    if (!(error instanceof SqlError && UNCERTAIN_CODES.includes(error.code))) throw error;
+  }
+}
+
 /** Whether it compares a date with a parameter that may be a midnight. */
 export function mayNarrow({ args: [left, right] }: Expr): boolean {
   return left?.type === t.date && right?.type === t.timestamp && right.kind === "param";

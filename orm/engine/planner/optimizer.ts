@@ -184,8 +184,8 @@ export class Optimizer implements Planner {
   }
 
   optimize(naive: Plan): Plan {
-    const plan = this.#inliner.plan(naive);
     const statement = this.#statement;
+    const plan = this.#inliner.plan(naive, !statement);
     if (!statement) this.#noteFailingOutputs(plan);
 
     const failuresBefore = this.unfolded.length;

@@ -26,6 +26,12 @@ const NOT_IN_DEFAULT = [
 const TESTS_IN_DEFAULT = ["distinct", "document"];
 const DEPTH_CHANGES = new Map([["(", 1], ["[", 1], ["case", 1], [")", -1], ["]", -1], ["end", -1]]);
 
+/** Whether the name of an operator stands for a function, as in `overlaps(…)`, since no operand precedes it. */
+function atCallByKeyword(p: Parser, start: number): boolean {
+  const isFirst = p.index === start || p.peek(-1).kind === "operator" || p.at("from", -1);
+  return isFirst && p.atFunctionName() && p.at("(", 1);
+}
+
 /** The expression after DEFAULT in the definition of a column or a domain. */
 export function defaultExpression(p: Parser): Expression {
   const start = p.index;
@@ -36,7 +42,7 @@ export function defaultExpression(p: Parser): Expression {
   for (p.index = start; p.index < end; p.index++) {
     if (p.at(".", -1)) continue;
     depth += DEPTH_CHANGES.get(p.keyword()) ?? 0;
-    if (depth > 0) continue;
+    if (depth > 0 || atCallByKeyword(p, start)) continue;
     if (p.choose("is not", "is") && !TESTS_IN_DEFAULT.includes(p.keyword())) p.fail();
     if (NOT_IN_DEFAULT.some((phrase) => p.at(phrase))) p.fail();
   }

@@ -105,7 +105,7 @@ function prefix(p: Parser): Expression {
   const { pos } = p;
   if (p.accept("not")) return { kind: "not", pos, args: [expression(p, NOT)] };
   const sign = p.choose("-", "+");
-  if (!sign && infixPower(p) !== OTHER) return primary(p);
+  if (!sign && (infixPower(p) !== OTHER || p.at("overlaps"))) return primary(p);
   const operator = sign ?? operatorName(p);
   const arg = expression(p, sign ? SIGN : OTHER);
   if (sign === "-" && arg.kind === "literal" && arg.type === "number") {

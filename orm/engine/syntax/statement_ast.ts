@@ -464,6 +464,8 @@ export type Statement =
     name: string;
     hold: boolean;
     scroll: boolean;
+    /** Whether SCROLL is written. */
+    requiresScroll?: boolean;
     binary?: boolean;
     query: Query;
   }

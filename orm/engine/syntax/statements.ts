@@ -170,7 +170,9 @@ function copy(p: Parser): Statement {
 }
 
 function fetch(p: Parser, move: boolean): Statement {
-  const word = p.choose(
+  // The last word is the cursor's name, even if it is that of a direction.
+  const isName = p.at(";", 1) || p.peek(1).kind === "end";
+  const word = isName ? undefined : p.choose(
     "next",
     "prior",
     "first",
@@ -206,24 +208,14 @@ function declare(p: Parser): Statement {
   }
   p.expect("cursor");
   const hold = p.choose("with hold", "without hold") === "with hold";
-  const source = p.required("for", query);
-
-  const lock = source.locking?.[0];
-  const form = hold ? "CURSOR WITH HOLD" : options.has("scroll") && "SCROLL CURSOR";
-  if (lock && form) {
-    throw new SqlError(
-      "0A000",
-      `DECLARE ${form} ... FOR ${lock.mode.toUpperCase()} is not supported`,
-      { detail: "A cursor that locks rows reads them once, within its transaction." },
-    );
-  }
   return {
     kind: "declare",
     name,
     binary: options.has("binary"),
-    scroll: !lock && !options.has("no scroll"),
+    scroll: !options.has("no scroll"),
+    requiresScroll: options.has("scroll"),
     hold,
-    query: source,
+    query: p.required("for", query),
   };
 }
 
@@ -297,7 +289,7 @@ const BAD_VACUUMS: Refusal<{ workers: string; isSet(name: string, usual?: string
   },
   {
     code: "0A000",
-    when: ({ isSet }) => isSet("full") && isSet("parallel"),
+    when: ({ isSet, workers }) => isSet("full") && Number(workers) > 0,
     message: "VACUUM FULL cannot be performed in parallel",
   },
   {

@@ -1,4 +1,5 @@
 // The rows of the larger catalogs (PostgreSQL 15, chapter 53).
+import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import {
   type Acl,
   aclClassOf,
@@ -229,7 +230,9 @@ function columnsOf(backend: SystemContext, relation: Relation): readonly Column[
   const classes = indexClasses(backend, relation);
   const keys = indexAccess(backend, relation).keys.map((key, i) => {
     const stored = relation.method === "hash" ? t.int4.oid : classes[i]!.keytype;
-    if (!stored) return { type: key.type.oid, typmod: key.typmod ?? -1 };
+    if (!stored) {
+      return { type: key.type.oid, typmod: key.typmod ?? -1, collation: key.type.collation?.name };
+    }
     const isElement = stored === t.anyelement.oid;
     return { type: isElement ? baseOf(key.type).element!.oid : stored, typmod: -1 };
   });
@@ -364,8 +367,24 @@ export function collations({ catalog, names }: CatalogContext): Record<string, n
   });
 }
 
+const MAX_NAMED_COLLATIONS = 4096;
+/** The built-in collations that statements have named while no column used them, by OID. */
+const namedCollations = new Map<number, string>();
+
+/** The OID of a collation. That of an unlisted one follows from its name, and so outlasts a restart. */
+export function collationOid(backend: CatalogContext, key: string): number {
+  const listed = collations(backend)[key];
+  if (listed) return listed;
+
+  const oid = FIRST_MEMBER_OID + crc32c(encodeUtf8(key)) % FIRST_MEMBER_OID;
+  if (namedCollations.size >= MAX_NAMED_COLLATIONS) namedCollations.clear();
+  namedCollations.set(oid, key);
+  return oid;
+}
+
 export function collationKeyOf(backend: CatalogContext, oid: number): string | undefined {
-  return Object.entries(collations(backend)).find(([, listed]) => listed === oid)?.[0];
+  return Object.entries(collations(backend)).find(([, listed]) => listed === oid)?.[0] ??
+    namedCollations.get(oid);
 }
 
 /** The column `collation`, if a column or a domain has another one than its built-in type. */

@@ -20,7 +20,7 @@ import {
   isOverloadVisible,
   overloadsOnPath,
 } from "./builtin_entries.ts";
-import { collationKeyOf, collations, toastOwner, toastRows } from "./catalog_rows.ts";
+import { collationKeyOf, collationOid, toastOwner, toastRows } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { dottedName, simpleName, splitSignature } from "./text_names.ts";
 import { findCollation, printCollation } from "../catalog/collations.ts";
@@ -103,14 +103,8 @@ export class ObjectNames {
       case "regoper":
       case "regproc":
         return this.#findOverload(text, { kind, name: dottedName(text) });
-      case "regcollation": {
-        const oid = collations(backend)[findCollation(backend, dottedName(text))];
-        if (oid) return oid;
-        throw new SqlError(
-          "42704",
-          `collation "${dottedName(text).name}" for encoding "UTF8" does not exist`,
-        );
-      }
+      case "regcollation":
+        return collationOid(backend, findCollation(backend, dottedName(text)));
       case "regrole":
         return names.shared.role(simpleName(text)).oid;
       default: {

@@ -72,6 +72,13 @@ function hexBytes(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex").replace(/../g, " 0x$&");
 }
 
+function untranslatable(bytes: string, from: string, to: string): SqlError {
+  return new SqlError(
+    "22P05",
+    `character with byte sequence${bytes} in encoding "${from}" has no equivalent in encoding "${to}"`,
+  );
+}
+
 /** An encoding other than UTF-8. A character's code is its bytes as a big-endian number. */
 export class Encoding {
   readonly #characters = new Map<number, string>();
@@ -88,6 +95,8 @@ export class Encoding {
         ? String.fromCharCode(code)
         : decoder.decode(Uint8Array.from(bytes), { stream: true }) + decoder.decode();
       if (character.length !== 1 || character === "\ufffd") return false;
+      // The web fills the gaps in Windows' code pages with controls.
+      if (name.startsWith("WIN") && /[\x80-\x9f]/.test(character)) return false;
       this.#characters.set(code, character);
       if (!this.#codes.has(character)) this.#codes.set(character, code);
       return true;
@@ -101,7 +110,7 @@ export class Encoding {
     }
   }
 
-  /** Decodes text; bytes that are not a character are error 22021. */
+  /** Decodes text; bytes that are not a character are error 22021, or 22P05 if the code is unassigned. */
   toText(bytes: Uint8Array): string {
     const characters = [];
     for (let start = 0, at = 0, code = 0; at < bytes.length;) {
@@ -115,6 +124,9 @@ export class Encoding {
         code === 0 || at === bytes.length || at - start === 3 || !MULTIBYTE.test(this.name)
       ) {
         const shown = hexBytes(bytes.subarray(start, at));
+        if (code !== 0 && !MULTIBYTE.test(this.name)) {
+          throw untranslatable(shown, this.name, "UTF8");
+        }
         throw new SqlError("22021", `invalid byte sequence for encoding "${this.name}":${shown}`);
       }
     }
@@ -128,11 +140,7 @@ export class Encoding {
     for (const character of text) {
       const code = character === "\0" ? 0 : this.#codes.get(character);
       if (code === undefined) {
-        const shown = hexBytes(Buffer.from(character));
-        throw new SqlError(
-          "22P05",
-          `character with byte sequence${shown} in encoding "UTF8" has no equivalent in encoding "${this.name}"`,
-        );
+        throw untranslatable(hexBytes(Buffer.from(character)), "UTF8", this.name);
       }
       if (code > 0xffff) bytes[length++] = code >> 16;
       if (code > 0xff) bytes[length++] = code >> 8;

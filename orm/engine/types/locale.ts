@@ -50,6 +50,14 @@ const KEYWORDS: Readonly<Record<string, string>> = {
 };
 /** `Intl` always normalizes, which is all that `kk` can ask for. */
 const KEYS = ["co", "ka", "kc", "kf", "kk", "kn", "ks"];
+/** Languages for which PostgreSQL has ICU collations, and which Deno's reduced ICU cannot even name. */
+const RARE_LANGUAGES = new Set(
+  `agq asa ba bas bem bez bgc blo bo brx bua ccp ce cgg csw cv dav dje dsb dua dyo dz ebu ewo ff
+  fur gaa gsw guz gv hsb ie ii jgo jmc kab kam kde kea kgp khq ki kkj kl kln ks ksb ksf ksh kw
+  kxv lag lij lkt lmo lrc lu luo luy mas mer mfe mgh mgo mua mzn naq nd nds nmg nnh nqo nus nyn
+  os pcm pms prg raj rn rof rwk sah saq sat sbp sc scn se seh ses sg shi shn smn syr szl teo tok
+  twq tyv tzm vai vec vmw vun wae xnr xog yav yrl za zgh`.split(/\s+/),
+);
 /** glibc looks at these only where all else is equal. */
 const LIBC_IGNORED = /[^\p{L}\p{M}\p{N}\p{Sc}]+/gu;
 
@@ -58,8 +66,9 @@ function isCodePointLocale(locale: string): boolean {
 }
 
 function isLanguage(tag: string): boolean {
+  const { language } = new Intl.Locale(tag);
   const names = new Intl.DisplayNames("en", { type: "language", fallback: "none" });
-  return names.of(new Intl.Locale(tag).language) !== undefined;
+  return names.of(language) !== undefined || RARE_LANGUAGES.has(language);
 }
 
 function collatorOf(tag: string, given: string, options?: Intl.CollatorOptions): Intl.Collator {

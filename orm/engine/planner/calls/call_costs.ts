@@ -1,14 +1,15 @@
 // What PostgreSQL charges for one evaluation of an expression, in operators, as the COST of CREATE
 // FUNCTION is. The figures are those of `pg_proc.procost` and of the costs that EXPLAIN shows.
+import { SYSTEM_COLUMNS } from "../../analyzer/system_columns.ts";
 import type { Routine } from "../../catalog/objects.ts";
-import { baseType, type Expr, unchanged } from "../../plan/expr.ts";
+import { baseType, type Expr, sameExpr, unchanged } from "../../plan/expr.ts";
 import { expressionsOf, isCorrelated, type Plan } from "../../plan/plan.ts";
 import { taskOf } from "../../state/wait.ts";
 import type { Of } from "../../syntax/ast.ts";
 import * as t from "../../types/mod.ts";
 import type { Planner } from "../planner.ts";
 import { isConstant, isFoldable, tryEvaluate } from "../folding.ts";
-import { listLength } from "../small/guesses.ts";
+import { listLength, ROUTINE_COST } from "../small/guesses.ts";
 import { isInlinedOnlyByPostgres } from "./sql_bodies.ts";
 
 type Call = Of<Expr, "call">;
@@ -21,14 +22,16 @@ export interface CostRange {
 
 const FREE = exactly(0);
 const UNKNOWN = { min: 0, max: Infinity };
-const ROUTINE_COST = 100;
 const ROW_COST = 4;
 const PAGE_COST = 400;
 /** A list of constants of this length is hashed, which costs two operators. */
 const MIN_HASHED_ITEMS = 9;
 const UNKNOWN_LIST_COST = 5;
 
-const FREE_OPERATIONS = /^(?:IS (?!DISTINCT$)|not$|array$|row$|field |\[|default |COLLATE )/;
+const FREE_OPERATIONS =
+  /^(?:IS (?!DISTINCT$)|not$|array$|(?:whole )?row$|field |\[|default |COLLATE )/;
+/** `CURRENT_DATE` and its kin are one operation in PostgreSQL, whatever they are computed from here. */
+const VALUE_KEYWORDS = /^(?:CURRENT_|LOCALTIME|SESSION_USER$|USER$)/;
 const BUILTIN_COSTS: [ids: RegExp, cost: CostRange][] = [
   [/^function (?:\w*to_ts(?:vector|query)|ts_headline|ts_rewrite|\w+_to_xml\w*)$/, exactly(100)],
   [/^function (?:(?:col|obj|shobj)_description|pg_\w+_actual_version)$/, exactly(100)],
@@ -56,7 +59,9 @@ function isInteger(type: t.Type): boolean {
 
 function castCost(planner: Planner, { run, type, args, isThroughText }: Call): CostRange {
   const source = baseType(args[0]!.type);
-  if (isThroughText) return exactly(2);
+  const isBetweenJson = [source, type].every((one) => one === t.json || one === t.jsonb);
+  if (isThroughText || (isBetweenJson && source !== type)) return exactly(2);
+  if (type.element && source.element && source.oid !== type.oid) return UNKNOWN;
   if (type.base) {
     return {
       min: Math.min(1, planner.backend.catalog.children(type.oid, "constraint").length),
@@ -68,13 +73,13 @@ function castCost(planner: Planner, { run, type, args, isThroughText }: Call): C
   // These casts change nothing in JavaScript, but are functions in PostgreSQL.
   const isFunction = source.oid !== type.oid &&
     ((isInteger(source) && isInteger(type)) || type === t.float8 || type === t.float4 ||
-      source === t.name);
+      source === t.name || (source === t.oid && type === t.int8));
   return exactly(Number(isFunction));
 }
 
 /** On average, half of a list is searched. */
-function searchCost(planner: Planner, list: Expr): CostRange {
-  if (list.kind === "call" && list.cast) return searchCost(planner, list.args[0]!);
+function searchCost(planner: Planner, left: Expr, list: Expr): CostRange {
+  if (list.kind === "call" && list.cast) return searchCost(planner, left, list.args[0]!);
 
   const length = listLength(list);
   const ofConstants = length < MIN_HASHED_ITEMS ? length / 2 : 2;
@@ -83,8 +88,10 @@ function searchCost(planner: Planner, list: Expr): CostRange {
   if (!isListed) {
     return { min: isFoldable(list, "param") ? 0 : UNKNOWN_LIST_COST, max: UNKNOWN_LIST_COST };
   }
-  // IN makes a comparison for each item that reads a column.
-  return { min: ofConstants, max: isFoldable(list, "param") ? length / 2 : length };
+  if (isFoldable(list, "param")) return { min: ofConstants, max: length / 2 };
+
+  // IN makes a comparison for each item that reads a column, and computes its left side for each.
+  return { min: ofConstants, max: length * (1 + costRangeOf(planner, left).max) };
 }
 
 /** `flag = true` is simplified to `flag`. */
@@ -106,8 +113,10 @@ function callCost(planner: Planner, call: Call): CostRange {
   }
 
   if (id.startsWith("operator ")) return UNKNOWN;
-  if (/ A(?:NY|LL)$/.test(id)) return searchCost(planner, args[1]!);
-  if (FREE_OPERATIONS.test(id)) return FREE;
+  if (/ A(?:NY|LL)$/.test(id)) return searchCost(planner, args[0]!, args[1]!);
+  if (FREE_OPERATIONS.test(id) || SYSTEM_COLUMNS.has(id)) return FREE;
+  // `a = a` may become `a IS NOT NULL`.
+  if (id === "=" && sameExpr(args[0], args[1])) return { min: 0, max: 1 };
   if (id === "@@" && args[0]!.type === t.text) return exactly(ROUTINE_COST);
   if (id === "||" && args[0]!.type.oid !== args[1]!.type.oid) return { min: 1, max: 3 };
   return flagTestCost(planner, call) ?? BUILTIN_COSTS.find(([ids]) => ids.test(id))?.[1] ??
@@ -158,7 +167,8 @@ function subqueryCost(planner: Planner, subquery: Of<Expr, "subquery">): CostRan
 /** The bounds of the cost of one evaluation. */
 export function costRangeOf(planner: Planner, expr: Expr): CostRange {
   if (expr.args.length === 0 && expr.kind !== "call") return FREE;
-  if (isKnown(planner, expr)) return FREE;
+  if (expr.isUncharged || isKnown(planner, expr)) return FREE;
+  if (expr.kind === "call" && VALUE_KEYWORDS.test(expr.id)) return exactly(1);
 
   const cost = sum([
     expr.kind === "call" ? callCost(planner, expr) : FREE,

@@ -48,6 +48,13 @@ function callsRoutine(expr: Expr): boolean {
   );
 }
 
+/** Whether the select list or the assignments of a node's own query are still below it. */
+function isAboveOwnList({ kind, inputs }: Plan): boolean {
+  if (kind === "project") return inputs[0]!.kind === "modify";
+  if (kind === "modify") return inputs[0]!.kind === "values";
+  return ["with", "limit", "lock", "sort", "distinct"].includes(kind);
+}
+
 function areSame<T>(items: readonly T[], others: readonly T[]): boolean {
   return items.every((item, i) => item === others[i]);
 }
@@ -65,16 +72,20 @@ export class FunctionInliner {
     this.#planner = planner;
   }
 
-  plan(plan: Plan): Plan {
+  /** With `isOutermost`, no query around the plan can have conditions on its rows. */
+  plan(plan: Plan, isOutermost = false): Plan {
     // A function that is declared volatile keeps conditions out of its select list or common table.
+    const takesVolatile = isOutermost || "conditions" in plan;
     const changed = new Map<Expr, Expr>();
     for (const expr of expressionsOf(plan)) {
-      if (!callsRoutine(expr) || (!("conditions" in plan) && isVolatile(expr))) continue;
+      if (!callsRoutine(expr) || (!takesVolatile && isVolatile(expr))) continue;
       const inlined = this.expr(expr);
       if (inlined !== expr) changed.set(expr, inlined);
     }
 
-    const inputs = plan.inputs.map((input) => this.plan(input));
+    const inputs = plan.inputs.map((input, i) =>
+      this.plan(input, isOutermost && i === 0 && isAboveOwnList(plan))
+    );
     if (changed.size === 0 && areSame(inputs, plan.inputs)) return plan;
 
     const copy = plan.kind === "with" && isVolatile(plan.inputs[1]!)

@@ -1,6 +1,6 @@
 // The order of a filter's conditions, which decides how many rows each one sees. PostgreSQL tests the
 // cheapest first. Where its costs are not known here, the written order stands.
-import { comparisons, contains, type Expr, unchanged } from "../../plan/expr.ts";
+import { comparisons, contains, type Expr, hasSubquery, unchanged } from "../../plan/expr.ts";
 import { callsVolatile, isObservable } from "../../plan/observable.ts";
 import { isSecurityBarrier, outerSlots, outputsOf, type Plan } from "../../plan/plan.ts";
 import { taskOf } from "../../state/wait.ts";
@@ -26,6 +26,9 @@ interface RankedCondition {
   cost: CostRange;
   /** Whether it follows the other conditions of its cost, as an equality does. */
   isLate: boolean;
+  /** Whether it can neither write, lock nor fail. */
+  isHarmless: boolean;
+  hasParameter: boolean;
 }
 
 /** Whether it matters which rows a condition sees, since it may write, lock or fail for some. */
@@ -62,10 +65,13 @@ function isEquality(condition: Expr): boolean {
   return found.left.type !== bool || !condition.args.some((arg) => isFoldable(arg, "param"));
 }
 
-/** Whether PostgreSQL is sure to test `a` before `b`, wherever they are written. */
+/** Whether `a` is tested before `b`, wherever they are written. */
 function precedes(a: RankedCondition, b: RankedCondition): boolean {
   if (a.stage !== b.stage) return a.stage < b.stage;
   if (a.stage === AS_JOIN || a.stage === BEFORE_ROWS) return false;
+
+  // Where a parameter's value decides, a harmless condition goes first, which can only spare calls.
+  if (a.isHarmless && !b.isHarmless && a.cost.min < b.cost.min && a.hasParameter) return true;
   return a.cost.max < b.cost.min || (a.cost.max === b.cost.min && b.isLate && !a.isLate);
 }
 
@@ -79,6 +85,9 @@ export function inTestOrder(planner: Planner, conditions: Expr[], rows?: Plan): 
     condition,
     stage: stageOf(condition, isUnderPolicies),
     cost: costRangeOf(planner, condition),
+    isHarmless: !needsGuard(condition) && !hasSubquery(condition),
+    hasParameter: planner.hasClientParameters &&
+      contains(condition, ({ kind }) => kind === "param"),
     isLate: isEquality(condition) && !followsPolicies &&
       (!condition.policyLevel || isLeakproof(condition)),
   })));

@@ -7,6 +7,8 @@ import type { Planner } from "../planner.ts";
 
 export const ROW_COST = 0.01;
 export const OPERATOR_COST = 0.0025;
+/** The default of `cursor_tuple_fraction`. */
+const CURSOR_FRACTION = 0.1;
 /** Costs within this factor count as equal. */
 const FUZZ = 1.01;
 /** Between those, any difference decides that is more than an error of rounding. */
@@ -92,6 +94,14 @@ export class Equivalences {
     this.#known.clear();
   }
 
+  /** Runs a search, and then forgets which constants it has found for `exprs`. */
+  keepingConstants<T>(exprs: readonly Expr[], search: () => T): T {
+    const constants = exprs.map((expr) => this.classOf(expr).constant);
+    const result = search();
+    exprs.forEach((expr, i) => this.classOf(expr).constant = constants[i]);
+    return result;
+  }
+
   /** The keys that can tell rows apart. */
   essential(keys: readonly SortKey[]): readonly SortKey[] {
     if (keys.length === 0) return keys;
@@ -118,8 +128,18 @@ export class Search {
   readonly values = new Equivalences();
   /** The number of rows that LIMIT and OFFSET read, if there is a limit. */
   limit: number | undefined;
+  /** Whether only the first rows are expected to be read. */
+  isOfCursor = false;
 
   constructor(readonly planner: Planner) {}
+
+  /** The candidate that is chosen for the whole query. */
+  best(candidates: readonly Candidate[]): Candidate {
+    if (!this.isOfCursor) return cheapest(candidates);
+    return cheapest(candidates.map((one) => (
+      { ...one, total: one.startup + CURSOR_FRACTION * (one.total - one.startup) }
+    )));
+  }
 
   /** Drops each candidate that an earlier or a later one beats in both cost and order. */
   prune(candidates: readonly Candidate[]): Candidate[] {
@@ -163,7 +183,9 @@ export class Search {
   #beats(a: Candidate, b: Candidate): boolean {
     if (a.total > b.total * FUZZ || !this.values.satisfies(a.order, b.order)) return false;
     const startsLater = a.startup > b.startup * FUZZ;
-    if (b.total > a.total * FUZZ) return !startsLater || this.limit === undefined;
+    if (b.total > a.total * FUZZ) {
+      return !startsLater || (this.limit === undefined && !this.isOfCursor);
+    }
     if (startsLater) return false;
     return b.startup > a.startup * FUZZ || !this.values.satisfies(b.order, a.order) ||
       !isCheaper(b, a);

@@ -28,7 +28,8 @@ function seriesLength(args: Expr[]): number {
   return step === 0 ? DEFAULT_ROWS : Math.floor((end - start + step) / step);
 }
 
-function rowsOfCall({ name, args }: SetCall): number {
+function rowsOfCall({ name, args, isScalar }: SetCall): number {
+  if (isScalar) return 1;
   if (name === "unnest" && args.length === 1) return elementCount(args[0]!);
   if (name === "generate_series") return seriesLength(args);
   if (name === "aclexplode" || name === "regexp_matches") return ARRAY_ROWS;

@@ -43,11 +43,17 @@ export function listLength(list: Expr): number {
   return list.args.reduce((sum, item) => sum + (item.type.element ? listLength(item) : 1), 0);
 }
 
+/** The default COST of a user's function, in operators. */
+export const ROUTINE_COST = 100;
+
 /** The number of operators that the conditions run for a row. */
 export function operatorCount(conditions: readonly Expr[]): number {
   return conditions.reduce((sum, given) => {
     const expr = withoutRelabeling(given);
     if (expr.kind !== "call") return sum + operatorCount(expr.args);
+    if (expr.routine !== undefined && expr.volatility) {
+      return sum + ROUTINE_COST + operatorCount(expr.args);
+    }
     if (/ A(?:NY|LL)$/.test(expr.id)) return sum + Math.min(listLength(expr.args[1]!) / 2, 4);
     return sum + Number(!/^(?:IS |not$|array$|default )/.test(expr.id)) + operatorCount(expr.args);
   }, 0);

@@ -35,6 +35,11 @@ export interface Pairing {
   isUnique: boolean;
 }
 
+/** The cost of comparing the keys of two rows, which computes them anew. */
+function comparisonCost({ keys, probes }: Pairing): number {
+  return OPERATOR_COST * (keys.length + operatorCount([...keys, ...probes].filter(isObservable)));
+}
+
 function runCost({ startup, total }: Candidate): number {
   return total - startup;
 }
@@ -144,7 +149,7 @@ export function hashJoin(
   const startup = outer.startup + inner.total + (keyCost + ROW_COST) * inner.rows;
   return {
     startup,
-    total: startup + runCost(outer) + keyCost * (outer.rows + comparisons) +
+    total: startup + runCost(outer) + keyCost * outer.rows + comparisonCost(pairing) * comparisons +
       pairs * (ROW_COST + OPERATOR_COST * operatorCount(pairing.rest)),
     rows: pairing.rows,
     order: [],
@@ -204,7 +209,7 @@ export function mergeJoin(
   return {
     startup,
     total: startup + runCost(left) + innerCost +
-      OPERATOR_COST * pairing.keys.length * (left.rows + reads) +
+      comparisonCost(pairing) * (left.rows + reads) +
       pairs * (ROW_COST + OPERATOR_COST * operatorCount(pairing.rest)),
     rows: pairing.rows,
     order: pairing.type === "inner" || pairing.type === "left" ? left.order : [],

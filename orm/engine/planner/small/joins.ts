@@ -1,7 +1,14 @@
 // The join orders that PostgreSQL would consider: all pairs of disjoint sets of tables, smallest sets first.
 import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
 import { comparisons, type Expr } from "../../plan/expr.ts";
-import { freeSlots, outputsOf, type Plan, type SlotUsage, type SortKey } from "../../plan/plan.ts";
+import {
+  freeSlots,
+  isVolatile,
+  outputsOf,
+  type Plan,
+  type SlotUsage,
+  type SortKey,
+} from "../../plan/plan.ts";
 import { hashKeys, isPinned, partition, rejectsNulls } from "../conditions.ts";
 import { type Candidate, cheapest, type Search, wholeRows } from "./candidates.ts";
 import type { Guesses } from "./guesses.ts";
@@ -25,6 +32,11 @@ export interface JoinContext {
     wanted?: readonly SortKey[],
   ): Candidate[] | undefined;
   filter(plan: Plan, conditions: Expr[]): Plan;
+  /** The candidates that `find` has for the early conditions, with the others tested after them. */
+  filtered(
+    conditions: Expr[],
+    find: (early: Expr[]) => Candidate[] | undefined,
+  ): Candidate[] | undefined;
 }
 
 /** The rows of a candidate that meet conditions which cannot go further down. */
@@ -174,7 +186,9 @@ export class JoinSearch {
       const slots = outputsOf(side);
       return partition(
         exprs,
-        (one) => plan.kind === "join" && freeSlots(one).every((slot) => slots.includes(slot)),
+        (one) =>
+          plan.kind === "join" && !isVolatile(one) &&
+          freeSlots(one).every((slot) => slots.includes(slot)),
       );
     };
     const [ofFirst, others] = within(first, pending);
@@ -444,9 +458,11 @@ export class JoinSearch {
     }
   }
 
+  /** The table that a set consists of, also under a filter with a volatile condition. */
   #tableIn({ tables }: Relation): SmallTable | undefined {
     const leaf = this.#leaves[Math.log2(tables)];
-    return leaf && this.context.tableOf(leaf);
+    const scan = leaf?.kind === "filter" && !leaf.isGate ? leaf.inputs[0] : leaf;
+    return scan && this.context.tableOf(scan);
   }
 
   #methods(pairing: Pairing, outer: Relation, inner: Relation, isBound: boolean): Candidate[] {
@@ -525,10 +541,16 @@ export class JoinSearch {
     return getOrInsert(this.#knownLookups, `${inner.tables} ${loops} ${links}`, () => {
       if (start !== inner) return this.#joinedLookups(pairing, inner, start);
 
-      const { tested, all } = this.#local[Math.log2(inner.tables)]!;
+      const at = Math.log2(inner.tables);
+      const [leaf, { tested, all }] = [this.#leaves[at]!, this.#local[at]!];
       const { conditions } = pairing;
-      return table.candidates([...all, ...conditions], undefined, loops, conditions)
-        .map((one) => ({ ...one, build: () => one.buildFor([...tested, ...conditions]) }));
+      const find = (own: Expr[]) =>
+        table.candidates([...own, ...all, ...conditions], undefined, loops, conditions)
+          .map((one) => ({
+            ...one,
+            build: () => one.buildFor([...own, ...tested, ...conditions]),
+          }));
+      return leaf.kind === "filter" ? this.context.filtered(leaf.conditions, find)! : find([]);
     });
   }
 

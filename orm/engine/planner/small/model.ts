@@ -16,7 +16,7 @@ import {
   type SortKey,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
-import { favorsFastStart } from "../access.ts";
+import { hasCostlySearch } from "../access.ts";
 import { isPinned, partition, runsSubquery } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
@@ -88,12 +88,25 @@ function findsGroups(node: Plan): boolean {
   return node.kind === "distinct" || (isSetOperation(node) && !(node.kind === "union" && node.all));
 }
 
+/** Whether a volatile condition is tested on a table of a join that can be made in any order. */
+function maySpareCalls(node: Plan): boolean {
+  const isTested = (part: Plan, source: Plan["kind"]) =>
+    part.kind === "filter" && part.inputs[0]!.kind === source && part.conditions.some(isVolatile);
+  // The model stores the inner side of a loop, where PostgreSQL reads a function's rows again.
+  const isRepeated = (part: Plan) =>
+    (part.kind === "functions" && isCorrelated(part)) || isTested(part, "functions");
+  return node.kind === "join" && hasNode(node, (part) => isTested(part, "scan")) &&
+    !hasNode(node, isRepeated);
+}
+
 /**
  * Functions and lists give their rows in the same order under any plan, until these are grouped.
+ * The plan may still decide how often a volatile condition is tested.
  */
 function hasChoices(plan: Plan): boolean {
   const isComputed = readsNoTable(plan) || hasNode(plan, ({ kind }) => kind === "functions");
-  return isComputed ? hasNode(plan, findsGroups) : !isLookup(plan);
+  if (!isComputed) return !isLookup(plan);
+  return hasNode(plan, findsGroups) || hasNode(plan, maySpareCalls);
 }
 
 /** Whether it only reads one table, so that the order of that scan is all there is to choose. */
@@ -159,6 +172,38 @@ export class Model implements JoinContext {
     return under(this.#node(plan, pushed, wanted), (input) => this.filter(input, kept));
   }
 
+  /** A condition with a subquery is tested last, which keeps the order of the other tables. */
+  filtered(
+    conditions: Expr[],
+    find: (early: Expr[]) => Candidate[] | undefined,
+  ): Candidate[] | undefined {
+    const hasGuarded = conditions.some(needsGuard);
+    const [late, early] = partition(
+      conditions,
+      (one) => isVolatile(one) || (hasGuarded ? runsSubquery(one) : hasSubquery(one)),
+    );
+    const stable = late.filter((condition) => !isVolatile(condition));
+    const calls = late.filter(isObservable);
+
+    const found = this.#withCalls(find(early), calls)?.map((input) => ({
+      ...input,
+      rows: wholeRows(input.rows * this.guesses.share(calls)),
+    }));
+    return under(
+      found,
+      (input) => this.planner.withVolatile(this.filter(input, stable), conditions),
+    );
+  }
+
+  /** The candidates with the cost of computing `exprs` for each row. */
+  #withCalls(candidates: Candidate[] | undefined, exprs: Expr[]): Candidate[] | undefined {
+    const cost = exprs.reduce(
+      (sum, expr) => sum + OPERATOR_COST * costRangeOf(this.planner, expr).min,
+      0,
+    );
+    return candidates?.map((one) => ({ ...one, total: one.total + cost * one.rows }));
+  }
+
   #joined(plan: Plan, conditions: Expr[], wanted: readonly SortKey[]): Candidate[] | undefined {
     if (plan.kind === "filter" && plan.isGate) {
       return under(
@@ -167,26 +212,11 @@ export class Model implements JoinContext {
       );
     }
 
-    // A condition with a subquery is tested last, which keeps the order of the other tables.
     if (plan.kind === "filter") {
-      const all = [...plan.conditions, ...conditions];
-      const hasGuarded = all.some(needsGuard);
-      const [late, early] = partition(
-        all,
-        (one) => isVolatile(one) || (hasGuarded ? runsSubquery(one) : hasSubquery(one)),
+      return this.filtered(
+        [...plan.conditions, ...conditions],
+        (early) => this.candidatesOf(plan.inputs[0]!, early, wanted),
       );
-      const stable = late.filter((condition) => !isVolatile(condition));
-      const calls = late.filter(isObservable);
-      const testCost = calls.reduce(
-        (sum, test) => sum + OPERATOR_COST * costRangeOf(this.planner, test).min,
-        0,
-      );
-      const found = this.candidatesOf(plan.inputs[0]!, early, wanted)?.map((input) => ({
-        ...input,
-        total: input.total + testCost * input.rows,
-        rows: wholeRows(input.rows * this.guesses.share(calls)),
-      }));
-      return under(found, (input) => this.planner.withVolatile(this.filter(input, stable), all));
     }
 
     const isPlain = (node: Plan): boolean => {
@@ -197,12 +227,13 @@ export class Model implements JoinContext {
         // A function may take its arguments from the tables before it.
         return !isCorrelated(node) || readsNoTable(node);
       }
-      return !node.conditions.some(isVolatile) && node.inputs.every(isPlain);
+      const isLeftJoin = node.kind === "join" && node.type === "left";
+      return (isLeftJoin || !node.conditions.some(isVolatile)) && node.inputs.every(isPlain);
     };
     if (!isPlain(plan)) return undefined;
     if (
       plan.kind === "join" &&
-      (favorsFastStart(this.planner, plan) || hasNode(plan, hasVolatileExists))
+      (hasCostlySearch(plan) || hasNode(plan, hasVolatileExists))
     ) {
       return undefined;
     }
@@ -229,9 +260,14 @@ export class Model implements JoinContext {
         }];
       case "project": {
         this.search.values.project(plan.slots, plan.exprs);
-        const inputs = this.candidatesOf(input, pushed, wanted);
+        const calls = this.#isOutermost(plan) ? [] : plan.exprs.filter(isVolatile);
+        // Such a subquery is planned apart, so the query around it does not learn of its constants.
+        const inputs = this.search.values.keepingConstants(
+          calls.length > 0 ? plan.exprs : [],
+          () => this.candidatesOf(input, pushed, wanted),
+        );
         if (isLookup(plan)) this.guesses.project(plan.slots, plan.exprs);
-        return under(inputs, (one) => ({ ...plan, inputs: [one] }));
+        return under(this.#withCalls(inputs, calls), (one) => ({ ...plan, inputs: [one] }));
       }
       case "sort": {
         const inputs = this.candidatesOf(input, pushed, plan.keys);
@@ -250,6 +286,13 @@ export class Model implements JoinContext {
       case "distinct":
         return this.#deduplicated(plan, pushed);
     }
+  }
+
+  /** Whether no join is above a node. */
+  #isOutermost(plan: Plan): boolean {
+    let node: Plan | undefined = this.query;
+    while (node && node !== plan && node.inputs.length === 1) node = node.inputs[0];
+    return node === plan;
   }
 
   #limited(plan: Node<"limit">, pushed: Expr[]): Candidate[] | undefined {
@@ -387,8 +430,9 @@ export function planAsPostgres(planner: Planner, plan: Plan): Plan | undefined {
   if (!isModeled) return undefined;
 
   const model = new Model(planner, plan);
+  model.search.isOfCursor = planner.isOfCursor && isObservable(plan);
   const candidates = model.candidatesOf(plan, []);
-  return candidates && cheapest(candidates).build();
+  return candidates && model.search.best(candidates).build();
 }
 
 /** Like {@linkcode planAsPostgres}, for one table within any query. */
