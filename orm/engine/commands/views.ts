@@ -48,14 +48,26 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
   }));
 }
 
+/** The columns of a view, with the type modifiers that earlier releases lost, as in `nullif(price, 0)`. */
+function withModifiers(backend: CommandContext, view: Table, wanted: Column[]): readonly Column[] {
+  const isLost = ({ typmod }: Column, at: number) => typmod < 0 && (wanted[at]?.typmod ?? -1) >= 0;
+  if (!view.columns.some(isLost)) return view.columns;
+
+  const current = columnsOf(storedQuery(definitionScope(backend), view.query!));
+  return view.columns.map((column, at) =>
+    isLost(column, at) ? { ...column, typmod: current[at]!.typmod } : column
+  );
+}
+
 /** A new query only appends columns: described in any one aspect, the old list is a prefix of the new. */
-function checkReplacement({ names, catalog }: CatalogContext, old: Table, columns: Column[]): void {
+function checkReplacement(backend: CommandContext, old: Table, columns: Column[]): void {
+  const { names, catalog } = backend;
   names.rights.requireOwner(old);
   // In the views of earlier releases, the strings of the information schema have no collation.
   const mayCatchUp = old.query!.uses.some(([oid]) =>
     catalog.find(oid)?.schema === INFORMATION_SCHEMA
   );
-  const pairs = old.columns.map((before, at) => {
+  const pairs = withModifiers(backend, old, columns).map((before, at) => {
     const after = columns[at];
     if (!after) throw new SqlError("42P16", "cannot drop columns from view");
     return {

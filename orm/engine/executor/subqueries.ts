@@ -1,7 +1,15 @@
 // The subqueries that the planner has not turned into joins.
 import { accumulateArrays } from "../functions/mod.ts";
+import { needsGuard } from "../planner/calls/mod.ts";
 import { readsAny, readsOnly } from "../planner/conditions.ts";
-import { comparisons, conjuncts, type Expr, familyOf, isArrayType } from "../plan/expr.ts";
+import {
+  comparisons,
+  conjuncts,
+  constant,
+  type Expr,
+  familyOf,
+  isArrayType,
+} from "../plan/expr.ts";
 import { isCorrelated, isVolatile, materialize, outputsOf, type Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
@@ -135,16 +143,28 @@ function sidesOf(test: Expr, plan: Plan): { keys: Expr[]; probes: Expr[] } | und
   return { keys: pairs.map(({ left }) => left), probes: pairs.map(({ right }) => right) };
 }
 
-/** IN for a row: it reads the whole subquery first, and computes its left side once. */
+/**
+ * For each field that may fail, the row with NULL from that field on. In `(kind, value::int) IN …`,
+ * the cast is spared where no member has the kind, as PostgreSQL's join may test that first.
+ */
+function guardingPrefixes(probes: Expr[]): Expr[][] {
+  return [...probes.keys()].filter((at) => at > 0 && needsGuard(probes[at]!)).map((at) =>
+    probes.map((probe, i) => i < at ? probe : constant(probe.type, null))
+  );
+}
+
+/** IN for a row: it reads the whole subquery first, and makes the calls of its left side once. */
 function rowMembership(c: Compiler, plan: Plan, keys: Expr[], probes: Expr[]): () => Code {
   const build = () =>
     c.js`const set = new ${RowSet}(${keys}, ${c.workspace()});
     ${c.forEach(plan, `set.include(${c.row(keys)});`)}
     return set;`;
   const stored = c.memoized(build, { source: plan });
+  const prefixes = probes.some(isObservable) ? [] : guardingPrefixes(probes);
   return () => {
     const set = c.temporary();
-    return `(!(${set} = ${stored()}).isEmpty && ${set}.test(${c.row(probes)}))`;
+    const guards = prefixes.map((prefix) => `${set}.test(${c.row(prefix)}) !== false && `);
+    return `(!(${set} = ${stored()}).isEmpty && ${guards.join("")}${set}.test(${c.row(probes)}))`;
   };
 }
 

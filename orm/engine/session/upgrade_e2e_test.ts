@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** The variables in `RELEASES` name checkouts of earlier releases. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
@@ -47,4 +47,28 @@ for (const variable of RELEASES) {
     await using db = await Engine.open(folder.path);
     assertEquals(await describe(db), expected);
   });
+
+  const replacing = `a view that ${variable} stored can be replaced by its own definition`;
+  Deno.test(
+    checkout ? replacing : `${replacing} (needs ${variable})`,
+    { ignore: !checkout },
+    async () => {
+      const views = `CREATE OR REPLACE VIEW v AS SELECT nullif(p, 0) p, p + 1 q FROM t;
+      CREATE OR REPLACE VIEW w AS SELECT p FROM v`;
+      using folder = temporaryFolder();
+      const previous = await import(toFileUrl(join(checkout, "orm/engine/mod.ts")).href);
+      const old = await previous.Engine.open(folder.path);
+      await old.query(`CREATE TABLE t (p numeric(10, 2)); INSERT INTO t VALUES (1); ${views}`);
+      await old.close();
+
+      await using db = await Engine.open(folder.path);
+      await assertRejects(
+        () => db.query("CREATE OR REPLACE VIEW v AS SELECT p, p q FROM t"),
+        Error,
+        'cannot change data type of view column "q"',
+      );
+      await db.query(views);
+      assertEquals((await db.query("SELECT p::text FROM w")).rows, [{ p: "1.00" }]);
+    },
+  );
 }

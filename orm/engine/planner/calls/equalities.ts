@@ -4,12 +4,13 @@ import {
   comparisons,
   type Expr,
   familyOf,
+  hasSubquery,
   sameExpr,
   withoutRelabeling,
 } from "../../plan/expr.ts";
 import { int8 } from "../../types/mod.ts";
 import { hasOwnOrder } from "../../types/collation.ts";
-import { isVolatile, type Plan, slotsWithin } from "../../plan/plan.ts";
+import { freeSlots, isVolatile, type Plan, slotsWithin } from "../../plan/plan.ts";
 import { callsVolatile } from "../../plan/observable.ts";
 import { readsAny } from "../conditions.ts";
 import { inlined } from "./merging.ts";
@@ -27,10 +28,15 @@ function equalSides(condition: Expr): { left: Expr; right: Expr }[] {
   );
 }
 
-/** The constant or parameter that one of the conditions says a column equals. */
+/** Whether it has one value in a whole statement, as a parameter or a stable function's result does. */
+function isInvariant(expr: Expr): boolean {
+  return freeSlots(expr).length === 0 && !hasSubquery(expr) && !callsVolatile(expr);
+}
+
+/** The invariant value that one of the conditions says a column equals. */
 function knownValue(column: Expr, conditions: Expr[]): Expr | undefined {
   return conditions.flatMap(equalSides).find(({ left, right }) =>
-    sameExpr(left, column) && (right.kind === "const" || right.kind === "param")
+    sameExpr(left, column) && isInvariant(right)
   )?.right;
 }
 
