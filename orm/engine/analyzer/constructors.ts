@@ -193,13 +193,17 @@ function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access 
       write: (pairs, [key], value) => hstoreAssign(pairs, key, value),
     };
   }
-  if (type === t.point && subscripts.length === 1 && !subscripts[0]!.slice) {
+  if (type === t.point && !subscripts.some(({ slice }) => slice)) {
+    const isElement = subscripts.length === 1;
     return {
       type: t.float8,
-      keys: [coerce(scope, scope.analyzeExpr(subscripts[0]!.upper!), t.int4, "assignment")],
-      read: (point, [at]) => point[at] ?? null,
+      keys: subscripts.map(({ upper }) =>
+        coerce(scope, scope.analyzeExpr(upper!), t.int4, "assignment")
+      ),
+      read: (point, [at]) => isElement ? point[at] ?? null : null,
       write: (point, [at], value) => {
         if (point === null || value === null) return point;
+        if (!isElement) throw new SqlError("2202E", "wrong number of array subscripts");
         if (at === 0 || at === 1) return point.with(at, value);
         throw new SqlError("2202E", "array subscript out of range");
       },

@@ -24,7 +24,7 @@ import { functionsPlan, type Source } from "./from.ts";
 import { columnKey, Grouping } from "./grouping.ts";
 import { requirePrivilege } from "./privileges.ts";
 import { project, type Relation } from "./relations.ts";
-import type { LockedTuple, NamedExpr, Scope } from "./scope.ts";
+import type { LockedTuple, NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { defineWindow, rowIndependent } from "./windows.ts";
 import { callsVolatile, isObservable, precomputed } from "../plan/observable.ts";
 
@@ -323,6 +323,15 @@ function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
   return filter(input, conjuncts(node && condition(scope.in("WHERE"), node)));
 }
 
+/** The rows of an item of FROM that WHERE CURRENT OF can name. A view has those that it locks. */
+function trackedTuples(
+  { table, presence, nullable, tuples = [] }: RangeEntry,
+  { locking }: Select,
+): readonly LockedTuple[] {
+  if (table?.kind !== "table") return locking ? tuples : [];
+  return presence && (!nullable || locking) ? [{ table, expr: presence }] : [];
+}
+
 export function analyzeSelect(
   outer: Scope,
   node: Select,
@@ -354,11 +363,8 @@ export function analyzeSelect(
     (node.tracksRows && !scope.level.hasGrouping && !mergingClause(scope, node)
       ? scope.entries
       : [])
-      .flatMap(({ table, presence, nullable }) =>
-        table?.kind === "table" && presence && (!nullable || node.locking)
-          ? { table, index: targets.add(rowIdOf({ table, expr: presence })) }
-          : []
-      );
+      .flatMap((entry) => trackedTuples(entry, node))
+      .map((tuple) => ({ table: tuple.table, index: targets.add(rowIdOf(tuple)) }));
   if (!keepUnknown) {
     for (const item of targets.items) {
       item.expr = resolveUnknown(scope, item.expr);

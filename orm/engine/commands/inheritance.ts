@@ -570,10 +570,16 @@ export function keepNewIndexes(backend: CommandContext, oid: number, firstNewOid
 function vacanciesOf(backend: CommandContext, parent: Index, name: string): Index[][] {
   const { catalog } = backend;
   const isKey = (index: Index) => indexAccess(backend, index).constraint !== undefined;
-  const shape = shapeOf(backend, parent);
+  // An index serves both directions, so those of the keys need not agree.
+  const ascendingShape = (index: Index) =>
+    shapeOf(backend, {
+      ...index,
+      keys: index.keys.map((key) => ({ ...key, descending: false, nullsFirst: false })),
+    });
+  const shape = ascendingShape(parent);
   const fits = (index: Index) =>
     index.name === name && !index.copyOf && (isKey(index) || !isKey(parent)) &&
-    shapeOf(backend, index) === shape;
+    ascendingShape(index) === shape;
 
   return childrenOf(catalog, catalog.get(parent.parent)).filter(({ bound }) => bound)
     .map(({ oid }) => catalog.children(oid, "index"))

@@ -21,7 +21,7 @@ function query(evaluator: PathEvaluator, silent: boolean): Jsonb[] {
 }
 
 function exists(evaluator: PathEvaluator, silent: boolean): boolean | null {
-  const test = () => evaluator.exists(evaluator.items());
+  const test = () => evaluator.exists();
   return silent ? suppressing(test) : test();
 }
 

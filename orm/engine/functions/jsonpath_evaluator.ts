@@ -66,17 +66,27 @@ export class PathEvaluator {
   ) {}
 
   items(): Iterable<Item> {
-    return this.#items(this.path.root, {
-      current: this.document,
-      last: 0,
-      tolerant: !this.path.strict,
-    });
+    return this.#items(this.path.root, this.#rootScope());
   }
 
   /** Whether there is an item. In strict mode, an error after the first one still counts. */
-  exists(items: Iterable<Item>): boolean {
-    const [first] = this.path.strict ? [...items] : items;
-    return first !== undefined;
+  exists(): boolean {
+    return this.#exists(this.path.root, this.#rootScope());
+  }
+
+  #rootScope(): Scope {
+    return { current: this.document, last: 0, tolerant: !this.path.strict };
+  }
+
+  #exists(node: PathNode, scope: Scope): boolean {
+    if (this.path.strict) return [...this.#items(node, scope)].length > 0;
+
+    // A sign skips what is not a number, where only existence is asked for.
+    const isSign = node.kind === "sign";
+    for (const item of isSign ? this.#operands(node.operand, scope) : this.#items(node, scope)) {
+      if (!isSign || item instanceof Decimal) return true;
+    }
+    return false;
   }
 
   *#items(node: PathNode, scope: Scope): Iterable<Item> {
@@ -242,9 +252,7 @@ export class PathEvaluator {
           this.#some(left, (a) => this.#some(right, (b) => this.#compare(node.operator, a, b)));
       }
       default:
-        return node.kind === "exists"
-          ? suppressing(() => this.exists(this.#items(node.operand, scope)))
-          : null;
+        return node.kind === "exists" ? suppressing(() => this.#exists(node.operand, scope)) : null;
     }
   }
 

@@ -139,7 +139,7 @@ export class JsonQuery {
     const { kind, result, onEmpty, onError } = this.rules;
     const evaluator = new PathEvaluator(path, document, inputs.variables, this.context, true);
     try {
-      if (kind === "exists") return this.#checked(this.#truth(evaluator.exists(evaluator.items())));
+      if (kind === "exists") return this.#checked(this.#truth(evaluator.exists()));
       const items = [...evaluator.items()];
       if (items.length > 0) {
         return this.#checked(kind === "value" ? this.#scalar(items) : this.#wrapped(items));

@@ -38,6 +38,10 @@ const MAX_REPEAT = 255;
 const MAX_DEPTH = 250;
 const WORD = "[\\p{Alpha}\\p{Nd}_]";
 
+/** An escape may name a code beyond Unicode, up to this one. It matches nothing. */
+const MAX_ESCAPED_CODE = 0x7ffffffe;
+const NO_CHARACTER = "[]";
+
 /** Character classes in JavaScript's syntax, which is only ever run on a single position. */
 const CLASSES = new Map(Object.entries({
   alnum: "[\\p{Alpha}\\p{Nd}]",
@@ -263,7 +267,9 @@ export class RegexSyntax {
       this.#input.match(/u\p{AHex}{4}|U\p{AHex}{8}|x\p{AHex}+|[0-3][0-7]{2}|[0-7]{2}|c?./suy) ??
         invalid();
     if (/^[uUx]./.test(text)) {
-      return parseInt(text.slice(1), 16) > 0x10ffff ? invalid() : parseInt(text.slice(1), 16);
+      const code = parseInt(text.slice(1), 16);
+      if (code > MAX_ESCAPED_CODE) invalid();
+      return code > 0x10ffff ? NO_CHARACTER : code;
     }
     if (/^(0|\d\d)/.test(text)) return parseInt(text, 8);
     if (/^c./s.test(text)) return text.codePointAt(1)! & 31;
