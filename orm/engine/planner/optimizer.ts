@@ -80,6 +80,17 @@ function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
   });
 }
 
+/** The conditions on an outer row alone, if a lookup would compute from that row a key that may fail. */
+function outerGuards(plan: Plan, conditions: Expr[]): Expr[] {
+  if (conditions.length < 2 || !conditions.some(needsGuard)) return [];
+
+  const outputs = outputsOf(plan);
+  if (!hashKeys(conditions, outputs).probes.some(needsGuard)) return [];
+  return conditions.filter((test) =>
+    !readsOnly(test, outputs) && !readsAny(test, outputs) && !needsGuard(test) && !hasSubquery(test)
+  );
+}
+
 /** A function or a common table keeps its rows itself, so each loop over them tests them anew. */
 function isTestedAgain(plan: Plan): boolean {
   if (plan.kind !== "filter" || !plan.conditions.some(isVolatile)) return false;
@@ -364,6 +375,12 @@ export class Optimizer implements Planner {
 
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
   #restrict(plan: Plan, conditions: Expr[]): Plan {
+    const guards = outerGuards(plan, conditions);
+    if (guards.length > 0) {
+      const rest = conditions.filter((test) => !guards.includes(test));
+      return gate(this.#restrict(plan, rest), guards);
+    }
+
     const stable = conditions.filter((condition) => !isVolatile(condition));
     if (!this.#mayHash(plan, stable) || this.#callsBeforeLookup(plan, conditions)) {
       return this.withVolatile(this.#plan(plan, stable), conditions);
