@@ -19,7 +19,19 @@ export class Timing {
     this.#entries.push(`${token};dur=${Math.round(durationMs * 10) / 10}${told}`);
   }
 
-  /** Measures a piece of work, whether it succeeds or fails, and returns what it returns. */
+  /**
+   * Measures a piece of work, whether it succeeds or fails, and returns what it returns.
+   *
+   * @example
+   * ```ts
+   * import { Timing } from "@groundwork/std/web";
+   * import { assertEquals, assertMatch } from "@std/assert";
+   *
+   * const timing = new Timing();
+   * assertEquals(await timing.measure("db", () => 7), 7);
+   * assertMatch(String(timing), /^db;dur=/);
+   * ```
+   */
   async measure<Result>(name: string, work: () => Result | Promise<Result>): Promise<Result> {
     const startMs = callerClock.monotonic();
     try {
