@@ -57,7 +57,17 @@ export interface JsonSchemaOptions {
 /**
  * A value that {@linkcode JsonSchema.parse} has refused.
  *
- * @see {@linkcode JsonSchema.parse} for an example.
+ * @example
+ * ```ts
+ * import { JsonSchema, SchemaValidationError } from "@groundwork/std/parser/json";
+ * import { assertEquals, assertThrows } from "@std/assert";
+ *
+ * const error = assertThrows(
+ *   () => JsonSchema.strict({ type: "string" }).parse(1),
+ *   SchemaValidationError,
+ * );
+ * assertEquals(error.issues[0]?.keyword, "type");
+ * ```
  *
  * @category JSON Schema
  */
