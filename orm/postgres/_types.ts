@@ -191,6 +191,29 @@ const MAX_TYPE_LOOKUPS = 16;
 /** How many types are remembered. */
 const MAX_TYPES = 10_000;
 
+const TEXT_TYPES: readonly unknown[] = ["text", "varchar", "bpchar", "name", "citext", "json"];
+
+/** Bytes as `pg` sends them: a parameter of a text type takes them as its text, any other as `bytea`. */
+export class UntypedBytes {
+  readonly #bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  /** The text form for the type of this name. */
+  textFor(type: string | undefined): string {
+    if (!TEXT_TYPES.includes(type)) return `\\x${this.#bytes.toHex()}`;
+    try {
+      return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(this.#bytes);
+    } catch (cause) {
+      throw new DatabaseError("bad_value", "Cannot use bytes as text: they are not UTF-8", {
+        cause,
+      });
+    }
+  }
+}
+
 /** The known types, with the readers and writers of their values. */
 export class TypeCatalog implements Types {
   readonly #plain: boolean;
@@ -414,6 +437,7 @@ export class TypeCatalog implements Types {
    * @throws {DatabaseError} With code `bad_value` if the value cannot stand for one of the type.
    */
   serialize(oid: number, value: unknown, depth = 0): string {
+    if (value instanceof UntypedBytes) return value.textFor(this.info(oid)?.name);
     const codec = this.#codecs.get(oid);
     if (codec?.serialize !== undefined) return codec.serialize(value);
     const type = this.info(oid);

@@ -40,6 +40,19 @@ export class Client extends EventEmitter {
     throw new DatabaseError("closed", "The connection was given back to its pool");
   }
 
+  get processID(): number | undefined {
+    return this.#checkout?.lease.connection.processId;
+  }
+
+  get user(): string | undefined {
+    return this.#checkout?.lease.connection.parameters.get("session_authorization");
+  }
+
+  get database(): undefined {
+    this.#context.warn("client.database", "run SELECT current_database()");
+    return undefined;
+  }
+
   // Callers take these two off the client.
   readonly query = (...args: unknown[]): unknown => {
     if (args[0] instanceof PgCursor) return args[0].start(this.#lease(), this.#context.pg, this);

@@ -6,6 +6,7 @@ import type { Field, QueryResult } from "../connection.ts";
 import { PostgresError } from "../errors.ts";
 import type { Queryable } from "../queryable.ts";
 import type { AdapterContext } from "./_adapter_context.ts";
+import { UntypedBytes } from "../_types.ts";
 import { parameterText } from "./_parameters.ts";
 import { defaultParser } from "./_parsers.ts";
 import type { PgModule, PgQuery, PgResult } from "./types.ts";
@@ -37,6 +38,9 @@ export function queryOf([first, second]: readonly unknown[], context: AdapterCon
   // Template libraries give `text` and `values` through getters.
   const { text, name, rowMode, types, queryMode } = query;
   const values = second ?? query.values ?? [];
+  if (text === undefined && typeof name === "string") {
+    throw new DatabaseError("bad_query", "Cannot run a query by its name alone: give its text too");
+  }
   if (typeof text !== "string" || !Array.isArray(values)) {
     throw new DatabaseError(
       "bad_query",
@@ -54,9 +58,15 @@ export function queryOf([first, second]: readonly unknown[], context: AdapterCon
 export function parameterTexts(
   values: readonly unknown[],
   pg: PgModule | undefined,
-): (string | null)[] {
+): (string | UntypedBytes | null)[] {
   const isUtc = Boolean(pg?.defaults?.parseInputDatesAsUTC);
-  return Array.from(values, (value) => parameterText(value, isUtc));
+  return Array.from(
+    values,
+    (value) =>
+      ArrayBuffer.isView(value)
+        ? new UntypedBytes(new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice())
+        : parameterText(value, isUtc),
+  );
 }
 
 /** Makes the function that parses a row which was read with {@linkcode RAW_ROWS}. */

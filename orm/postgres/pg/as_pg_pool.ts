@@ -13,6 +13,7 @@ const BEGINS = /^(?:BEGIN|START)\b/i;
 const BEGINS_OR_ENDS =
   /^(?:BEGIN|START|COMMIT|END|ABORT|PREPARE\s+TRANSACTION|ROLLBACK(?![^]*\bTO\b))\b/i;
 const SETS_SESSION = /^(?:SET|LISTEN)\b/i;
+const LOCKS_SESSION = /\bpg_(?:try_)?advisory_lock(?:_shared)?\s*\(/i;
 /** Spares most queries the cost of being split into statements. */
 const MAY_OUTLAST = /(?:^|[;\n]|\*\/)\s*(?:BEGIN|START|SET|LISTEN)\b/i;
 
@@ -22,6 +23,9 @@ function refuse(message: string): never {
 
 /** Objects to what a pool's query would leave in its session, since the pool cleans that. */
 function checkSelfContained(text: string, context: AdapterContext): void {
+  if (LOCKS_SESSION.test(text)) {
+    context.warn("an advisory lock in pool.query()", "it ends with the query; call connect()");
+  }
   if (!MAY_OUTLAST.test(text)) return;
   // The statements that follow would run on other connections, and each commit by itself.
   if (ONLY_BEGINS.test(text)) {
@@ -116,7 +120,7 @@ function inertOptions(options: object, context: AdapterContext): object {
  *   `error.code` is the SQLSTATE.
  * - To share the ORM's pool, make `driver = new PostgresDriver(url, postgresDialect)`, and use `new
  *   Database(driver)` and `asPgPool(driver.pool)`. Its sessions use UTC and ISO 8601 intervals.
- * - A `SET` lasts until its connection is released. Put lasting settings in the pool's `settings`.
+ * - A `SET` or an advisory lock lasts until its connection is released. Put lasting settings in the pool's `settings`.
  *   A listener of `connect` works too, but runs again after each such reset, following a `remove`.
  * - A transaction needs `connect()`. `pool.query("BEGIN")` is refused, and any other query that
  *   leaves a transaction open is rolled back with a warning.
@@ -126,7 +130,7 @@ function inertOptions(options: object, context: AdapterContext): object {
  * - A lost connection emits `error` only if there is a listener. A second `end()` does nothing.
  * - `end()`, which Kysely's `destroy()` calls, closes the pool for everyone.
  * - Callbacks and `pg`'s plug-ins are refused. The events `notice` and `drain`, binary results and
- *   a field's `dataTypeSize` are not supported, and write a warning.
+ *   a field's `dataTypeSize` or a client's `database` are not supported, and write a warning.
  *
  * @throws {DatabaseError} With code `bad_query` if `pool` is not a {@linkcode PostgresPool}.
  *

@@ -221,3 +221,19 @@ postgresTest("`asPgPool()` does what `pg` declares, or warns (Deno)", async (tes
     });
   }
 });
+
+postgresTest(
+  "`asPgPool()` sends bytes as text, and knows its session, as `pg` does (Deno)",
+  async () => {
+    const bytes = new TextEncoder().encode("aß");
+    const program = onClient(async (client) => [
+      await rows(client, "SELECT $1::text AS a, $2::bytea::text AS b", [bytes, bytes]),
+      [client.processID === await pidOf(client), client.user],
+    ]);
+    const result = await onPg(pg, cluster.url, program);
+    assertEquals(await onAdapter(cluster.url, program, pg), { result, warnings: [] });
+
+    await assertWarns("client.database", onClient((client) => client.database), pg);
+    await assertWarns("advisory lock", (pool) => pool.query("select pg_advisory_lock(5)"), pg);
+  },
+);

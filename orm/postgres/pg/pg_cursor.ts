@@ -12,7 +12,7 @@ import type { PgModule, PgRowReader, PgTypes } from "./types.ts";
 export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row> {
   readonly #text: string;
   readonly #given: readonly unknown[];
-  #values: (string | null)[];
+  #values: readonly unknown[];
   #rows: AsyncGenerator<Row, void, void> | undefined;
   /** The count of the first `read()`, which is how many rows are fetched at a time. */
   #batchRows: number | undefined;
