@@ -1,6 +1,36 @@
-/** Lets renames use the models' spelling, such as `hourlyRate` for the column `hourly_rate`. */
+/** Checks renames, and lets them use the models' spelling, such as `hourlyRate` for the column `hourly_rate`. */
+import { DatabaseError } from "../errors.ts";
 import { invert } from "./schema_diff.ts";
 import type { Renames, SchemaDescription, TableDescription } from "./schema_description.ts";
+
+const PARTS: readonly string[] = ["tables", "columns", "kinds"];
+const FORMS = '{ columns: { "table.old": "new" } } or { tables: { "old": "new" } }';
+
+const isRecord = (value: unknown): value is object =>
+  Object.prototype.toString.call(value) === "[object Object]";
+
+/**
+ * Checks the shape of renames. One that is ignored would drop the column or the table.
+ *
+ * @throws {DatabaseError} With code `bad_query`.
+ */
+export function checkRenames(renames: Renames): void {
+  const refusal = (what: string, advice = FORMS) =>
+    new DatabaseError("bad_query", `Cannot use ${what}: write ${advice}`);
+  if (!isRecord(renames)) throw refusal("these renames");
+
+  for (const [key, part] of Object.entries(renames)) {
+    const name = JSON.stringify(key);
+    if (!PARTS.includes(key)) {
+      const pair = `{ ${name}: ${JSON.stringify(part)} }`;
+      const meant = `{ ${key.includes(".") ? "columns" : "tables"}: ${pair} }`;
+      throw refusal(`the key ${name} in renames`, typeof part === "string" ? meant : FORMS);
+    }
+    const holdsNames = isRecord(part) &&
+      Object.values(part).every((value) => typeof value === "string");
+    if (part !== undefined && !holdsNames) throw refusal(`this value of ${name} in renames`);
+  }
+}
 
 const withoutCasing = (name: string) => name.replaceAll("_", "").toLowerCase();
 

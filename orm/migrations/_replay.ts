@@ -8,6 +8,7 @@ import { objectsNamedIn } from "./_outside_objects.ts";
 import { FULL_NAME, IF, masked, type ObjectName, objectNameOf } from "./_postgres_names.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
 import { runStatement } from "./_run_statement.ts";
+import { withServerCatalogs } from "./_server_catalogs.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
 import { quote } from "../_sql_tokens.ts";
@@ -108,7 +109,7 @@ class Replay extends PostgresTrial {
     if (!NO_TRANSACTION.test(text)) await this.#control("BEGIN");
     for (const statement of statements) {
       const control = transactionControlOf(statement.text);
-      if (control === undefined) await this.#run(statement, 0);
+      if (control === undefined) await this.#runGuarded(statement);
       else if (control.verb !== "BEGIN" || !this.#isInTransaction) {
         await this.#control(control.verb);
         if (control.chains) await this.#control("BEGIN");
@@ -147,10 +148,17 @@ class Replay extends PostgresTrial {
     }
   }
 
+  async #runGuarded(statement: ScriptStatement): Promise<void> {
+    if (!this.#isEngine || !/^DO\b/i.test(statement.text)) return await this.#run(statement, 0);
+    const run = (text: string) => this.#run({ text }, 0);
+    await withServerCatalogs(this.#surroundings.live, this.connection, statement.text, run);
+  }
+
   async #run(given: ScriptStatement, depth: number): Promise<void> {
     const code = masked(given.text);
     if (NEVER_RUN.test(code)) return;
-    if (CONNECTS.test(given.text)) {
+    // Installing such an extension connects to nothing.
+    if (CONNECTS.test(given.text) && !/^CREATE\s+EXTENSION\b/i.test(code)) {
       if (this.#isEngine) throw new EngineLimit("The migrations connect to other databases");
       if (!/^(?:CREATE|ALTER|DROP)\b/i.test(code)) return;
     }

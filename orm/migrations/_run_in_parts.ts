@@ -10,7 +10,8 @@ import { runStatement } from "./_run_statement.ts";
 import { isProgressOf, progressMarks, type StateTable } from "./_state_table.ts";
 import type { Step } from "./_step.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
-import { NO_TRANSACTION } from "./schema_diff.ts";
+import { NO_TRANSACTION, read } from "./schema_diff.ts";
+import { unquote } from "../_sql_tokens.ts";
 import { type ScriptStatement, statementsIn } from "../_statements.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -21,7 +22,17 @@ import type { Migration } from "./migrate.ts";
 /** Statements that every transaction accepts, and that must not be repeated after a kill. */
 const CHANGES_ROWS = /^(?:INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|COPY)\b/i;
 /** Statements that only set up the session, which a resumed migration needs again. */
-const SETS_SESSION = /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b)/i;
+const SETS_SESSION =
+  /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
+const NAME = String.raw`(?:"(?:[^"]|"")+"|[^\s".(]+)`;
+const BUILDS_INDEX = new RegExp(
+  String.raw`^CREATE\s+(?:UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+(?:IF\s+NOT\s+EXISTS\s+)?` +
+    String.raw`(?<index>${NAME})\s+ON\s+(?:ONLY\s+)?(?<table>${NAME}(?:\.${NAME})?)`,
+  "i",
+);
+const INVALID_INDEX =
+  `SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+  WHERE NOT indisvalid AND indrelid = to_regclass($1) AND relname = $2::name`;
 /** Stands for a statement of transaction control while a text is split. No SQL holds it. */
 const SEPARATOR = "\0";
 
@@ -79,6 +90,17 @@ function startOf({ step, progress }: StepRun, statements: readonly ScriptStateme
   return Number(count);
 }
 
+/** A concurrent build that fails leaves an invalid index, which `IF NOT EXISTS` would take as done. */
+async function dropInvalidIndex(connection: DriverConnection, statement: string): Promise<void> {
+  const { index, table } = BUILDS_INDEX.exec(statement)?.groups ?? {};
+  if (index === undefined || table === undefined) return;
+
+  const name = index.startsWith('"') ? unquote(index) : index.toLowerCase();
+  for (const [invalid] of await read(connection, INVALID_INDEX, table, name)) {
+    await connection.script(`DROP INDEX CONCURRENTLY ${invalid}`);
+  }
+}
+
 /** Runs a step from where it stopped, and leaves the connection in no transaction. */
 export async function runInParts(run: StepRun): Promise<void> {
   const { dialect, connection, table, migration, step } = run;
@@ -101,6 +123,9 @@ export async function runInParts(run: StepRun): Promise<void> {
   }
   for (const { text } of statements.slice(0, start)) {
     if (SETS_SESSION.test(text)) await connection.script(text);
+  }
+  if (run.progress !== null && !isOpen && dialect.name === "postgres") {
+    await dropInvalidIndex(connection, statements[start]?.text ?? "");
   }
 
   for (let at = start; at < statements.length; at++) {

@@ -1,15 +1,19 @@
 /** Files and databases that the commands once misread in silence, or refused. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import {
   adoptDatabase,
   checkSchema,
+  DatabaseError,
   describeMigrations,
+  describeModels,
+  diffSchemas,
   generateMigration,
   integer,
   memory,
+  mergeMigrations,
   migrateUp,
   open,
   sql,
@@ -17,7 +21,7 @@ import {
   tableWith,
   text,
 } from "../mod.ts";
-import { cluster, serverTest } from "../postgres/_test_cluster.ts";
+import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 import { modelsIn, sourceOf } from "../testdata/round_trip.ts";
 import { running } from "./_test_untouched.ts";
 
@@ -146,4 +150,53 @@ Deno.test("`introspect` names the views and tables for which it writes no model"
     "No model for the table __proto__, whose name starts with an underscore; " +
     "migrations leave it as it is.",
   ]);
+});
+
+Deno.test("Renames with an unknown key are refused, since the column would be dropped", async () => {
+  const before = table("users", { id: integer().primaryKey(), age: integer() });
+  const after = table("users", { id: integer().primaryKey(), years: integer() });
+  const history = [(await generateMigration([], [before], "init"))!];
+  const schema = await describeModels([before]);
+  const mistakes = [
+    [{ "users.age": "years" }, '{ columns: { "users.age": "years" } }'],
+    [{ users: "people" }, '{ tables: { "users": "people" } }'],
+    [{ column: { "users.age": "years" } }, '{ columns: { "table.old": "new" } }'],
+    [{ columns: { users: { age: "years" } } }, '{ columns: { "table.old": "new" } }'],
+    [{ columns: new Map([["users.age", "years"]]) }, '{ columns: { "table.old": "new" } }'],
+    ["users.age=years", '{ columns: { "table.old": "new" } }'],
+  ] as [never, string][];
+  for (const [renames, advice] of mistakes) {
+    for (const make of [generateMigration, mergeMigrations]) {
+      await assertRejects(() => make(history, [after], "next", renames), DatabaseError, advice);
+    }
+    await assertRejects(() => diffSchemas(schema, schema, renames), DatabaseError, advice);
+  }
+});
+
+postgresTest("A replayed guard sees the server's roles and extensions", async () => {
+  await using db = open(await cluster.createDatabase());
+  await db.script("CREATE EXTENSION citext");
+  const guards = {
+    role: "EXISTS (SELECT FROM pg_catalog.pg_roles WHERE pg_roles.rolname = 'gw_trust')",
+    login: "EXISTS (SELECT FROM pg_user WHERE usename = 'gw_trust')",
+    named: "to_regrole('gw_trust') IS NOT NULL",
+    extension: "EXISTS (SELECT FROM pg_extension WHERE extname = 'citext')",
+    nobody: "EXISTS (SELECT FROM pg_roles WHERE rolname = 'gw_nobody')",
+  };
+  const blocks = Object.entries(guards).map(([column, guard]) =>
+    `DO $$ BEGIN IF ${guard} THEN EXECUTE 'ALTER TABLE a ADD ${column} int'; END IF; END $$;`
+  );
+  const up = `CREATE TABLE a (); ${blocks.join("\n")}`;
+
+  const { tables } = await describeMigrations([{ name: "0001_a", up, down: "" }], db);
+  const columns = tables.get("a")!.columns.map(({ name }) => name);
+  assertEquals(columns, ["role", "login", "named", "extension"]);
+});
+
+postgresTest("Dynamic SQL is replayed although `dblink` is installed", async () => {
+  await using db = open(await cluster.createDatabase());
+  const up = `CREATE EXTENSION IF NOT EXISTS dblink; CREATE EXTENSION "postgres_fdw";
+    DO $$ BEGIN EXECUTE 'CREATE TABLE made (n int)'; END $$;`;
+  const { tables } = await describeMigrations([{ name: "0001_a", up, down: "" }], db);
+  assertEquals([...tables.keys()], ["made"]);
 });

@@ -12,6 +12,7 @@ import { checkTitle, migrationTo } from "./_generate.ts";
 import { dropsAnything, withBranchObjects } from "./_branch_objects.ts";
 import { areTwins, compareNames, nextNumber } from "./_order.ts";
 import { namePairsIn, repeatRenames } from "./_replaced_renames.ts";
+import { checkRenames } from "./_rename_spelling.ts";
 import { StateTable } from "./_state_table.ts";
 import { JOINS, stepOf } from "./_step.ts";
 import { describeHistory, describeTables, onConnection } from "./_trial.ts";
@@ -248,6 +249,7 @@ export async function mergeMigrations(
     BAD_QUERY,
   );
   checkTitle(title);
+  checkRenames(renames);
   const unknown = replace.find((name) => !migrations.some((one) => one.name === name));
   if (unknown !== undefined) {
     throw new DatabaseError("bad_query", `Cannot replace ${unknown}: there is no such migration`);

@@ -115,3 +115,29 @@ postgresTest(
     }
   },
 );
+
+serverTest("A resumed migration has the settings of its `set_config()` again", async () => {
+  await using db = open(await cluster.createDatabase());
+  const start = `CREATE SCHEMA other; CREATE TABLE other.m (cents integer);
+    SELECT pg_catalog.set_config('search_path', 'other', false); COMMIT;`;
+  await assertRejects(() => migrateUp(db, history(`${start} ${FAIL}`)), DatabaseError, "nope");
+
+  await db.script("RESET search_path");
+  await migrateUp(db, history(`${start} ${SCALE}`), { resume: true });
+  assertEquals(await db.query(sql`SELECT cents FROM public.m`), [{ cents: 5 }]);
+});
+
+postgresTest("A resumed migration replaces the invalid index that it has left", async () => {
+  await using db = open(await cluster.createDatabase());
+  for (const name of ["IF NOT EXISTS Plain", '"Quoted ""name"']) {
+    await db.script("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
+    const migrations = history(`-- no transaction
+      INSERT INTO m VALUES (5); CREATE UNIQUE INDEX CONCURRENTLY ${name} ON public.m(cents);`);
+    await assertRejects(() => migrateUp(db, migrations), DatabaseError, "unique");
+
+    await db.script("DELETE FROM m");
+    await migrateUp(db, migrations, { resume: true });
+    const indexes = sql`SELECT indisvalid FROM pg_index WHERE indrelid = 'm'::regclass`;
+    assertEquals(await db.query(indexes), [{ indisvalid: true }]);
+  }
+});

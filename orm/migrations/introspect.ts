@@ -2,6 +2,7 @@ import { checkOptions, truthy } from "../../_internal/options.ts";
 import { withHeldKinds, withHeldSizes } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
 
+import { checkRenames } from "./_rename_spelling.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
 import { TRIAL_RULES, withModelSite, withTrialSite } from "./_trial_site.ts";
 import { schemasOf, within } from "./schema_diff.ts";
@@ -164,13 +165,14 @@ export function fingerprint(schema: SchemaDescription): string {
  *
  * @category Migrations
  */
-export function diffSchemas(
+export async function diffSchemas(
   from: SchemaDescription,
   to: SchemaDescription,
   renames: Renames = {},
   db?: Database,
 ): Promise<SchemaDiff> {
-  return withModelSite(db, {}, (site) => diffDescriptions(from, to, renames, site));
+  checkRenames(renames);
+  return await withModelSite(db, {}, (site) => diffDescriptions(from, to, renames, site));
 }
 
 /**

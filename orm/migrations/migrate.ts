@@ -10,6 +10,7 @@ import {
   tryBranches,
 } from "./_conflicts.ts";
 import { unseenDependents } from "./_dependents.ts";
+import { checkRenames } from "./_rename_spelling.ts";
 import { checkTitle, migrationTo, noWayBack } from "./_generate.ts";
 import { refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
@@ -76,8 +77,9 @@ export interface MigrationStatus {
  * Only a pending migration changes your database. To learn what the applied ones make, `generate`,
  * `merge` and `adopt` replay them elsewhere, and so do `check` and `up` when there are branches.
  * SQLite's are always replayed in memory. The engine needs no right to create databases, but cannot
- * run PostGIS or `dblink`, for example. A replay gets empty copies of the roles, tables, sequences,
- * types and functions that were made outside the migrations.
+ * run PostGIS or calls of `dblink`, for example. A replay gets empty copies of the roles, tables, sequences,
+ * types and functions that were made outside the migrations, except for a table of the connection's
+ * own schema that they alter: write `ALTER TABLE IF EXISTS` for it.
  *
  * In your server, a replay runs only definitions, and `DO` blocks without their other statements,
  * in a transaction that is rolled back. `check` and `push` create the models in the same way. Data
@@ -120,8 +122,9 @@ export interface MigrateOptions extends TrialOptions {
   /**
    * Resumes a dirty migration, after the last statement that it committed.
    *
-   * It repeats the file's `SET` statements. Outside a transaction, a `DO` block or a procedure that
-   * failed after committing some batches starts again from its beginning.
+   * It repeats the file's `SET` and `SELECT set_config()` statements, and drops the invalid index that a
+   * failed `CREATE INDEX CONCURRENTLY` has left. Temporary tables are gone. Outside a transaction, a `DO`
+   * block or a procedure that failed after committing some batches starts again from its beginning.
    */
   resume?: boolean;
   /** Gets the name of each migration as soon as it has run, even if a later one fails. */
@@ -621,6 +624,7 @@ export async function generateMigration(
 ): Promise<Migration | undefined> {
   options = checkOptions("generateMigration()", options, TRIAL_RULES, BAD_QUERY);
   checkTitle(title);
+  checkRenames(renames);
   const models = [...tables];
   return await withTrialSite(
     db,

@@ -107,6 +107,23 @@ async function apply(connection: DriverConnection, text: string): Promise<void> 
   for (const [, sql] of missing(before, after)) await connection.script(sql);
 }
 
+/** `default(now())` as releases up to 0.3 wrote it, and as it is written now. */
+const NOW = /^(?:CURRENT_TIMESTAMP|date_trunc\('milliseconds'(?:::text)?, CURRENT_TIMESTAMP\))$/;
+
+/** The wanted schema with the spellings of `now()` that are there, so that an upgrade needs no migration. */
+function keepingNow(from: SchemaDescription, to: SchemaDescription): SchemaDescription {
+  const tables = [...to.tables].map(([key, table]) => {
+    const columns = table.columns.map((column) => {
+      const present = from.tables.get(key)?.columns.find(({ name }) => name === column.name);
+      const isSame = present?.type === column.type &&
+        [present, column].every((each) => NOW.test(each.default ?? ""));
+      return isSame ? { ...column, default: present.default } : column;
+    });
+    return [key, { ...table, columns }] as const;
+  });
+  return { ...to, tables: new Map(tables) };
+}
+
 const LOCK_CLASS = 1735551332;
 const LOCK_KEY = `${LOCK_CLASS}, hashtext(current_schema())`;
 
@@ -123,7 +140,7 @@ export const postgresSchema = (
     diff(
       dialect,
       from,
-      to,
+      keepingNow(from, to),
       renames,
       (statements) => describeAfter(scratch, connection, from, statements),
     ),
