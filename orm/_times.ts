@@ -1,5 +1,6 @@
 import type { ValueKind } from "./dialect.ts";
 import { readInterval } from "./postgres/interval_text.ts";
+import { Interval } from "./postgres/values.ts";
 
 /** The kinds whose values are moments in time. */
 export const MOMENTS: readonly ValueKind[] = [
@@ -73,11 +74,42 @@ export function writeInstant(content: string): string | undefined {
   return date.toISOString().replace(/\.\d+Z$/, `.${fraction.slice(0, 6).padEnd(6, "0")}Z`);
 }
 
+/** The units that PostgreSQL reads but does not print, in months, days and seconds. */
+const SPOKEN_UNITS: Readonly<Record<string, readonly [number, number, number]>> = {
+  month: [1, 0, 0],
+  week: [0, 7, 0],
+  hour: [0, 0, 3_600],
+  minute: [0, 0, 60],
+  second: [0, 0, 1],
+};
+const SPOKEN = /(?<=^| )(?<count>[+-]?\d+) (?<unit>month|week|hour|minute|second)s?(?: |$)/g;
+const WEEKS = /(?<=^P(?:[^T]*[YM])?)([+-]?\d+)W(?:([+-]?\d+)D)?/;
+
+/** Reads a span as people write it: also `P1W`, `-P1D` as `Temporal` prints it, and `90 minutes`. */
+function readSpan(content: string): Interval {
+  if (/^-?P/.test(content)) {
+    const inDays = content.replace(/^-/, "")
+      .replace(WEEKS, (_all, weeks, days = 0) => `${Number(weeks) * 7 + Number(days)}D`);
+    const span = readInterval(inDays);
+    return content[0] === "P" ? span : new Interval(-span.months, -span.days, -span.microseconds);
+  }
+
+  const rest = content.replace(SPOKEN, "").trimEnd();
+  let { months, days, microseconds } = readInterval(content && (rest || "P0D"));
+  for (const { groups } of content.matchAll(SPOKEN)) {
+    const unit = SPOKEN_UNITS[groups!.unit!]!;
+    months += Number(groups!.count) * unit[0];
+    days += Number(groups!.count) * unit[1];
+    microseconds += BigInt(groups!.count!) * BigInt(unit[2]) * 1_000_000n;
+  }
+  return new Interval(months, days, microseconds);
+}
+
 /** A span of time as ISO 8601 has it; `undefined` for what is none. */
 export function writeInterval(content: string): string | undefined {
   if (/^-?infinity$/.test(content)) return content;
   try {
-    return readInterval(content).toString();
+    return readSpan(content).toString();
   } catch {
     return undefined;
   }

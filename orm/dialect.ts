@@ -258,6 +258,11 @@ export interface Dialect {
   sortable?(kind: ValueKind): Wrapping | undefined;
   /** Rewrites the texts of a template with decimals, where these do not compare by themselves. */
   decimalTemplate?(strings: readonly string[], isDecimal: readonly boolean[]): string[];
+  /** Rewrites the texts of a template with days, times or intervals, where these are stored as text. */
+  timeTemplate?(
+    strings: readonly string[],
+    kinds: readonly (ValueKind | undefined)[],
+  ): readonly string[];
   /** What makes an aggregate of an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
   /**

@@ -172,33 +172,32 @@ serverTest("A row that is stamped with `now()` is never in the future", async ()
 });
 
 /** The tables as release 0.3 created them. */
-const RELEASED = [
-  `CREATE TABLE "items" ( /* kinds v2 */
+const RELEASED_ITEMS = `CREATE TABLE "items" ( /* kinds v2 */
   "id" INTEGER PRIMARY KEY AUTOINCREMENT,
   "price" /* kind: numeric(12,2) */ TEXT NOT NULL CHECK (price >= 0),
   "qty" INTEGER NOT NULL DEFAULT 3,
   "free" /* kind: boolean */ INTEGER DEFAULT 0,
   "total" /* kind: numeric(12,2) */ TEXT GENERATED ALWAYS AS (price * qty) VIRTUAL
-)`,
-  `CREATE TABLE "events" ( /* kinds v2 */
+)`;
+const RELEASED_EVENTS = `CREATE TABLE "events" ( /* kinds v2 */
   "id" INTEGER PRIMARY KEY AUTOINCREMENT,
   "at" /* kind: timestamp */ TEXT DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now')),
   "day" /* kind: date */ TEXT DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now')),
   "clock" /* kind: time */ TEXT DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now')),
   "length" /* kind: interval */ TEXT,
   "data" /* kind: json */ TEXT
-)`,
-];
+)`;
 const RELEASED_OFFERS = `CREATE TABLE "offers" ( /* kinds v2 */
   "pct" /* kind: numeric(12,2) */ TEXT CHECK (pct > 0 AND pct <= 100)
 )`;
 
-Deno.test("SQLite tables of release 0.3 read correctly, and only a wrong check needs a migration", async () => {
+Deno.test("SQLite tables of release 0.3 read correctly, and only wrong definitions need a migration", async () => {
   await using db = orm.memory();
-  for (const statement of RELEASED) await db.run(raw(statement));
-  await db.insert(items).values({ price: "10.10" });
+  await db.run(raw(RELEASED_EVENTS));
   await db.insert(events).values({});
-  assertEquals(await orm.pushSchema(db, [items, events]), []);
+  assertEquals(await orm.pushSchema(db, [events]), []);
+  await db.run(raw(RELEASED_ITEMS));
+  await db.insert(items).values({ price: "10.10" });
 
   assertEquals(await db.select({ total: items.total }).from(items).first(), { total: "30.30" });
   assertEquals(await db.select().from(items).where(eq(items.total, "30.3")).count(), 1);
@@ -236,7 +235,9 @@ Deno.test("Other programs write a SQLite table with exact decimals and dates", a
 
 Deno.test("SQLite refuses by name what a table cannot compute exactly", async () => {
   await using db = orm.memory();
-  const loose = table("loose", { a: numeric(), b: numeric().generatedAs(sql`a * 3`) });
+  const loose = table("loose", { a: numeric() }, ({ a }) => ({
+    checks: { small: gt(orm.multiply(a, 3), "0") },
+  }));
   await assertRejects(() => db.createTable(loose), DatabaseError, "decimals in a schema of SQLite");
 
   await db.createTable(items);
@@ -246,4 +247,84 @@ Deno.test("SQLite refuses by name what a table cannot compute exactly", async ()
   const frame = { unit: "range", start: { preceding: 1 } } as const;
   const near = orm.over(orm.count(), { orderBy: [items.price], frame });
   await assertRejects(() => column(db, items, near), DatabaseError, "range");
+});
+
+serverTest("The default `now()` of release 0.3 needs no migration on PostgreSQL", async () => {
+  await using db = orm.postgres(await cluster.createDatabase());
+  const stamps = table("stamps", { at: orm.timestamp().default(now()) });
+  const { name, up } = (await orm.generateMigration([], [stamps], "init", {}, db))!;
+  const released = up.replace(/date_trunc\(.*?CURRENT_TIMESTAMP\)/, "CURRENT_TIMESTAMP");
+  assert(released !== up);
+
+  const history = [{ name, up: released, down: "" }];
+  assertEquals(await orm.generateMigration(history, [stamps], "next", {}, db), undefined);
+});
+
+databaseTest("A union compares and sorts timestamps of different formats", async (db) => {
+  const moments = table("moments", {
+    iso: orm.timestamp(),
+    text: orm.timestamp({ format: "datetime" }),
+    milliseconds: orm.timestamp({ format: "milliseconds" }),
+    seconds: orm.timestamp({ format: "seconds" }),
+  });
+  const early = new Date("2027-01-01T00:00:01Z");
+  const middle = new Date("2027-01-01T00:00:01.001Z");
+  const late = new Date("2027-01-01T00:00:02Z");
+  await db.createTable(moments);
+  await db.insert(moments).values([
+    { iso: early, text: middle, milliseconds: middle, seconds: early },
+    { iso: late, text: late, milliseconds: early, seconds: late },
+  ]);
+
+  const formats = [moments.iso, moments.text, moments.milliseconds, moments.seconds];
+  const from = (at: orm.Sql<Date | null>) => db.select({ at }).from(moments);
+  for (const first of formats) {
+    const rest = from(moments.seconds).union(from(moments.text)).union(from(moments.milliseconds));
+    const rows = await from(first).union(from(moments.iso)).union(rest).orderBy(first).find();
+    assertEquals(rows.map(({ at }) => at), [early, middle, late], first.name);
+  }
+  assertEquals(await from(moments.iso).intersect(from(moments.milliseconds)).find(), [{
+    at: early,
+  }]);
+});
+
+databaseTest("An interval may have weeks, a sign before it, or units in words", async (db) => {
+  await db.createTable(events);
+  const spans = ["P1W", "P1W2DT1H", "-P1DT1.5S", "1 month 2 weeks 90 minutes"];
+  const rows = await db.insert(events).values(spans.map((length) => ({ length }))).returning()
+    .find();
+  assertEquals(rows.map(({ length }) => length), ["P7D", "P9DT1H", "P-1DT-1.5S", "P1M14DT1H30M"]);
+});
+
+databaseTest("`sql` compares and calculates by the kinds of its columns", async (db) => {
+  const stays = table("stays", {
+    id: integer().primaryKey(),
+    price: numeric(12, 2),
+    length: orm.interval(),
+    opens: orm.time(),
+    start: orm.date(),
+    end: orm.date(),
+  });
+  await db.createTable(stays);
+  await db.insert(stays).values([
+    { price: "10.10", length: "P1D", opens: "18:00", start: "2027-01-01", end: "2027-01-05" },
+    { price: "-9.99", length: "PT45M", opens: "19:00", start: "2027-01-01", end: "2027-01-02" },
+  ]);
+
+  const { id, price, length, opens, start, end } = stays;
+  const onlyFirst = [
+    sql`${price} between 5 and 50`,
+    sql`${price} NOT BETWEEN -10 AND ${"5"} AND ${id} > 0`,
+    sql`${price} between ${5} and 50`,
+    sql`cast(${price} as integer) <> -10`,
+    sql`${length} > 'PT2H'`,
+    sql`${length} > ${"PT2H"}`,
+    sql`${id} IN (SELECT ${id} FROM ${stays} WHERE ${length} = '24 hours' ORDER BY 1)`,
+    sql`${opens} <= '18:00'`,
+    sql`${end} - ${start} > 3`,
+    sql`${start} + 3 < ${end}`,
+  ];
+  for (const [at, condition] of onlyFirst.entries()) {
+    assertEquals(await db.select({ id }).from(stays).where(condition).find(), [{ id: 1 }], `${at}`);
+  }
 });

@@ -6,7 +6,7 @@ import { combinedRows, distinctRows, hasSeveralSpellings } from "./values/equal_
 import { DETACHED, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { isKeyed } from "./values/keys.ts";
-import { withPlainList } from "./values/kinds.ts";
+import { inFormatOf, withPlainList } from "./values/kinds.ts";
 import {
   layOut,
   layOutJoin,
@@ -334,11 +334,14 @@ const LATERAL = dialectText(({ name }) => {
 
 const LOCK_RULES = { of: "array", skipLocked: truthy, noWait: truthy } as const;
 
+/** The fields of the first select of a compound, which the others follow. */
+type FirstFields = Pick<Selection, "names" | "expressions">;
+
 /**
- * Renders an operand of a set operation with its fields in the order of `names`.
+ * Renders an operand of a set operation with its fields in the order and the formats of `first`.
  * `compared` says that the operation compares its rows.
  */
-let aligned: (query: SqlSource, names: readonly string[], compared: boolean) => Sql;
+let aligned: (query: SqlSource, first: FirstFields, compared: boolean) => Sql;
 
 /**
  * A select. Immutable: each method returns a new one, and nothing runs before a terminal.
@@ -370,8 +373,8 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   #compiled: Compiled | undefined;
 
   static {
-    aligned = (query, names, compared) =>
-      #state in query ? query.#inOrderOf(names, compared) : query.toSql();
+    aligned = (query, first, compared) =>
+      #state in query ? query.#inOrderOf(first, compared) : query.toSql();
   }
 
   /** Programs call `db.select()`. */
@@ -942,22 +945,32 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   }
 
   /** Fields are matched by name if both sides have the same names, and otherwise by position. */
-  #inOrderOf(names: readonly string[], compared: boolean): Sql {
+  #inOrderOf(first: FirstFields, compared: boolean): Sql {
     const selection = this.#select();
-    const places = names.map((name) => selection.names.indexOf(name));
-    if (
-      names.length !== selection.names.length || places.includes(-1) ||
-      names.every((name, at) => name === selection.names[at])
-    ) {
+    if (first.names.length !== selection.names.length) {
       return this.#toSql(true, selection, compared);
     }
+    const isByName = first.names.every((name) => selection.names.includes(name));
+    const names = isByName ? first.names : selection.names;
+    const fields = names.map((name, at) =>
+      selection.expressions[isByName ? selection.names.indexOf(name) : at]!
+    );
+    const expressions = fields.map((field, at) => inFormatOf(first.expressions[at]!, field));
+    const isSame = expressions.every((field, at) =>
+      field === selection.expressions[at] && names[at] === selection.names[at]
+    );
+    if (isSame) return this.#toSql(true, selection, compared);
+
     if (this.#state.compounds.length > 0 || this.#state.distinctOn.length > 0) {
-      const list = join(names.map((name) => identifier(name)));
+      const list = names.map((name, at) => {
+        const field = new Sql(identifier(name).chunks, fields[at]!.kind);
+        const converted = inFormatOf(first.expressions[at]!, field);
+        return converted === field ? field : sql`${converted} AS ${identifier(name)}`;
+      });
       const inner = this.#toSql(true, selection, compared);
-      return sql`SELECT ${list} FROM (${inner}) AS ${identifier("aligned")}`;
+      return sql`SELECT ${join(list)} FROM (${inner}) AS ${identifier("aligned")}`;
     }
     // A subquery would not do here: SQLite refuses one in the step of a recursive query.
-    const expressions = places.map((at) => selection.expressions[at]!);
     return this.#toSql(true, { ...selection, names, expressions }, compared);
   }
 
@@ -1082,7 +1095,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     if (comparesKeys && state.distinct) body = [distinctRows(join(body, " "), selection)];
     for (const [index, { operator, query }] of state.compounds.entries()) {
       if (comparesKeys && operator !== "UNION ALL") {
-        const other = aligned(query, selection.names, false);
+        const other = aligned(query, selection, false);
         body = [combinedRows(join(body, " "), operator, other, selection)];
         continue;
       }
@@ -1093,9 +1106,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       body.push(
         new Sql([
           `${operator} `,
-          ...sql`SELECT * FROM (${aligned(query, selection.names, compared)}) AS ${
-            identifier("other")
-          }`
+          ...sql`SELECT * FROM (${aligned(query, selection, compared)}) AS ${identifier("other")}`
             .chunks,
         ]),
       );
@@ -1462,8 +1473,8 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
   const self = makeTable(rest) as unknown as Subquery<N, ResultOf<F, S, J>>;
   const { all } = checkOptions("recursive()", options, { all: truthy }, BAD_QUERY);
   const operator = new Sql([all ? " UNION ALL " : " UNION "]);
-  const names = [...info.columns.keys()];
-  const source = sql`${aligned(base, names, !all)}${operator}${aligned(step(self), names, !all)}`;
+  const first = { names: [...info.columns.keys()], expressions: [...info.columns.values()] };
+  const source = sql`${aligned(base, first, !all)}${operator}${aligned(step(self), first, !all)}`;
   return makeTable({ ...info, source, recursive: true }) as unknown as Subquery<
     N,
     ResultOf<F, S, J>

@@ -8,6 +8,7 @@ import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
 import { COLUMNS } from "./testdata/expression_columns.ts";
 import { allowQueries, POSITIONS, prepare, things } from "./testdata/expression_positions.ts";
 import { AGGREGATES, Drawer, SCALARS, WINDOW_FUNCTIONS } from "./testdata/random_expressions.ts";
+import { warningsOf } from "./testdata/warnings.ts";
 
 const CASES = IS_SOAK ? 5_000 : 150;
 const MAX_REFUSED_SHARE = 1 / 20;
@@ -52,9 +53,12 @@ async function outcomeOf(db, { code, run }) {
   }
 }
 
-function verdictOf(ours, theirs) {
+function verdictOf(ours, theirs, warnings) {
   if (theirs.error?.cause?.code === NOT_IMMUTABLE) return "invalid";
-  if (ours.error === undefined) return ours.text === theirs.text ? "agreed" : "differed";
+  if (ours.error === undefined && ours.text === theirs.text) return "agreed";
+  // A definition that release 0.3 accepted is not refused, but named by a warning.
+  if (warnings.some((warning) => /^SQLite may compute .* made_\d+/.test(warning))) return "refused";
+  if (ours.error === undefined) return "differed";
   if (ours.error.code === "bad_value" && theirs.error?.code === "bad_value") return "agreed";
   const isNamed = /^bad_(?:query|value): Cannot .*\bSQLite\b/.test(ours.text);
   return isNamed && !/^(?:syntax|other|bad_query)$/.test(theirs.error?.code)
@@ -81,8 +85,11 @@ postgresTest(
       const drawn = draw(drawer);
       for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
 
-      const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
-      found[verdictOf(ours, theirs)]
+      let ours, theirs;
+      const warnings = await warningsOf(async () => {
+        [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
+      });
+      found[verdictOf(ours, theirs, warnings)]
         .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
     }
 

@@ -535,24 +535,38 @@ function interpolated(content: unknown): Sql {
     value(content);
 }
 
-/** Returns the texts of a template with decimals, which a dialect may have to rewrite. */
-function aroundDecimals(
-  strings: readonly string[],
-  decimals: readonly boolean[],
-): readonly SqlChunk[] {
-  if (strings.join("") === "") return strings;
+const isDecimal = (content: unknown) => content instanceof Sql && content.kind === "numeric";
+const isTemporal = (content: unknown) =>
+  content instanceof Sql &&
+  (isDated(content.kind) || content.kind === "time" || content.kind === "interval");
+const OPERATORS = /[-+*/<>=]|\bBETWEEN\b|\bIN\s*\(/i;
 
-  let rewritten: string[] | undefined;
-  return strings.map((text, at) => ({
-    type: "dialect",
-    render: (dialect) =>
-      dialect.decimalTemplate
-        ? (rewritten ??= dialect.decimalTemplate(strings, decimals))[at]!
-        : text,
-  }));
+/** The kind of a template's value, as far as days and intervals can be calculated with it. */
+function operandKind(content: unknown): ValueKind | undefined {
+  if (content instanceof Sql) return content.kind;
+  if (typeof content === "string") return /^P[-\dT]/.test(content) ? "interval" : undefined;
+  return Number.isInteger(content) ? "integer" : undefined;
 }
 
-const isDecimal = (content: unknown) => content instanceof Sql && content.kind === "numeric";
+/** Returns the texts of a template, which a dialect may have to rewrite around decimals and times. */
+function textsOf(strings: readonly string[], values: readonly unknown[]): readonly SqlChunk[] {
+  const hasDecimals = values.some(isDecimal) && strings.join("") !== "";
+  const hasTimes = values.some(isTemporal) && strings.some((text) => OPERATORS.test(text));
+  if (!hasDecimals && !hasTimes) return strings;
+
+  const [kinds, decimals] = [values.map(operandKind), values.map(isDecimal)];
+  let last: { dialect: Dialect; texts: readonly string[] } | undefined;
+  const textsFor = (dialect: Dialect) => {
+    if (last?.dialect === dialect) return last.texts;
+    const timed = hasTimes && dialect.timeTemplate?.(strings, kinds) || strings;
+    last = { dialect, texts: hasDecimals && dialect.decimalTemplate?.(timed, decimals) || timed };
+    return last.texts;
+  };
+  return strings.map((_text, at) => ({
+    type: "dialect",
+    render: (dialect) => textsFor(dialect)[at]!,
+  }));
+}
 
 /**
  * SQL as a template: every value becomes a parameter, pieces of SQL nest, and placeholders are
@@ -585,7 +599,7 @@ export function sql<T = unknown>(
     );
   }
   const chunks: SqlChunk[] = [];
-  const texts = values.some(isDecimal) ? aroundDecimals(strings, values.map(isDecimal)) : strings;
+  const texts = textsOf(strings, values);
   for (let at = 0; at < texts.length; at++) {
     if (texts[at] !== "") chunks.push(texts[at]!);
     if (at >= values.length) continue;

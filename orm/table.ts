@@ -260,11 +260,14 @@ function checkName(what: string, name: string): void {
  * columns are translated into SQLite's own functions.
  *
  * - Decimals with a scale can be compared, added, subtracted, multiplied and rounded, up to 15
- *   digits. A quotient must be the last step, or be rounded. For other arithmetic, write
- *   `CAST(price AS REAL)`.
+ *   digits. A quotient must be the last step, or be rounded. Beyond that, `add()` and the like fail,
+ *   while plain SQL calculates with doubles, and a warning names its column. To ask for doubles,
+ *   write `CAST(price AS REAL)`.
+ * - Plain SQL can compare dates, times and intervals, subtract dates, and add days to a date. Other
+ *   arithmetic with them, and the condition of an index, work on the stored text, with a warning.
  * - `dateAdd()` takes a constant interval, and neither it nor `dateTrunc()` takes a time zone.
- * - Arithmetic with intervals, the array functions, and most comparisons of whole JSON values are
- *   refused when the table is created.
+ * - `add()` of intervals and the array functions are refused when the table is created. For a
+ *   `cast()` or a comparison of whole JSON values that SQLite does differently, there is a warning.
  * - In a table or a view, `cast()` from text neither checks nor normalizes it, and `jsonText()`
  *   prints objects, arrays and huge numbers as SQLite does.
  * - Comparisons of intervals or of timestamps in different formats, `jsonContains()`, and `like()`

@@ -30,6 +30,9 @@ const BUILDER = {
  * Declares a view by its query. It is read like a table; `createTable()` and migrations create it, and
  * migrations replace it when the query changes.
  *
+ * On SQLite, a view calculates with the stored values. If plain SQL has stored decimals with more digits
+ * than their column's scale, it does not round them first, whereas a select does.
+ *
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";

@@ -13,7 +13,9 @@ function names(dialect: Dialect, columns: readonly Column[]): string {
 
 /** A constant or an expression as text: a definition cannot have parameters. */
 export function inline(dialect: Dialect, content: Sql): string {
-  return withLiterals(dialect, content.unqualified());
+  // A definition is translated as a whole, and without functions of our own.
+  const timeTemplate: Dialect["timeTemplate"] = (strings) => strings;
+  return withLiterals({ ...dialect, timeTemplate }, content.unqualified());
 }
 
 function withLiterals(dialect: Dialect, content: Sql): string {

@@ -10,25 +10,27 @@ import { tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Term, TermReader } from "./_decimal_terms.ts";
-import { asDouble, asText, compared, limited, rounded } from "./_exact_decimals.ts";
+import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
+import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";
+import {
+  asDouble,
+  asInteger,
+  asText,
+  compared,
+  type Exact,
+  finestScale,
+  INTEGER_DIGITS,
+  limited,
+  rounded,
+} from "./_exact_decimals.ts";
 
-/** A table's columns by their names in lower case. */
-export type Columns = ReadonlyMap<string, ColumnDefinition>;
-
-/** Some SQL, and the index of the token after what it replaces. */
-interface Rewritten {
-  readonly text: string;
-  readonly end: number;
-}
-
-const COMPARISON = /^(?:[<>]=?|==?|<>|!=)$/;
-const ARITHMETIC = /^[-+*/%]$/;
-/** The tokens before and after a whole operand of a comparison. */
-const BEFORE = /^(?:|[(,]|AND|OR|NOT|CASE|WHEN|THEN|ELSE)$/i;
-const AFTER = /^(?:|[),]|AND|OR|WHEN|THEN|ELSE|END|AS|IS)$/i;
 const OWN_CALL = /\b(?:decimal_(?!key)\w+|cast_value)\(/;
 /** The start of a generated column that quotes the expression which it computes exactly. */
 const QUOTING = /^CASE typeof ?\( ?\((?<quoted>.*?)\) ?\) WHEN 'null' THEN NULL ELSE /is;
+/** The start of an exact generated column whose plain expression gives wrong values. */
+const CORRECTING = "CASE 'exact' WHEN 'exact' THEN";
+/** The digits of PostgreSQL's `integer`. */
+const INT4_DIGITS = 10;
 
 /** The expression that an exact generated column was made from. */
 export function quotedExpression(definition: string): string | undefined {
@@ -53,18 +55,24 @@ function fitsDouble({ constant, column }: Term): boolean {
 class Rewriter {
   readonly #tokens: readonly string[];
   readonly #reader: TermReader;
-  #hasNewComparison = false;
+  /** Our functions for decimals are exact or fail, whereas plain SQL has always run on doubles. */
+  readonly #isStrict: boolean;
+  /** Whether the expression as it was written gives wrong results. */
+  #isCorrected = false;
   #hasChanged = false;
+  #doubt: string | undefined;
 
   constructor(expression: string, columns: Columns) {
     // A table's definition can only name its own columns.
     this.#tokens = tokensOf(expression)
       .filter((token, at, all) => token !== "." && all[at + 1] !== ".");
-    this.#reader = new TermReader(this.#tokens, columns, (start, end) => this.#range(start, end));
+    this.#isStrict = OWN_CALL.test(expression);
+    const condition = (start: number, end: number) => this.#range(start, end);
+    this.#reader = new TermReader(this.#tokens, columns, condition, this.#isStrict);
   }
 
   /** The expression as a whole, for the column that stores it; `undefined` if it can stay. */
-  rewrite(target: ColumnDefinition | undefined): string | undefined {
+  rewrite(target: ColumnDefinition | undefined): Definition | undefined {
     const { length } = this.#tokens;
     const root = target && this.#reader.read(0);
     const fitted = root?.end === length ? this.#fitted(root, target!) : undefined;
@@ -73,10 +81,20 @@ class Rewriter {
       text = limited(text, target.precision, target.scale ?? 0);
     } else if (fitted === undefined && !this.#hasChanged) return undefined;
 
-    // Tables that have the plain expression need no migration, since reading rounds their values.
+    const doubt = this.#doubt;
+    if (target === undefined || this.#isStrict) return { text, doubt };
+    if (this.#isCorrected) return { text: `${CORRECTING} ${text} END`, doubt };
+
+    // Tables that have the plain expression need no migration.
     const original = this.#text(0, length);
-    const quotes = target !== undefined && !this.#hasNewComparison && !OWN_CALL.test(original);
-    return quotes ? `CASE typeof((${original})) WHEN 'null' THEN NULL ELSE ${text} END` : text;
+    return { text: `CASE typeof((${original})) WHEN 'null' THEN NULL ELSE ${text} END`, doubt };
+  }
+
+  /** Notes a doubt, and returns true, if plain SQL may overflow with so many digits before the point. */
+  #mayOverflow(values: readonly Exact[], wholeDigits: number): boolean {
+    if (this.#isStrict || wholeDigits + finestScale(...values) <= INTEGER_DIGITS) return false;
+    this.#doubt = `it calculates with doubles once a decimal has more than ${DOUBLE_DIGITS} digits`;
+    return true;
   }
 
   #text(start: number, end: number): string {
@@ -104,12 +122,25 @@ class Rewriter {
   #fitted(term: Term, { kind, precision, scale }: ColumnDefinition): string | undefined {
     const { exact } = term;
     if (!term.isCalculated || term.type !== "decimal" || exact === undefined) return undefined;
-    if (kind === "numeric" && scale !== undefined) return asText(rounded(exact, scale), precision);
-    if (kind === "numeric") {
-      return exact.hasOtherScale ? refuse(this.#text(0, term.end)) : asText(exact);
-    }
     const isWhole = term.hasDecimal && (kind === "integer" || kind === "bigint");
-    return isWhole ? rounded(exact, 0).units : undefined;
+    if (kind !== "numeric" && !isWhole) return undefined;
+    const original = this.#text(0, term.end);
+    const places = isWhole ? 0 : scale ?? exact.scale;
+    if (term.needsIntegers || exact.scale > places) this.#isCorrected = true;
+
+    if (isWhole) {
+      const whole = rounded(exact, 0);
+      const mayOverflow = this.#mayOverflow([whole], INT4_DIGITS);
+      return asInteger(whole, mayOverflow ? `round(${original})` : undefined);
+    }
+    if (precision === undefined || scale === undefined) {
+      if (exact.hasOtherScale) refuse(original);
+      return asText(exact, undefined, this.#mayOverflow([exact], Infinity) ? original : undefined);
+    }
+    const value = rounded(exact, scale);
+    const wholeDigits = precision > DOUBLE_DIGITS ? Infinity : precision - scale;
+    const mayOverflow = this.#mayOverflow([value], wholeDigits);
+    return asText(value, precision, mayOverflow ? limited(original, precision, scale) : undefined);
   }
 
   #range(start: number, end: number): string {
@@ -157,7 +188,7 @@ class Rewriter {
       return this.#condition([start, left], operator, [from, right]);
     });
     if (conditions[0] === this.#text(start, end)) return { text: conditions[0], end };
-    this.#hasNewComparison = true;
+    this.#isCorrected = true;
     return {
       text: `(${isNegated ? "NOT " : ""}(${conditions.join(isList ? " OR " : " AND ")}))`,
       end,
@@ -173,9 +204,9 @@ class Rewriter {
     const terms = [left, right];
     const join = (wrap: (text: string) => string) => texts.map(wrap).join(` ${operator} `);
     if (terms.some(({ isCalculated }) => isCalculated)) {
-      return left.exact && right.exact
-        ? compared(left.exact, operator, right.exact)
-        : refuse(join(String));
+      if (left.exact === undefined || right.exact === undefined) refuse(join(String));
+      this.#mayOverflow([left.exact, right.exact], 0);
+      return compared(left.exact, operator, right.exact);
     }
 
     // A CASE has conditions of its own.
@@ -209,9 +240,15 @@ class Rewriter {
     const text = this.#text(start, end);
     if (isOwn) return { text: exact && !exact.hasOtherScale ? asText(exact) : refuse(text), end };
     if (OWN_CALL.test(text) || this.#is(/^(?:%|\|\|)$/, end)) return undefined;
+    // The operand of a cast to text is rewritten by itself.
+    if (this.#is(/^CAST$/i, start) && this.#is(/^TEXT$/i, end - 2)) return undefined;
     // PostgreSQL calculates with doubles too, once one is among the operands.
     if (term.type === "real") return { text, end };
-    return { text: exact ? asDouble(exact) : refuse(text), end };
+    if (exact === undefined) refuse(text);
+
+    if (term.needsIntegers) this.#isCorrected = true;
+    this.#mayOverflow([exact], 0);
+    return { text: term.type === "integer" ? exact.units : asDouble(exact), end };
   }
 
   /** Handles a decimal beside an operator whose other side is not understood. */
@@ -226,7 +263,7 @@ class Rewriter {
       this.#is(COMPARISON, at + side) && this.#reader.columnAt(at + 2 * side)?.kind !== "real" &&
       !this.#is(/^'/, at + 2 * side);
     if (!isCompared(1) && !isCompared(-1) && !this.#is(/^BETWEEN$/i, at + 1)) return undefined;
-    this.#hasNewComparison = true;
+    this.#isCorrected = true;
     return { text: `CAST(${name} AS REAL)`, end: at + 1 };
   }
 }
@@ -234,14 +271,22 @@ class Rewriter {
 /**
  * Makes the decimals of a check, or of the expression whose value `target` stores, exact.
  *
- * @throws {DatabaseError} With code `bad_query` for arithmetic that SQLite cannot do exactly.
+ * Plain SQL whose arithmetic SQLite cannot do exactly stays as it is, with a doubt.
+ *
+ * @throws {DatabaseError} With code `bad_query` for such arithmetic by `add()` and the like.
  */
 export function withExactDecimals(
   expression: string,
   columns: Columns,
   target?: ColumnDefinition,
-): string {
+): Definition {
   // The definition comes from `introspect`, and is exact already.
-  if (quotedExpression(expression) !== undefined) return expression;
-  return new Rewriter(expression, columns).rewrite(target) ?? expression;
+  if (QUOTING.test(expression) || expression.startsWith(CORRECTING)) return { text: expression };
+
+  try {
+    return new Rewriter(expression, columns).rewrite(target) ?? { text: expression };
+  } catch (error) {
+    if (!(error instanceof DatabaseError) || OWN_CALL.test(expression)) throw error;
+    return { text: expression, doubt: "it calculates with doubles here, not with decimals" };
+  }
 }

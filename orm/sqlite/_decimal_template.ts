@@ -1,5 +1,6 @@
 import type { Wrapping } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
+import { warnOfDifference } from "./_warn_of_difference.ts";
 
 const OPERATOR = "(?:<=|>=|<>|!=|==|=|<|>)";
 const LITERAL = "(?:-?\\d+(?:\\.\\d+)?|'[^']*')";
@@ -14,7 +15,16 @@ const CALCULATED = /^\s*(?:[+*/%]|-(?!>))/;
 const CALCULATES = /[-+*/%]\s*$/;
 const CALLED = /\b(?:abs|avg|ceil|floor|max|min|mod|power|round|sign|sqrt|sum|total)\s*\(\s*$/i;
 const LISTED = /^\s*(?:NOT\s+)?IN\b/i;
-const BETWEEN = /^\s*(?:NOT\s+)?BETWEEN\s*$/i;
+const BETWEEN = /^\s*(?:NOT\s+)?BETWEEN\b/i;
+/** Stands for a template's value among its texts. No SQL holds it. */
+const VALUE = "\0";
+const BOUND = `(?:${LITERAL}|${VALUE})`;
+const BOUNDS = new RegExp(
+  `^(?<head>\\s*(?:NOT\\s+)?BETWEEN\\s*)(?<low>${BOUND})(?<and>\\s*AND\\s*)(?<high>${BOUND})`,
+  "i",
+);
+const CAST = /\bCAST\s*\(\s*$/i;
+const TO_INTEGER = /^\s*AS\s+(?:INT|INTEGER|BIGINT)\s*\)/i;
 /** The words that say what the rest of a statement is about. */
 const CLAUSES =
   /\b(?:SET|SELECT|FROM|WHERE|ON|HAVING|VALUES|CHECK|(?:ORDER|GROUP|PARTITION)\s+BY)\b/gi;
@@ -55,11 +65,27 @@ export function compareDecimals(
     ) {
       refuse();
     }
+    if (CAST.test(left) && TO_INTEGER.test(right)) {
+      // PostgreSQL rounds, where SQLite cuts.
+      texts[at]!.push("json_extract(cast_value(");
+      texts[at + 1]!.unshift(", 'numeric', 'bigint'), '$')");
+      continue;
+    }
     if (BETWEEN.test(right)) {
-      const isWhole = /^\s*AND\s*$/i.test(strings[at + 2] ?? "") &&
-        ENDS.test(strings[at + 3] ?? "");
-      if (isWhole) { for (const one of [at, at + 1, at + 2]) keyed.add(one); }
-      else refuse();
+      const rest = strings.slice(at + 1).join(VALUE);
+      const bounds = BOUNDS.exec(rest);
+      const tail = rest.slice(bounds?.[0].length).split(VALUE)[0]!;
+      if (bounds === null || !ENDS.test(tail)) {
+        if (right.replace(BETWEEN, "").trim() === "") refuse();
+        warnOfDifference(`\`${strings.join("…").slice(0, 200)}\``, "it compares decimals as text");
+        continue;
+      }
+
+      const { head, low, and, high } = bounds.groups!;
+      const keyedBounds = `${head}${key.join(low)}${and}${key.join(high)}`.split(VALUE);
+      for (const [offset, text] of keyedBounds.entries()) texts[at + 1 + offset] = [text];
+      texts[at + keyedBounds.length]!.push(tail);
+      keyed.add(at);
       continue;
     }
     const after = COMPARED.exec(right);

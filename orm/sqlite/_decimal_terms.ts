@@ -1,5 +1,5 @@
 /** Reads the arithmetic within an expression of a table's definition. */
-import { writeDecimal } from "../_decimal.ts";
+import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
 import { unquote } from "../_sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import {
@@ -8,6 +8,7 @@ import {
   type Exact,
   exactColumn,
   exactConstant,
+  finestScale,
   rounded,
 } from "./_exact_decimals.ts";
 import { DECIMAL_OPERATORS } from "./sqlite_functions.ts";
@@ -24,6 +25,8 @@ export interface Term {
   readonly hasDecimal: boolean;
   /** Whether it has arithmetic, rather than only choosing among values. */
   readonly isCalculated: boolean;
+  /** Whether SQLite's own operators, which work on doubles, may miss its digits. */
+  readonly needsIntegers?: boolean;
   /** Its column, if it is nothing else. */
   readonly column?: ColumnDefinition;
   /** Its digits, if it is a constant. */
@@ -32,6 +35,8 @@ export interface Term {
 
 /** SQLite's limit for the depth of an expression. */
 const MAX_DEPTH = 1_000;
+/** A column with more places would overflow for everyday amounts. */
+const MAX_SCALE = 9;
 const TYPES: Partial<Record<string, Term["type"]>> = {
   integer: "integer",
   bigint: "integer",
@@ -47,6 +52,7 @@ function combined(parts: readonly Term[], end: number, exact: Exact | undefined)
     exact,
     hasDecimal: parts.some((part) => part.hasDecimal),
     isCalculated: parts.some((part) => part.isCalculated),
+    needsIntegers: parts.some((part) => part.needsIntegers),
   };
 }
 
@@ -55,9 +61,19 @@ function operation(left: Term, operator: string, right: Term, isDecimal = false)
     !isDecimal;
   const exact = left.exact && right.exact &&
     (truncates
-      ? { units: `(${left.exact.units} / ${right.exact.units})`, scale: 0 }
+      ? {
+        units: `(${left.exact.units} / ${right.exact.units})`,
+        scale: 0,
+        innerScale: finestScale(left.exact, right.exact),
+      }
       : calculated(left.exact, operator, right.exact));
-  return { ...combined([left, right], right.end, exact), isCalculated: true };
+
+  // Doubles hold whole numbers, and one division by a power of ten gives the nearest double.
+  const staysRight = operator === "/"
+    ? truncates || (left.exact?.scale === 0 && /^10*\.0+$/.test(right.constant ?? ""))
+    : exact?.scale === 0;
+  const term = combined([left, right], right.end, exact);
+  return { ...term, isCalculated: true, needsIntegers: term.needsIntegers || !staysRight };
 }
 
 /** One of several terms, which `write` chooses among their units. */
@@ -73,14 +89,20 @@ export class TermReader {
   readonly #tokens: readonly string[];
   readonly #columns: ReadonlyMap<string, ColumnDefinition>;
   readonly #condition: (start: number, end: number) => string;
+  readonly #isStrict: boolean;
   #depth = 0;
 
-  /** `columns` are by their names in lower case, and `condition` writes the condition of a WHEN. */
+  /**
+   * `columns` are by their names in lower case, and `condition` writes the condition of a WHEN. If
+   * `isStrict`, a value that is too long fails.
+   */
   constructor(
     tokens: readonly string[],
     columns: ReadonlyMap<string, ColumnDefinition>,
     condition: (start: number, end: number) => string,
+    isStrict: boolean,
   ) {
+    this.#isStrict = isStrict;
     this.#tokens = tokens;
     this.#columns = columns;
     this.#condition = condition;
@@ -164,7 +186,9 @@ export class TermReader {
       return { ...plain, type, exact, column };
     }
     const { precision, scale = 0 } = column;
-    const exact = precision === undefined ? undefined : exactColumn(token, precision, scale);
+    const isLong = precision === undefined ||
+      (!this.#isStrict && precision > DOUBLE_DIGITS && scale > MAX_SCALE);
+    const exact = isLong ? undefined : exactColumn(token, precision, scale, this.#isStrict);
     return { ...plain, type, exact, column, hasDecimal: true };
   }
 
@@ -205,7 +229,7 @@ export class TermReader {
     const name = this.#word(at).toLowerCase();
     const first = this.read(at + 2);
     if (first === undefined) return undefined;
-    if (name === "cast") return this.#castToDecimal(first);
+    if (name === "cast") return this.#cast(first);
     if (name === "json_extract") {
       // The wrapping of a function that can fail.
       const isWrapping = this.#word(at + 2) === "DECIMAL_ROUND";
@@ -222,12 +246,23 @@ export class TermReader {
     return this.#word(close) === ")" ? applied(name, parts, close + 1) : undefined;
   }
 
-  /** `cast(…, "numeric")` of an integer or a decimal, and the cast around a plain fraction. */
-  #castToDecimal(inner: Term): Term | undefined {
+  /** A cast of an integer or a decimal to a decimal, or of a decimal to an integer, which rounds. */
+  #cast(inner: Term): Term | undefined {
     const tail = [0, 1, 2].map((offset) => this.#word(inner.end + offset)).join(" ");
-    if (!/^AS (?:TEXT|NUMERIC) \)$/.test(tail) || inner.type === "real") return undefined;
-    return { ...combined([inner], inner.end + 3, inner.exact), type: "decimal" };
+    const end = inner.end + 3;
+    if (inner.type === "real") return undefined;
+    if (/^AS (?:TEXT|NUMERIC) \)$/.test(tail)) {
+      return { ...combined([inner], end, inner.exact), type: "decimal" };
+    }
+    if (!/^AS (?:INT|INTEGER|BIGINT) \)$/.test(tail) || !inner.hasDecimal) return undefined;
+    return { ...roundedTerm(inner, 0, end), type: "integer" };
   }
+}
+
+function roundedTerm(inner: Term, digits: number, end: number): Term {
+  const term = combined([inner], end, inner.exact && rounded(inner.exact, digits));
+  const dropsDigits = digits < (inner.exact?.scale ?? Infinity);
+  return { ...term, isCalculated: true, needsIntegers: term.needsIntegers || dropsDigits };
 }
 
 function applied(name: string, parts: readonly Term[], end: number): Term | undefined {
@@ -250,13 +285,12 @@ function applied(name: string, parts: readonly Term[], end: number): Term | unde
     case "decimal_round": {
       const digits = Number(second === undefined ? 0 : second.constant);
       if (!Number.isInteger(digits)) return undefined;
-      const term = combined([first], end, first.exact && rounded(first.exact, digits));
+      const term = roundedTerm(first, digits, end);
       const hasDecimal = term.hasDecimal || name === "decimal_round";
       return {
         ...term,
         type: term.type === "real" ? "real" : "decimal",
         hasDecimal,
-        isCalculated: true,
       };
     }
     default:

@@ -3,12 +3,16 @@ import { inKind, NOW } from "../values/kinds.ts";
 import { tokensOf } from "../_sql_tokens.ts";
 import { isDated } from "../_times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";
-import type { Dialect } from "../dialect.ts";
+import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { inline } from "../migrations/schema_sql.ts";
 import { raw, Sql } from "../sql.ts";
 import { TABLE, type TableBase } from "../table.ts";
-import { type Columns, withExactDecimals } from "./_decimal_definition.ts";
+import { withExactDecimals } from "./_decimal_definition.ts";
+import type { Columns, Definition } from "./_definition_tokens.ts";
+import { withExactTimes } from "./_plain_times.ts";
+import { warnOfDifference } from "./_warn_of_difference.ts";
+import { portable } from "./sqlite_portable.ts";
 import { affinityOf } from "./sqlite_table.ts";
 
 /** SQLite stores the decimals of a column of type NUMERIC as doubles. */
@@ -25,7 +29,29 @@ function withoutQuery(expression: string): string {
   );
 }
 
-/** The same table, with expressions that give PostgreSQL's results. */
+/** Our functions that prepare a value for a comparison. */
+const KEYS: readonly string[] = ["moment_bound", "json_sort_key", "list_key", "list_sort_key"];
+
+/** An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3. */
+function portableIn(dialect: Dialect, place: string, expression: string): string {
+  return portable(expression, (name, [value, _from, to]) => {
+    if (name === "cast_value") {
+      warnOfDifference(place, "it uses its own CAST");
+      return `CAST(${value} AS ${dialect.castName(to!.slice(1, -1) as ValueKind)})`;
+    }
+    if (!KEYS.includes(name)) return undefined;
+    warnOfDifference(place, "it compares the stored values");
+    return value;
+  });
+}
+
+function translated(expression: string, columns: Columns, target?: ColumnDefinition): Definition {
+  const times = withExactTimes(withoutQuery(expression), columns, target?.kind);
+  const { text, doubt } = withExactDecimals(times.text, columns, target);
+  return { text, doubt: doubt ?? times.doubt };
+}
+
+/** The same table, with expressions that give PostgreSQL's results. A warning names those that may not. */
 export function withExactDefinitions(dialect: Dialect, table: TableBase): TableBase {
   const info = table[TABLE];
   const stored: Columns = new Map(
@@ -34,37 +60,60 @@ export function withExactDefinitions(dialect: Dialect, table: TableBase): TableB
       asStored(definition),
     ]),
   );
-  const rewrite = (expression: Sql, target?: ColumnDefinition): Sql => {
-    const schemaText = (text: string) => withExactDecimals(withoutQuery(text), stored, target);
-    return raw(inline({ ...dialect, schemaText }, expression));
+  const rewrite = (place: string, expression: Sql, target?: ColumnDefinition): Sql => {
+    const schemaText = (written: string) => {
+      const { text, doubt } = translated(written, stored, target);
+      if (doubt !== undefined) warnOfDifference(place, doubt);
+      return portableIn(dialect, place, text);
+    };
+    try {
+      return raw(inline({ ...dialect, schemaText }, expression));
+    } catch (error) {
+      if (error instanceof DatabaseError) error.message += ` (in ${place})`;
+      throw error;
+    }
   };
 
   const columns = [...info.columns].map(([key, column]) => {
     const { check, generated, default: preset } = column.definition;
     const target = asStored(column.definition);
     const holdsTimes = isDated(column.kind) || column.kind === "time";
-    const valueOf = (expression: Sql) => {
+    const name = `${info.name}.${column.name}`;
+    const valueOf = (place: string, expression: Sql) => {
       const converts = holdsTimes && isDated(expression.kind);
-      return rewrite(converts ? inKind(expression, column.kind!) : expression, target);
+      return rewrite(place, converts ? inKind(expression, column.kind!) : expression, target);
     };
-    // `now()` has a spelling for each kind, and SQL of an unknown kind is as its author wants it.
-    const isComputed = preset instanceof Sql && preset.kind !== undefined &&
+    // `now()` has a spelling for each kind, and SQL of an unknown kind is as its author wants it,
+    // unless it may be a string that has to be stored in the column's form.
+    const isComputed = preset instanceof Sql &&
+      (preset.kind !== undefined || column.kind === "interval" || column.kind === "time") &&
       !(preset.chunks.length === 1 && preset.chunks[0] === NOW);
     const definition: ColumnDefinition = {
       ...column.definition,
-      ...check && { check: rewrite(check) },
-      ...generated && { generated: valueOf(generated) },
-      ...isComputed && { default: valueOf(preset) },
+      ...check && { check: rewrite(`the check of ${name}`, check) },
+      ...generated && { generated: valueOf(`the generated column ${name}`, generated) },
+      ...isComputed && { default: valueOf(`the default of ${name}`, preset) },
     };
     return [key, new Column(column.table, key, definition, column.origin)] as const;
   });
   const checks = Object.entries(info.options.checks ?? {})
-    .map(([name, condition]) => [name, rewrite(condition)]);
+    .map(([name, condition]) => [name, rewrite(`the check ${name} of ${info.name}`, condition)]);
 
-  for (const { where } of info.options.indexes ?? []) {
-    if (where !== undefined) withoutQuery(inline(dialect, where));
-  }
+  // SQLite uses a partial index only for queries that repeat its condition, so that is not translated.
+  const indexText = (written: string) => {
+    const place = `the condition of an index of ${info.name}`;
+    const result = portableIn(dialect, place, withoutQuery(written));
+    const { text, doubt } = translated(written, stored);
+    if (doubt !== undefined || (text !== written && !written.includes("decimal_key("))) {
+      warnOfDifference(place, "it compares the stored values");
+    }
+    return result;
+  };
+  const indexes = (info.options.indexes ?? []).map((index) => ({
+    ...index,
+    ...index.where && { where: raw(inline({ ...dialect, schemaText: indexText }, index.where)) },
+  }));
 
-  const options = { ...info.options, checks: Object.fromEntries(checks) };
+  const options = { ...info.options, checks: Object.fromEntries(checks), indexes };
   return { [TABLE]: { ...info, columns: new Map(columns), options } };
 }

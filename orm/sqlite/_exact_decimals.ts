@@ -15,6 +15,16 @@ export interface Exact {
   readonly divisor?: string | undefined;
   /** Whether PostgreSQL may print it with another scale, so that only its value is known. */
   readonly hasOtherScale?: boolean | undefined;
+  /** The largest scale of the steps that led to it; infinite if a column is longer than a double. */
+  readonly innerScale?: number | undefined;
+}
+
+/** SQLite's integers become doubles when they overflow, and so does all that is computed from them. */
+export const INTEGER_DIGITS = 18;
+
+/** The largest scale in the calculation of some values. */
+export function finestScale(...values: readonly Exact[]): number {
+  return Math.max(...values.map(({ scale, innerScale = 0 }) => Math.max(scale, innerScale)));
 }
 
 const TOO_LONG =
@@ -34,13 +44,23 @@ export function exactConstant(written: string): Exact {
   return { units: units < 0n ? `(${units})` : String(units), scale };
 }
 
-/** A column of decimals. It is read as a double, since other programs may store any number of digits. */
-export function exactColumn(name: string, precision: number, scale: number): Exact {
+/**
+ * A column of decimals. It is read as a double, since other programs may store any number of digits.
+ * A value that is too long for that fails if `isStrict`, and otherwise counts as an overflow.
+ */
+export function exactColumn(
+  name: string,
+  precision: number,
+  scale: number,
+  isStrict: boolean,
+): Exact {
   const double = `CAST(${name} AS REAL) * 1e${scale}`;
   const units = `CAST(round(${double}) AS INTEGER)`;
   if (precision <= DOUBLE_DIGITS) return { units, scale };
+
   const isLong = `abs(${double}) >= 1e${DOUBLE_DIGITS}`;
-  return { units: `CASE WHEN ${isLong} THEN ${FAILURE} ELSE ${units} END`, scale };
+  const checked = `CASE WHEN ${isLong} THEN ${isStrict ? FAILURE : double} ELSE ${units} END`;
+  return { units: checked, scale, innerScale: Infinity };
 }
 
 /** Joins values by `write`, which gets their units at one scale. Quotients cannot be joined. */
@@ -51,7 +71,8 @@ export function aligned(
   if (values.some(({ divisor }) => divisor !== undefined)) return undefined;
   const scale = Math.max(...values.map((value) => value.scale));
   const units = write(values.map((value) => shifted(value.units, scale - value.scale)));
-  return { units, scale, hasOtherScale: values.some((value) => value.hasOtherScale) };
+  const hasOtherScale = values.some((value) => value.hasOtherScale);
+  return { units, scale, hasOtherScale, innerScale: finestScale(...values) };
 }
 
 /** Calculates with two values; `undefined` if one is a quotient. */
@@ -60,34 +81,46 @@ export function calculated(left: Exact, operator: string, right: Exact): Exact |
     return aligned([left, right], (units) => `(${units.join(` ${operator} `)})`);
   }
   if ((left.divisor ?? right.divisor) !== undefined) return undefined;
+  const innerScale = finestScale(left, right);
   if (operator === "*") {
     const hasOtherScale = left.hasOtherScale || right.hasOtherScale;
     const units = `(${left.units} * ${right.units})`;
-    return { units, scale: left.scale + right.scale, hasOtherScale };
+    return { units, scale: left.scale + right.scale, hasOtherScale, innerScale };
   }
 
-  const quotient = { units: shifted(left.units, right.scale), hasOtherScale: true };
   // A power of ten only moves the point.
-  return /^10*$/.test(right.units)
-    ? { ...quotient, scale: left.scale + right.units.length - 1 }
-    : { ...quotient, scale: left.scale, divisor: right.units };
-}
-
-/** `then`, unless `units` has overflowed or is too long for a double. */
-function guarded(units: string, then: string, digits = DOUBLE_DIGITS): string {
-  const isLong = `typeof(${units}) = 'real' OR abs(${units}) >= 1e${digits}`;
-  return `CASE WHEN ${isLong} THEN ${FAILURE} ELSE ${then} END`;
-}
-
-/** Rounds half away from zero. A double holds the half between two integers exactly. */
-export function rounded({ units, scale, divisor }: Exact, digits: number): Exact {
-  if (divisor === undefined && digits >= scale) {
-    return { units: shifted(units, digits - scale), scale: digits };
+  if (/^10*$/.test(right.units)) {
+    const places = right.units.length - 1 - right.scale;
+    const units = shifted(left.units, Math.max(0, -places));
+    return { units, scale: left.scale + Math.max(0, places), hasOtherScale: true, innerScale };
   }
-  const dividend = shifted(units, Math.max(0, digits - scale));
-  const by = `(${divisor ?? 1} * 1e${Math.max(0, scale - digits)})`;
-  const whole = guarded(dividend, `CAST(round(${dividend} / ${by}) AS INTEGER)`);
-  return { units: shifted(whole, Math.max(0, -digits)), scale: Math.max(0, digits) };
+  return {
+    units: shifted(left.units, right.scale),
+    scale: left.scale,
+    divisor: right.units,
+    hasOtherScale: true,
+    innerScale: Math.max(innerScale, left.scale + right.scale),
+  };
+}
+
+/** Rounds half away from zero, by a division of integers. */
+export function rounded(value: Exact, digits: number): Exact {
+  const { units, scale, divisor } = value;
+  const added = Math.max(0, digits - scale);
+  const dividend = shifted(units, added);
+  const innerScale = finestScale(value) + added;
+  if (divisor === undefined && digits >= scale) {
+    return { units: dividend, scale: digits, innerScale };
+  }
+
+  const by = shifted(divisor ?? "1", Math.max(0, scale - digits));
+  const whole = `((${dividend} + sign(${dividend}) * (abs(${by}) / 2)) / ${by})`;
+  return { units: shifted(whole, Math.max(0, -digits)), scale: Math.max(0, digits), innerScale };
+}
+
+/** The units of a whole number, or `overflow`. */
+export function asInteger({ units }: Exact, overflow = FAILURE): string {
+  return `CASE WHEN typeof(${units}) = 'real' THEN ${overflow} ELSE ${units} END`;
 }
 
 /** The nearest double. */
@@ -95,12 +128,17 @@ export function asDouble({ units, scale, divisor }: Exact): string {
   return `(${units} / (${divisor ?? 1} * 1e${scale}))`;
 }
 
-/** The text of a value that is not a quotient. It fails beyond `precision` digits. */
-export function asText({ units, scale }: Exact, precision = DOUBLE_DIGITS): string {
+/** The text of a value that is not a quotient, or `overflow` beyond `precision` digits or a double's. */
+export function asText(
+  { units, scale }: Exact,
+  precision = DOUBLE_DIGITS,
+  overflow = FAILURE,
+): string {
+  const digits = Math.min(precision, DOUBLE_DIGITS);
+  const isLong = `typeof(${units}) = 'real' OR abs(${units}) >= 1e${digits}`;
   // printf() takes NULL for zero.
-  const text =
-    `CASE WHEN ${units} IS NOT NULL THEN printf('%.${scale}f', ${units} / 1e${scale}) END`;
-  return guarded(units, text, Math.min(precision, DOUBLE_DIGITS));
+  const text = `WHEN ${units} IS NOT NULL THEN printf('%.${scale}f', ${units} / 1e${scale})`;
+  return `CASE WHEN ${isLong} THEN ${overflow} ${text} END`;
 }
 
 /** A decimal as it is, unless it has too many digits for a column. */

@@ -455,10 +455,8 @@ export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
   introspect,
   statements: statementsOf,
   create: (models) => [
-    ...tablesAmong(models).flatMap((
-      table,
-    ) => [
-      createTableSql(dialect, withExactDefinitions(dialect, table)),
+    ...tablesAmong(models).map((table) => withExactDefinitions(dialect, table)).flatMap((table) => [
+      createTableSql(dialect, table),
       ...indexSql(dialect, table[TABLE]).values(),
     ]),
     ...viewSql(dialect, models),

@@ -25,6 +25,7 @@ import { DatabaseError } from "../errors.ts";
 import { conversionSql } from "../migrations/convert_kind.ts";
 import { kindComment, KINDS_VERSIONS, kindsMark } from "../migrations/sqlite_kinds.ts";
 import { ForeignValues } from "./foreign_values.ts";
+import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
 
 const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
@@ -156,6 +157,7 @@ export const sqliteDialect: Dialect = {
   kindComment: (definition, type) => kindComment(definition.kind, definition, type),
   decimalTemplate: (strings, isDecimal) =>
     compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!),
+  timeTemplate,
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
   typeName,

@@ -100,13 +100,23 @@ function refuse(what: string): never {
   );
 }
 
+/** Gives SQL that comes close to a function of ours, or `undefined` to have it refused. */
+export type Substitute = (name: string, args: readonly string[]) => string | undefined;
+
 /** Writes a call with SQLite's own functions. A view keeps ours where there are none. */
-function portableCall(name: string, args: readonly string[], isView: boolean): string {
+function portableCall(
+  name: string,
+  args: readonly string[],
+  isView: boolean,
+  substitute?: Substitute,
+): string {
   if (name === "unicode_lower" || name === "unicode_upper") refuse("use { unicode: true }");
   if (name === "without_key" && !isView) return args[0]!;
 
   const native = Object.hasOwn(PORTABLE, name) ? PORTABLE[name]!(args) : undefined;
-  if (native === undefined && Object.hasOwn(OWN, name) && !isView) refuse(OWN[name]!);
+  if (native === undefined && Object.hasOwn(OWN, name) && !isView) {
+    return substitute?.(name, args) ?? refuse(OWN[name]!);
+  }
   return native ?? `${name}(${args.join(", ")})`;
 }
 
@@ -116,7 +126,7 @@ function portableCall(name: string, args: readonly string[], isView: boolean): s
  *
  * @throws {DatabaseError} With code `bad_query` for what SQLite's own functions cannot compute.
  */
-export function portable(expression: string): string {
+export function portable(expression: string, substitute?: Substitute): string {
   if (!NAMES.test(expression)) return expression;
   const isView = /^\s*(?:SELECT|WITH)\b/i.test(expression);
   // A double has the sign of its decimal: the most frequent check needs no more.
@@ -138,7 +148,7 @@ export function portable(expression: string): string {
         const wrapped = token === "json_extract" && Object.hasOwn(OWN, tokens[at + 2] ?? "");
         text = wrapped && !inner.parts[0]!.startsWith(`${tokens[at + 2]}(`)
           ? inner.parts[0]!
-          : portableCall(token, inner.parts, isView);
+          : portableCall(token, inner.parts, isView, substitute);
         at = inner.end;
       } else if (token === "(") {
         const inner = read(at + 1, true);

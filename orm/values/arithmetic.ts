@@ -48,7 +48,10 @@ function asNumber(expression: Sql): Sql {
 function checkKind(kind: ValueKind | undefined, operator: ArithmeticOperator): void {
   if (kind === undefined || NUMBERS.includes(kind)) return;
   if (kind === "interval" && (operator === "+" || operator === "-")) return;
-  const advice = isDated(kind) ? ": use dateAdd() or dateSubtract()" : "";
+  const advice = isDated(kind)
+    ? ": to add or subtract an interval, use dateAdd() or dateSubtract(); " +
+      "for the days between dates, sql`${end} - ${start}`"
+    : "";
   throw new DatabaseError("bad_query", `Cannot calculate with values of kind ${kind}${advice}`);
 }
 

@@ -168,6 +168,23 @@ export function inFormOf({ kind }: Sql, expression: Sql): Sql {
   return new Sql([part(0), ...expression.chunks, part(1)], kind);
 }
 
+/** The kinds of `timestamp()`, one for each format. */
+const FORMATS: readonly (ValueKind | undefined)[] = [
+  "timestamp",
+  "datetime",
+  "milliseconds",
+  "seconds",
+];
+
+/** A field of a compound select, in the format of the timestamps that the first select has there. */
+export function inFormatOf({ kind }: Sql, field: Sql): Sql {
+  if (field.kind === kind || !FORMATS.includes(kind) || !FORMATS.includes(field.kind)) return field;
+  // Seconds are read with their fraction, which PostgreSQL keeps.
+  return kind === "seconds"
+    ? onSqlite("(", inKind(field, "milliseconds"), " / 1000.0)", kind)
+    : inKind(field, kind!);
+}
+
 /** How finely the kinds of days and moments tell the time; the others keep milliseconds. */
 const FINENESS: Partial<Record<ValueKind, number>> = { date: 0, seconds: 1, instant: 3 };
 const finenessOf = (kind: ValueKind) => FINENESS[kind] ?? 2;

@@ -1,0 +1,213 @@
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import * as orm from "../mod.ts";
+import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
+import { createTableSql } from "../migrations/schema_sql.ts";
+import { databaseTest } from "../testdata/databases.ts";
+import { warningsOf } from "../testdata/warnings.ts";
+import { sqliteDialect } from "./sqlite_dialect.ts";
+
+/** The migration that release 0.3 generated: it took every expression as it was written. */
+function released(model: orm.TableBase): orm.Migration {
+  return { name: "0001_init", up: `${createTableSql(sqliteDialect, model)};`, down: "" };
+}
+
+const money = () => numeric(12, 2);
+
+Deno.test("A migration corrects a generated column of release 0.3 that has wrong values", async () => {
+  const lines = table("lines", {
+    price: money(),
+    qty: integer(),
+    total: money().generatedAs(raw("price * qty")),
+    gross: money().generatedAs(raw("round(price * 1.19, 2)")),
+    cents: integer().generatedAs(raw("cast(price * 100 as integer)")),
+  });
+  await using db = orm.memory();
+  const first = released(lines);
+  await orm.migrateUp(db, [first]);
+  await db.insert(lines).values([{ price: "10.10", qty: 3 }, { price: "10.50" }, {
+    price: "19.99",
+  }]);
+
+  const history = [first, (await orm.generateMigration([first], [lines], "exact"))!];
+  await orm.migrateUp(db, history);
+  assertEquals(await db.query(raw("SELECT total, gross, cents FROM lines")), [
+    { total: "30.30", gross: "12.02", cents: 1010 },
+    { total: null, gross: "12.50", cents: 1050 },
+    { total: null, gross: "23.79", cents: 1999 },
+  ]);
+  assertEquals(await orm.generateMigration(history, [lines], "again"), undefined);
+});
+
+Deno.test("Definitions of release 0.3 that have right values need no migration", async () => {
+  const right = table("right", {
+    price: money().check(raw("price >= 0")),
+    cents: integer(),
+    whole: numeric(9, 0),
+    size: money().generatedAs(raw("abs(price)")),
+    euros: money().generatedAs(raw("cents / 100.0")),
+    twice: money().generatedAs(raw("whole * 2")),
+    born: date().check(raw("born > '1900-01-01'")),
+    opens: time().check(raw("opens >= '09:00'")),
+    at: orm.timestamp().check(raw("at >= '2020-01-01'")),
+    length: interval().default(orm.sql<string>`'P1D'`),
+  });
+  const warnings = await warningsOf(async () => {
+    assertEquals(await orm.generateMigration([released(right)], [right], "next"), undefined);
+  });
+  assertEquals(warnings, []);
+});
+
+Deno.test("A definition that SQLite cannot compute exactly stays, and a warning names it", async () => {
+  const loose = table("loose", {
+    a: numeric(),
+    b: numeric().check(raw("a + b > 0")),
+    product: numeric().generatedAs(raw("a * 3")),
+    step: money().check(raw("step % 5 = 0")),
+    coins: numeric(36, 18),
+    more: numeric(36, 18).generatedAs(raw("coins + 3")),
+    at: orm.timestamp(),
+    until: orm.timestamp(),
+  }, (t) => ({
+    checks: { short: raw("until - at < '1 day'") },
+    indexes: [{ name: "large", columns: [t.a], where: raw("step > 100") }],
+  }));
+  await using db = orm.memory();
+  const warnings = await warningsOf(async () => {
+    const next = await orm.generateMigration([released(loose)], [loose], "next");
+    assertEquals(next?.up, 'CREATE INDEX "large" ON "loose" ("a") WHERE step > 100;\n');
+    await db.createTable(loose);
+  });
+  assertEquals(
+    warnings.map((warning) => /^SQLite may compute (.*?) differently/.exec(warning)?.[1]),
+    [
+      "the check of loose.b",
+      "the generated column loose.product",
+      "the check of loose.step",
+      "the generated column loose.more",
+      "the check short of loose",
+      "the condition of an index of loose",
+    ],
+  );
+
+  const row = await db.insert(loose).values({ a: "2.5", b: "1", step: "10", coins: "2.5" })
+    .returning().first();
+  assertEquals([row?.product, row?.more], ["7.5", "5.500000000000000000"]);
+});
+
+Deno.test("A generated column is exact for short decimals, and takes long ones too", async () => {
+  const wide = table("wide", {
+    a: numeric(19, 4),
+    b: numeric(19, 4).check(raw("a + b > 0")),
+    product: numeric(19, 4).generatedAs(raw("a * b")),
+  });
+  await using db = orm.memory();
+  const warnings = await warningsOf(() => db.createTable(wide));
+  assertMatch(warnings.join("\n"), /check of wide\.b .*\n.*column wide\.product /);
+
+  const rows = await db.insert(wide).values([
+    { a: "0.0105", b: "1.9" },
+    { a: "25000", b: "1000" },
+    { a: "500000000000", b: "2" },
+  ]).returning().find();
+  assertEquals(rows.map(({ product }) => product), [
+    "0.0200",
+    "25000000.0000",
+    "1000000000000.0000",
+  ]);
+  const tooLong = db.insert(wide).values({ a: "500000000000", b: "2000" });
+  await assertRejects(() => tooLong.run(), DatabaseError, "Cannot compute a decimal");
+});
+
+Deno.test("A refused definition is named", async () => {
+  const sums = table("sums", { a: numeric() }, (t) => ({
+    checks: { small: orm.lte(orm.add(t.a, t.a), "100") },
+  }));
+  await using db = orm.memory();
+  await assertRejects(() => db.createTable(sums), DatabaseError, "the check small of sums");
+});
+
+databaseTest("A generated column rounds its cast, and a product of many digits", async (db) => {
+  const rates = table("rates", {
+    price: money(),
+    rate: numeric(10, 6),
+    whole: integer().generatedAs(raw("cast(price as integer)")),
+    label: orm.text().generatedAs(raw("cast(cast(price * 2 as integer) as text)")),
+    converted: money().generatedAs(raw("price * rate")),
+  });
+  await db.createTable(rates);
+  const row = await db.insert(rates).values({ price: "-25000000.50", rate: "1.01" }).returning()
+    .first();
+  assertEquals([row?.whole, row?.label, row?.converted], [-25000001, "-50000001", "-25250000.51"]);
+});
+
+const CHECKS: [
+  column: () => orm.ColumnBuilder<unknown>,
+  string,
+  admits: unknown[],
+  refuses: unknown[],
+][] = [
+  [interval, "a <= 'PT8H'", ["PT45M", "PT8H", "PT-9H"], ["PT10H", "PT8H0.000001S", "P1M"]],
+  [interval, "a BETWEEN '90 minutes' AND '1 week'", ["PT1H30M", "P6DT24H"], ["PT1H", "P1Y"]],
+  [interval, "'1 day' = a", ["PT24H", "P1D"], ["PT1M"]],
+  [interval, "a NOT IN ('1 mon', '01:00:00')", ["PT1M"], ["P30D", "PT1H"]],
+  [time, "a <= '18:00'", ["18:00"], ["18:00:01"]],
+  [time, "a > '9:00' AND a <> '12:00'", ["10:00"], ["09:00", "12:00"]],
+  [date, "a - start <= 30", ["2027-01-31"], ["2027-02-01", "2027-05-05"]],
+  [date, "a <= start + 30", ["2027-01-31"], ["2027-02-01"]],
+  [date, "a - 1 > start", ["2027-01-03"], ["2027-01-02"]],
+  [orm.timestamp, "a > '2020-01-01 10:00:00+00'", [new Date("2020-01-01T11:00Z")], [
+    new Date("2020-01-01T09:00Z"),
+  ]],
+];
+
+databaseTest(
+  "A check with bare names compares intervals, times and days by their values",
+  async (db) => {
+    for (const [index, [column, condition, admits, refuses]] of CHECKS.entries()) {
+      const checked = table(`checked_${index}`, {
+        start: date().default("2027-01-01"),
+        a: column().check(raw(condition)),
+      });
+      assertEquals(await warningsOf(() => db.createTable(checked)), []);
+
+      const outcomes = [];
+      for (const a of [...admits, ...refuses]) {
+        const insert = db.insert(checked).values({ a } as never).run();
+        outcomes.push(await insert.then(() => "admitted", (error) => error.code));
+      }
+      const expected = [...admits.map(() => "admitted"), ...refuses.map(() => "check")];
+      assertEquals(outcomes, expected, condition);
+    }
+  },
+);
+
+databaseTest("A default in SQL is stored as its column stores intervals and times", async (db) => {
+  const slots = table("slots", {
+    length: interval().default(orm.sql<string>`'1 day 2 hours'`),
+    opens: time().default(orm.sql<string>`'9:00'`),
+  });
+  await db.createTable(slots);
+  assertEquals(await db.insert(slots).values({}).returning().first(), {
+    length: "P1DT2H",
+    opens: "09:00:00",
+  });
+});
+
+Deno.test("A cast or a comparison that only our functions can do stays as in release 0.3", async () => {
+  const parts = table("parts", {
+    weight: orm.real(),
+    data: orm.json<{ n: number }>(),
+    at: orm.timestamp({ format: "seconds" }),
+    until: orm.timestamp(),
+  }, (t) => ({
+    checks: {
+      short: orm.ne(orm.cast(t.weight, "text"), ""),
+      ordered: orm.lte(t.at, t.until),
+    },
+    indexes: [{ columns: [t.weight], where: orm.gt(orm.jsonGet(t.data, "n"), 0) }],
+  }));
+  await using db = orm.memory();
+  const warnings = await warningsOf(() => db.createTable(parts));
+  assertMatch(warnings.join("\n"), /check short of parts.*\n.*check ordered .*\n.*index of parts/);
+  await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
+});
