@@ -328,3 +328,13 @@ databaseTest("`sql` compares and calculates by the kinds of its columns", async 
     assertEquals(await db.select({ id }).from(stays).where(condition).find(), [{ id: 1 }], `${at}`);
   }
 });
+
+databaseTest("A decimal times a double is read as a decimal, as its type says", async (db) => {
+  const parcels = table("parcels", { price: numeric(12, 2), weight: orm.real() });
+  await db.createTable(parcels);
+  await db.insert(parcels).values({ price: "10.10", weight: 3 });
+  const cost = orm.multiply(parcels.price, parcels.weight);
+  assertEquals(await db.select({ cost }).from(parcels).where(gt(cost, "4")).find(), [{
+    cost: "30.3",
+  }]);
+});

@@ -269,7 +269,7 @@ function checkName(what: string, name: string): void {
  * - `add()` of intervals and the array functions are refused when the table is created. For a
  *   `cast()` or a comparison of whole JSON values that SQLite does differently, there is a warning.
  * - In a table or a view, `cast()` from text neither checks nor normalizes it, and `jsonText()`
- *   prints objects, arrays and huge numbers as SQLite does.
+ *   prints objects, arrays and huge numbers as SQLite does. Plain `->>` also prints `true` as 1.
  * - Comparisons of intervals or of timestamps in different formats, `jsonContains()`, and `like()`
  *   with a computed pattern need functions of ours. Other programs can read such a table, but not
  *   write to it.

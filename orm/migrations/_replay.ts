@@ -45,6 +45,9 @@ const SHAPES_NOTHING = new RegExp(
 );
 /** The extensions that connect to other databases, even from the engine. */
 const CONNECTS = /\b(?:dblink|postgres_fdw)/i;
+/** Expressions that the engine prints in another form than PostgreSQL, so that they would not compare. */
+const PRINTED_OTHERWISE =
+  /\bNOT\s+BETWEEN\b|\bBETWEEN\s+SYMMETRIC\b|\bINTERVAL\s*'+\s*(?:YEAR|MONTH|DAY|HOUR|MINUTE|SECOND)\b/i;
 const ALTERED_TABLE = new RegExp(
   String.raw`^(?:ALTER|DROP)\s+TABLE\s+${IF}(?:ONLY\s+)?(?<name>${FULL_NAME})`,
   "iu",
@@ -157,6 +160,9 @@ class Replay extends PostgresTrial {
   async #run(given: ScriptStatement, depth: number): Promise<void> {
     const code = masked(given.text);
     if (NEVER_RUN.test(code)) return;
+    if (this.#isEngine && /^(?:CREATE|ALTER)\b/i.test(code) && PRINTED_OTHERWISE.test(code)) {
+      throw new EngineLimit("The engine prints an expression in its own way");
+    }
     // Installing such an extension connects to nothing.
     if (CONNECTS.test(given.text) && !/^CREATE\s+EXTENSION\b/i.test(code)) {
       if (this.#isEngine) throw new EngineLimit("The migrations connect to other databases");

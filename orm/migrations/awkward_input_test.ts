@@ -16,6 +16,7 @@ import {
   mergeMigrations,
   migrateUp,
   open,
+  raw,
   sql,
   table,
   tableWith,
@@ -200,3 +201,28 @@ postgresTest("Dynamic SQL is replayed although `dblink` is installed", async () 
   const { tables } = await describeMigrations([{ name: "0001_a", up, down: "" }], db);
   assertEquals([...tables.keys()], ["made"]);
 });
+
+postgresTest(
+  "Conditions that PostgreSQL prints in its own way need one migration only",
+  async () => {
+    const conditions = [
+      "port not between 1 and 1023",
+      "port between symmetric 9 and 5",
+      "port between 1 and 9 and port <> 5",
+      "port < 0 or port not between 1 and 9 or port = 5",
+      "port * interval '1' day < interval '9 days'",
+    ];
+    for (const condition of conditions) {
+      await using db = open(await cluster.createDatabase());
+      const models = [table("ports", {
+        port: integer().check(raw(condition)),
+        holds: integer().generatedAs(raw(`(${condition})::integer`)),
+      }, (t) => ({ indexes: [{ columns: [t.port], where: raw(condition) }] }))];
+      const history = [(await generateMigration([], models, "init", {}, db))!];
+      await migrateUp(db, history);
+
+      assertEquals((await checkSchema(db, models)).statements, [], condition);
+      assertEquals(await generateMigration(history, models, "next", {}, db), undefined, condition);
+    }
+  },
+);

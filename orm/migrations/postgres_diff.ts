@@ -1,3 +1,4 @@
+import { flattenCondition } from "./_flatten_condition.ts";
 import { keyOf, refuseWithoutValue, renameStatements } from "./schema_diff.ts";
 import {
   namesIn,
@@ -127,7 +128,7 @@ function changeOf(
   for (const column of source?.columns ?? []) {
     const wanted = wantedOf(column.name);
     const isAnew = wanted?.generated && (!column.generated || typesChange ||
-      column.default !== wanted.default);
+      flattenCondition(column.default ?? "") !== flattenCondition(wanted.default ?? ""));
     if (isAnew) anew.add(column.name);
     if (isAnew || wanted?.type !== column.type) touched.add(column.name);
   }
@@ -135,8 +136,8 @@ function changeOf(
 }
 
 /** A constraint without what models cannot say: it stays as it is. */
-const constraintMeaning = ({ sql }: ConstraintDescription) =>
-  sql.replace(
+const constraintMeaning = ({ sql, type }: ConstraintDescription) =>
+  (type === "check" ? flattenCondition(sql) : sql).replace(
     / MATCH FULL\b| NULLS NOT DISTINCT| INCLUDE \(.*?\)|(?<=SET NULL|SET DEFAULT) \(.*?\)/g,
     "",
   )

@@ -1,3 +1,4 @@
+import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
 import { containsSum, DECIMAL_FRACTIONS, isFractionFor, isInteger } from "../_integer_sums.ts";
 import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
 import { isDated } from "../_times.ts";
@@ -36,6 +37,12 @@ type Decimal = Sql<string | null>;
 
 const NUMBERS: readonly ValueKind[] = ["integer", "bigint", "real", "numeric"];
 const DECIMAL: Sql = /* @__PURE__ */ new Sql([], "numeric");
+/** A decimal and a double give a double, which is read and compared as a decimal, like the left side. */
+const AS_DECIMAL: NonNullable<Sql["codec"]> = {
+  read: (double) =>
+    writeDecimal(String(Number(Number(double).toPrecision(DOUBLE_DIGITS)))) ?? String(double),
+  write: Number,
+};
 /** PostgreSQL's limit for the scale of a column. */
 const MAX_ROUNDED_DIGITS = 1_000;
 
@@ -100,7 +107,7 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
   const result = new Sql<T>(
     [...part(0), ...first!.chunks, ...part(1), ...second!.chunks, ...part(2)],
     kind,
-    kind === left.kind ? left.codec : undefined,
+    kind === left.kind ? left.codec : left.kind === "numeric" ? AS_DECIMAL : undefined,
   );
   const isDouble = (side: Sql) => kindOf(side) === "real" && !DECIMAL_FRACTIONS.has(side);
   if (kind === "real" && !isDouble(left) && !(right instanceof Sql && isDouble(other))) {
