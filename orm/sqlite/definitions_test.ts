@@ -3,6 +3,7 @@ import * as orm from "../mod.ts";
 import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
 import { createTableSql } from "../migrations/schema_sql.ts";
 import { databaseTest } from "../testdata/databases.ts";
+import { modelsIn, sourceOf } from "../testdata/round_trip.ts";
 import { warningsOf } from "../testdata/warnings.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";
 
@@ -210,4 +211,31 @@ Deno.test("A cast or a comparison that only our functions can do stays as in rel
   const warnings = await warningsOf(() => db.createTable(parts));
   assertMatch(warnings.join("\n"), /check short of parts.*\n.*check ordered .*\n.*index of parts/);
   await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
+});
+
+Deno.test("A call in a definition keeps an argument that starts with two parentheses", async () => {
+  const half = orm.sql`((price + 1) / 2.0)`.reads("real");
+  const halves = table("halves", {
+    price: integer(),
+    half: integer().generatedAs(orm.cast(half, "integer")),
+  });
+  await using db = orm.memory();
+  assertEquals(await warningsOf(() => db.createTable(halves)), []);
+  assertEquals((await db.insert(halves).values({ price: 6 }).returning().first())?.half, 4);
+});
+
+Deno.test("`introspect` gives back the exact definitions as they are", async () => {
+  await using db = orm.memory();
+  await db.createTable(table("exact", {
+    price: money(),
+    gross: money().generatedAs(raw("price * 1.19")),
+    length: interval().check(raw("length <= 'PT8H'")),
+    start: date(),
+    until: date().check(raw("until - start <= 30 AND until > start + 1")),
+  }));
+  const warnings = await warningsOf(async () => {
+    const { statements } = await orm.checkSchema(db, await modelsIn(await sourceOf(db)));
+    assertEquals(statements, []);
+  });
+  assertEquals(warnings, []);
 });

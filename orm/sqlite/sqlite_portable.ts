@@ -142,7 +142,7 @@ export function portable(expression: string, substitute?: Substitute): string {
         continue;
       }
       let text = token;
-      if (tokens[at + 1] === "(") {
+      if (token !== "(" && tokens[at + 1] === "(") {
         const inner = read(at + 2, true);
         // It unpacks the result of a function of ours, and so goes with that function.
         const wrapped = token === "json_extract" && Object.hasOwn(OWN, tokens[at + 2] ?? "");
