@@ -8,6 +8,7 @@ import { objectsNamedIn } from "./_outside_objects.ts";
 import { FULL_NAME, IF, masked, type ObjectName, objectNameOf } from "./_postgres_names.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
 import { runStatement } from "./_run_statement.ts";
+import { withServerCatalogs } from "./_server_catalogs.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
 import { quote } from "../_sql_tokens.ts";
@@ -44,6 +45,9 @@ const SHAPES_NOTHING = new RegExp(
 );
 /** The extensions that connect to other databases, even from the engine. */
 const CONNECTS = /\b(?:dblink|postgres_fdw)/i;
+/** Expressions that the engine prints in another form than PostgreSQL, so that they would not compare. */
+const PRINTED_OTHERWISE =
+  /\bNOT\s+BETWEEN\b|\bBETWEEN\s+SYMMETRIC\b|\bINTERVAL\s*'+\s*(?:YEAR|MONTH|DAY|HOUR|MINUTE|SECOND)\b/i;
 const ALTERED_TABLE = new RegExp(
   String.raw`^(?:ALTER|DROP)\s+TABLE\s+${IF}(?:ONLY\s+)?(?<name>${FULL_NAME})`,
   "iu",
@@ -108,7 +112,7 @@ class Replay extends PostgresTrial {
     if (!NO_TRANSACTION.test(text)) await this.#control("BEGIN");
     for (const statement of statements) {
       const control = transactionControlOf(statement.text);
-      if (control === undefined) await this.#run(statement, 0);
+      if (control === undefined) await this.#runGuarded(statement);
       else if (control.verb !== "BEGIN" || !this.#isInTransaction) {
         await this.#control(control.verb);
         if (control.chains) await this.#control("BEGIN");
@@ -147,10 +151,20 @@ class Replay extends PostgresTrial {
     }
   }
 
+  async #runGuarded(statement: ScriptStatement): Promise<void> {
+    if (!this.#isEngine || !/^DO\b/i.test(statement.text)) return await this.#run(statement, 0);
+    const run = (text: string) => this.#run({ text }, 0);
+    await withServerCatalogs(this.#surroundings.live, this.connection, statement.text, run);
+  }
+
   async #run(given: ScriptStatement, depth: number): Promise<void> {
     const code = masked(given.text);
     if (NEVER_RUN.test(code)) return;
-    if (CONNECTS.test(given.text)) {
+    if (this.#isEngine && /^(?:CREATE|ALTER)\b/i.test(code) && PRINTED_OTHERWISE.test(code)) {
+      throw new EngineLimit("The engine prints an expression in its own way");
+    }
+    // Installing such an extension connects to nothing.
+    if (CONNECTS.test(given.text) && !/^CREATE\s+EXTENSION\b/i.test(code)) {
       if (this.#isEngine) throw new EngineLimit("The migrations connect to other databases");
       if (!/^(?:CREATE|ALTER|DROP)\b/i.test(code)) return;
     }
