@@ -55,6 +55,19 @@ export class BoundedCache<K, V> implements Cache<K, V> {
     return this.engine.get(key);
   }
 
+  /**
+   * Returns a fresh value without counting a use or a hit.
+   *
+   * @example
+   * ```ts
+   * import { LruCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const cache = new LruCache<string, number>({ maxEntries: 10, now: () => 0 });
+   * cache.set("a", 1);
+   * assertEquals([cache.peek("a"), cache.stats().hits], [1, 0]);
+   * ```
+   */
   peek(key: K): V | undefined {
     return this.engine.peek(key);
   }
@@ -72,7 +85,19 @@ export class BoundedCache<K, V> implements Cache<K, V> {
     return this.engine.set(key, value, options);
   }
 
-  /** How long the value stays fresh, in milliseconds; `undefined` where there is none. Not a use of it. */
+  /**
+   * How long the value stays fresh, in milliseconds; `undefined` where there is none. Not a use of it.
+   *
+   * @example
+   * ```ts
+   * import { LruCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const cache = new LruCache<string, number>({ maxEntries: 10, now: () => 0 });
+   * cache.set("a", 1, { ttlMs: 500 });
+   * assertEquals(cache.remainingMs("a"), 500);
+   * ```
+   */
   remainingMs(key: K): number | undefined {
     return this.engine.remainingMs(key);
   }

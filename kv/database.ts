@@ -729,6 +729,17 @@ export class Database implements AsyncDisposable {
    * Writes the memtable out and merges the levels over a range, which drops what was deleted,
    * overwritten or has expired. Costs reading and writing all of it. `ReadOnlyError` as for a
    * write, or the signal's reason; what was done by then stays done.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * await db.put(Uint8Array.of(1), Uint8Array.of(2));
+   * await db.compactRange();
+   * assertEquals(db.stats().memtable.entries, 0);
+   * ```
    */
   async compactRange(range: KeyRange & LongOptions = {}): Promise<void> {
     range = checkOptions("compactRange()", range, WATCH_RULES, POLICY);
@@ -763,6 +774,15 @@ export class Database implements AsyncDisposable {
   /**
    * Reads every table from the disk, past the caches, and checks sums, order and ranges. Damage is
    * reported and not thrown; the files stay as they are.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * assertEquals((await db.verify()).problems, []);
+   * ```
    */
   async verify(options: LongOptions = {}): Promise<VerifyReport> {
     options = checkOptions("verify()", options, LONG_RULES, POLICY);

@@ -133,6 +133,18 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
   /**
    * Goes on at `key`, or at the next one behind it in the order of the iteration; with a key
    * outside the range, at the end. It does not give back what `limit` has counted.
+   *
+   * @example
+   * ```ts
+   * import { Database } from "@groundwork/std/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = await Database.open(await Deno.makeTempDir());
+   * for (const key of [1, 3]) await db.put(Uint8Array.of(key), Uint8Array.of(0));
+   * using keys = db.keys();
+   * keys.seek(Uint8Array.of(2));
+   * assertEquals([...keys], [Uint8Array.of(3)]);
+   * ```
    */
   seek(key: K): void {
     if (this.#closed) throw new DatabaseClosedError("iterator");

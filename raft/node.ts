@@ -1097,6 +1097,25 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Hands leadership to another member, and resolves when it leads. Rejects with a `RaftError`:
    * `no_leader` where this member does not lead, `invalid_argument` where the other is not a voter,
    * `timeout` where it did not take over.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = { apply: () => [], snapshot: () => new Uint8Array(), restore() {} };
+   * const network = new MemoryNetwork();
+   * const members = new Map([[1n, ""], [2n, ""]]);
+   * const start = (id: bigint) =>
+   *   RaftNode.start({ id, members, stateMachine, transport: network.transport(id) });
+   * await using first = await start(1n);
+   * await using second = await start(2n);
+   * await first.readIndex();
+   *
+   * const [leader, next] = first.leader === 1n ? [first, second] : [second, first];
+   * await leader.transferLeadership(next.id);
+   * assertEquals(leader.leader, next.id);
+   * ```
    */
   async transferLeadership(to: MemberId, options: OperationOptions = {}): Promise<void> {
     checkValue("RaftNode.transferLeadership()", "to", to, MEMBER_ID, POLICY);
