@@ -241,7 +241,19 @@ export class Git {
     }).map(([key, value]) => [canonicalKey(encodeText(key)), encodeText(value)]);
   }
 
-  /** Opens the repository at a directory. */
+  /**
+   * Opens the repository at a directory.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const { directory } = await Git.init(await Deno.makeTempDir(), { initialBranch: "main" });
+   * const git = await Git.open(directory);
+   * assertEquals(await git.currentBranch(), "main");
+   * ```
+   */
   static async open(directory: string, options: GitOptions = {}): Promise<Git> {
     const git = new Git(directory, checkCall("open", arguments, options));
     Repository.open(directory).close();
@@ -1210,7 +1222,22 @@ export class Git {
     );
   }
 
-  /** Finds the first commit after `good` for which `isGood`, called with it checked out, says no. */
+  /**
+   * Finds the first commit after `good` for which `isGood`, called with it checked out, says no.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config });
+   * const good = await git.commit("Start", { allowEmpty: true });
+   * const broken = await git.commit("Break", { allowEmpty: true });
+   * await git.commit("Later", { allowEmpty: true });
+   * assertEquals(await git.bisect(good, "HEAD", (id) => id === good), broken);
+   * ```
+   */
   async bisect(
     good: string,
     bad: string,

@@ -275,7 +275,19 @@ export class TokenStream<K extends string = string> {
     return this.expect(name, details) ? this.text(index) : undefined;
   }
 
-  /** Reports a token that is left over. Returns whether the whole text was read without an error. */
+  /**
+   * Reports a token that is left over. Returns whether the whole text was read without an error.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stream = new TokenStream(new Lexer([{ name: "number", pattern: /\d+/ }]), "42");
+   * stream.expect("number");
+   * assertEquals(stream.expectEnd(), true);
+   * ```
+   */
   expectEnd(): boolean {
     if (!this.atEnd) this.unexpected("the end of the input");
     return !this.panicking && this.suppressed === 0 &&
@@ -372,6 +384,16 @@ export class TokenStream<K extends string = string> {
   /**
    * Parses `item (separator item)*` up to a closing token, which it consumes. A separator before the closing token is
    * accepted where `trailing` is set. Stops at the first item that reports an error. Returns whether the list was whole.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer(["a", ",", ";"].map((name) => ({ name, literal: name })));
+   * const stream = new TokenStream(lexer, "a,a;");
+   * assertEquals(stream.separated(",", ";", () => stream.expect("a")), true);
+   * ```
    */
   separated(
     separator: K,

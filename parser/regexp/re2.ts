@@ -160,6 +160,14 @@ export class Re2 {
    * Yields the matches that do not overlap. As in Go, an empty match right after another match is
    * left out. Each match is a search of its own, so a pattern that reads far beyond every match
    * (`a*b|a`) takes quadratic time in all.
+   *
+   * @example
+   * ```ts
+   * import { Re2 } from "@groundwork/std/parser/regexp";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals([...new Re2("a+").matchAll("a aa")].map(({ start }) => start), [0, 2]);
+   * ```
    */
   *matchAll(text: string): Generator<Re2Match, undefined> {
     let previousEnd = -1;
