@@ -56,9 +56,11 @@ async function outcomeOf(db, { code, run }) {
 function verdictOf(ours, theirs, warnings) {
   if (theirs.error?.cause?.code === NOT_IMMUTABLE) return "invalid";
   if (ours.error === undefined && ours.text === theirs.text) return "agreed";
-  // A definition that release 0.3 accepted is not refused, but named by a warning.
-  if (warnings.some((warning) => /^SQLite may compute .* made_\d+/.test(warning))) return "refused";
-  if (ours.error === undefined) return "differed";
+  if (ours.error === undefined) {
+    // A definition that release 0.3 accepted must keep working, so a warning names it instead.
+    const isNamed = warnings.some((warning) => /^SQLite may compute .* made_\d+/.test(warning));
+    return isNamed ? "warned" : "differed";
+  }
   if (ours.error.code === "bad_value" && theirs.error?.code === "bad_value") return "agreed";
   const isNamed = /^bad_(?:query|value): Cannot .*\bSQLite\b/.test(ours.text);
   return isNamed && !/^(?:syntax|other|bad_query)$/.test(theirs.error?.code)
@@ -76,7 +78,7 @@ postgresTest(
     const seed = chooseSeed();
     const random = randomIntegers(seed);
     const positions = Object.entries(POSITIONS);
-    const found = { agreed: [], refused: [], differed: [], invalid: [] };
+    const found = { agreed: [], refused: [], warned: [], differed: [], invalid: [] };
     const unused = new Set([...DRAWN, ...Object.keys(COLUMNS)]);
     for (let turn = 0; turn - found.invalid.length < CASES; turn++) {
       const [position, draw] = positions[turn % positions.length];
@@ -97,7 +99,8 @@ postgresTest(
     console.log(`seed ${seed}: ${counts.join(", ")}`);
     assertEquals(found.differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
     if (!IS_SOAK) return;
-    assert(found.refused.length <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
+    const unsupported = found.refused.length + found.warned.length;
+    assert(unsupported <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
     assertEquals([...unused], []);
   },
 );
