@@ -62,6 +62,11 @@ export function currentProcess(): Process {
   return storage?.getStore() ?? REAL;
 }
 
+/** Calls `run` in the real process, even from a command's callback. */
+export function inRealProcess<T>(run: () => T): T {
+  return storage === undefined ? run() : storage.run(REAL, run);
+}
+
 /** A path of the operating system with `/` between its parts. */
 export function withSlashes(path: string): string {
   return Deno.build.os === "windows" ? path.replace(/^\\\\\?\\/, "").replaceAll("\\", "/") : path;

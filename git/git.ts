@@ -14,7 +14,7 @@ import {
   readTextIfAny,
   writeFile,
 } from "./_files.ts";
-import { type ProcessOptions, withProcess } from "./_process.ts";
+import { inRealProcess, type ProcessOptions, withProcess } from "./_process.ts";
 import { environmentWith } from "./_program.ts";
 import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
@@ -230,8 +230,10 @@ export class Git {
 
   private constructor(directory: string, { config, env, hooks }: GitOptions) {
     this.directory = decodeText(absolutePath(encodeText(directory)));
+    // The environment of another instance's command holds that instance's `config`.
+    const inherited = () => inRealProcess(() => environmentWith(OTHER_REPOSITORY));
     this.#env = {
-      ...env ? Object.fromEntries(textEntries(env)) : environmentWith(OTHER_REPOSITORY),
+      ...env ? Object.fromEntries(textEntries(env)) : inherited(),
       GIT_EDITOR: ":",
       GIT_CEILING_DIRECTORIES: directoryName(this.directory),
     };

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { temporaryDirectory } from "./_files.ts";
+import { withProcess } from "./_process.ts";
 import { ENV } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { GitError } from "./errors.ts";
@@ -302,4 +303,13 @@ Deno.test("`Git.commit()` with `paths` leaves the files of other callers staged"
   assertEquals((await git.log())[0]!.author.date, date);
   await assertRejects(() => git.commit("none", { paths: [] }), GitError, "array of paths");
   await assertRejects(() => git.commit("never", { date: new Date(NaN) }), GitError, "date");
+});
+
+Deno.test("`Git.open()` does not inherit the `config` of another instance's command", async () => {
+  using root = temporaryDirectory();
+  await Git.init(root.path, options);
+
+  const env = { GIT_CONFIG_PARAMETERS: "'http.extraheader'='A: b'" };
+  const git = await withProcess({ cwd: root.path, env }, () => Git.open(root.path));
+  assertEquals(await git.getConfig("http.extraHeader"), undefined);
 });
