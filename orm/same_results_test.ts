@@ -8,12 +8,14 @@ import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
 import { COLUMNS } from "./testdata/expression_columns.ts";
 import { allowQueries, POSITIONS, prepare, things } from "./testdata/expression_positions.ts";
 import { AGGREGATES, Drawer, SCALARS, WINDOW_FUNCTIONS } from "./testdata/random_expressions.ts";
-import { warningsOf } from "./testdata/warnings.ts";
 
 const CASES = IS_SOAK ? 5_000 : 150;
 const MAX_REFUSED_SHARE = 1 / 20;
-/** PostgreSQL refuses a generated column or an index whose value may depend on the session. */
-const NOT_IMMUTABLE = "42P17";
+/**
+ * PostgreSQL refuses a generated column or an index whose value may depend on the session, or that
+ * changes the case of a constant, which has no collation there.
+ */
+const BAD_DEFINITIONS = ["42P17", "42P22"];
 
 const DRAWN = [SCALARS, AGGREGATES, WINDOW_FUNCTIONS].flatMap(Object.keys)
   .concat("filter", "over", "asc", "desc");
@@ -53,14 +55,9 @@ async function outcomeOf(db, { code, run }) {
   }
 }
 
-function verdictOf(ours, theirs, warnings) {
-  if (theirs.error?.cause?.code === NOT_IMMUTABLE) return "invalid";
-  if (ours.error === undefined && ours.text === theirs.text) return "agreed";
-  if (ours.error === undefined) {
-    // A definition that release 0.3 accepted must keep working, so a warning names it instead.
-    const isNamed = warnings.some((warning) => /^SQLite may compute .* made_\d+/.test(warning));
-    return isNamed ? "warned" : "differed";
-  }
+function verdictOf(ours, theirs) {
+  if (BAD_DEFINITIONS.includes(theirs.error?.cause?.code)) return "invalid";
+  if (ours.error === undefined) return ours.text === theirs.text ? "agreed" : "differed";
   if (ours.error.code === "bad_value" && theirs.error?.code === "bad_value") return "agreed";
   const isNamed = /^bad_(?:query|value): Cannot .*\bSQLite\b/.test(ours.text);
   return isNamed && !/^(?:syntax|other|bad_query)$/.test(theirs.error?.code)
@@ -78,7 +75,7 @@ postgresTest(
     const seed = chooseSeed();
     const random = randomIntegers(seed);
     const positions = Object.entries(POSITIONS);
-    const found = { agreed: [], refused: [], warned: [], differed: [], invalid: [] };
+    const found = { agreed: [], refused: [], differed: [], invalid: [] };
     const unused = new Set([...DRAWN, ...Object.keys(COLUMNS)]);
     for (let turn = 0; turn - found.invalid.length < CASES; turn++) {
       const [position, draw] = positions[turn % positions.length];
@@ -87,11 +84,8 @@ postgresTest(
       const drawn = draw(drawer);
       for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
 
-      let ours, theirs;
-      const warnings = await warningsOf(async () => {
-        [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
-      });
-      found[verdictOf(ours, theirs, warnings)]
+      const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
+      found[verdictOf(ours, theirs)]
         .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
     }
 
@@ -99,8 +93,7 @@ postgresTest(
     console.log(`seed ${seed}: ${counts.join(", ")}`);
     assertEquals(found.differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
     if (!IS_SOAK) return;
-    const unsupported = found.refused.length + found.warned.length;
-    assert(unsupported <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
+    assert(found.refused.length <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
     assertEquals([...unused], []);
   },
 );

@@ -266,8 +266,9 @@ function checkName(what: string, name: string): void {
  * - Plain SQL can compare dates, times and intervals, subtract dates, and add days to a date. Other
  *   arithmetic with them, and the condition of an index, work on the stored text, with a warning.
  * - `dateAdd()` takes a constant interval, and neither it nor `dateTrunc()` takes a time zone.
- * - `add()` of intervals and the array functions are refused when the table is created. For a
- *   `cast()` or a comparison of whole JSON values that SQLite does differently, there is a warning.
+ * - `add()` of intervals, the array functions, ordering arrays or JSON, and comparing times of
+ *   different formats are refused when the table is created. For a `cast()` that SQLite does
+ *   differently, there is a warning.
  * - In a table or a view, `cast()` from text neither checks nor normalizes it, and `jsonText()`
  *   prints objects, arrays and huge numbers as SQLite does. Plain `->>` also prints `true` as 1.
  * - Comparisons of intervals or of timestamps in different formats, `jsonContains()`, and `like()`

@@ -31,6 +31,7 @@ const QUOTING = /^CASE typeof ?\( ?\((?<quoted>.*?)\) ?\) WHEN 'null' THEN NULL 
 const CORRECTING = "CASE 'exact' WHEN 'exact' THEN";
 /** The digits of PostgreSQL's `integer`. */
 const INT4_DIGITS = 10;
+const ON_DOUBLES = "it calculates with doubles here, not with decimals";
 
 /** The expression that an exact generated column was made from. */
 export function quotedExpression(definition: string): string | undefined {
@@ -53,6 +54,7 @@ function fitsDouble({ constant, column }: Term): boolean {
 }
 
 class Rewriter {
+  readonly #expression: string;
   readonly #tokens: readonly string[];
   readonly #reader: TermReader;
   /** Our functions for decimals are exact or fail, whereas plain SQL has always run on doubles. */
@@ -63,6 +65,7 @@ class Rewriter {
   #doubt: string | undefined;
 
   constructor(expression: string, columns: Columns) {
+    this.#expression = expression;
     // A table's definition can only name its own columns.
     this.#tokens = tokensOf(expression)
       .filter((token, at, all) => token !== "." && all[at + 1] !== ".");
@@ -71,15 +74,17 @@ class Rewriter {
     this.#reader = new TermReader(this.#tokens, columns, condition, this.#isStrict);
   }
 
-  /** The expression as a whole, for the column that stores it; `undefined` if it can stay. */
-  rewrite(target: ColumnDefinition | undefined): Definition | undefined {
+  /** The expression as a whole, for the column that stores it. */
+  rewrite(target: ColumnDefinition | undefined): Definition {
     const { length } = this.#tokens;
     const root = target && this.#reader.read(0);
     const fitted = root?.end === length ? this.#fitted(root, target!) : undefined;
     let text = fitted ?? this.#range(0, length);
     if (fitted === undefined && target?.precision !== undefined && this.#mayExceed(target)) {
       text = limited(text, target.precision, target.scale ?? 0);
-    } else if (fitted === undefined && !this.#hasChanged) return undefined;
+    } else if (fitted === undefined && !this.#hasChanged) {
+      return { text: this.#expression, doubt: this.#doubt };
+    }
 
     const doubt = this.#doubt;
     if (target === undefined || this.#isStrict) return { text, doubt };
@@ -244,7 +249,12 @@ class Rewriter {
     if (this.#is(/^CAST$/i, start) && this.#is(/^TEXT$/i, end - 2)) return undefined;
     // PostgreSQL calculates with doubles too, once one is among the operands.
     if (term.type === "real") return { text, end };
-    if (exact === undefined) refuse(text);
+    if (exact === undefined) {
+      if (this.#isStrict) refuse(text);
+      // The rest of the expression may still need a correction.
+      this.#doubt = ON_DOUBLES;
+      return { text, end };
+    }
 
     if (term.needsIntegers) this.#isCorrected = true;
     this.#mayOverflow([exact], 0);
@@ -284,9 +294,9 @@ export function withExactDecimals(
   if (QUOTING.test(expression) || expression.startsWith(CORRECTING)) return { text: expression };
 
   try {
-    return new Rewriter(expression, columns).rewrite(target) ?? { text: expression };
+    return new Rewriter(expression, columns).rewrite(target);
   } catch (error) {
     if (!(error instanceof DatabaseError) || OWN_CALL.test(expression)) throw error;
-    return { text: expression, doubt: "it calculates with doubles here, not with decimals" };
+    return { text: expression, doubt: ON_DOUBLES };
   }
 }

@@ -29,17 +29,26 @@ function withoutQuery(expression: string): string {
   );
 }
 
-/** Our functions that prepare a value for a comparison. */
-const KEYS: readonly string[] = ["moment_bound", "json_sort_key", "list_key", "list_sort_key"];
+/** The kinds that are stored as text in ISO 8601, and differ only in their precision. */
+const ISO_MOMENTS: readonly string[] = ["'timestamp'", "'instant'"];
 
-/** An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3. */
+/**
+ * An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3,
+ * unless that is wrong for ordinary values.
+ */
 function portableIn(dialect: Dialect, place: string, expression: string): string {
-  return portable(expression, (name, [value, _from, to]) => {
+  return portable(expression, (name, [value, from = "", to = ""]) => {
     if (name === "cast_value") {
+      if ([from, to].includes("'interval'") && [from, to].includes("'time'")) return undefined;
       warnOfDifference(place, "it uses its own CAST");
-      return `CAST(${value} AS ${dialect.castName(to!.slice(1, -1) as ValueKind)})`;
+      const rounds = from === "'json'" && ["'integer'", "'bigint'"].includes(to);
+      const operand = rounds ? `iif(${value} GLOB '*[.eE]*', round(${value}), ${value})` : value;
+      return `CAST(${operand} AS ${dialect.castName(to.slice(1, -1) as ValueKind)})`;
     }
-    if (!KEYS.includes(name)) return undefined;
+    const isClose = name === "moment_bound"
+      ? [from, to].every((kind) => ISO_MOMENTS.includes(kind))
+      : name === "list_key" || (name === "json_sort_key" && expression.includes("->"));
+    if (!isClose) return undefined;
     warnOfDifference(place, "it compares the stored values");
     return value;
   });

@@ -198,19 +198,28 @@ Deno.test("A cast or a comparison that only our functions can do stays as in rel
   const parts = table("parts", {
     weight: orm.real(),
     data: orm.json<{ n: number }>(),
-    at: orm.timestamp({ format: "seconds" }),
-    until: orm.timestamp(),
   }, (t) => ({
-    checks: {
-      short: orm.ne(orm.cast(t.weight, "text"), ""),
-      ordered: orm.lte(t.at, t.until),
-    },
+    checks: { short: orm.ne(orm.cast(t.weight, "text"), "") },
     indexes: [{ columns: [t.weight], where: orm.gt(orm.jsonGet(t.data, "n"), 0) }],
   }));
   await using db = orm.memory();
   const warnings = await warningsOf(() => db.createTable(parts));
-  assertMatch(warnings.join("\n"), /check short of parts.*\n.*check ordered .*\n.*index of parts/);
+  assertMatch(warnings.join("\n"), /check short of parts.*\n.*index of parts/);
   await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
+});
+
+Deno.test("A comparison that release 0.3 got wrong for ordinary values is refused", async () => {
+  const columns = {
+    at: orm.timestamp({ format: "seconds" }),
+    until: orm.timestamp(),
+    tags: orm.text().array(),
+  };
+  const times = table("times", columns, (t) => ({ checks: { late: orm.lte(t.at, t.until) } }));
+  const lists = table("lists", columns, (t) => ({ checks: { late: orm.gt(t.tags, ["a"]) } }));
+  await using db = orm.memory();
+
+  await assertRejects(() => db.createTables(times), DatabaseError, "Cannot compare times");
+  await assertRejects(() => db.createTables(lists), DatabaseError, "Cannot order arrays");
 });
 
 Deno.test("A call in a definition keeps an argument that starts with two parentheses", async () => {
@@ -238,4 +247,29 @@ Deno.test("`introspect` gives back the exact definitions as they are", async () 
     assertEquals(statements, []);
   });
   assertEquals(warnings, []);
+});
+
+databaseTest("A definition divides whole doubles as doubles", async (db) => {
+  const parts = table("parts", {
+    weight: orm.real(),
+    quarter: orm.real().default(orm.divide(orm.value(10, "real"), 4)),
+  }, (t) => ({ checks: { heavy: orm.gt(orm.divide(orm.coalesce(t.weight, 1), 2), 0) } }));
+  await db.createTables(parts);
+
+  assertEquals((await db.insert(parts).values({ weight: null }).returning().first())?.quarter, 2.5);
+});
+
+databaseTest("A definition that is warned of is exact where it can be", async (db) => {
+  const parts = table("parts", {
+    price: money(),
+    low: money(),
+    data: orm.json<{ n: number }>(),
+    rate: money().generatedAs(raw("CASE WHEN price > low THEN 1.055 / 1.19 ELSE 0 END")),
+    count: integer().generatedAs(orm.cast(orm.jsonGet(raw("data").reads("json"), "n"), "integer")),
+  });
+  await warningsOf(() => db.createTables(parts));
+
+  const row = await db.insert(parts).values({ price: "9", low: "10", data: { n: 2.5 } })
+    .returning().first();
+  assertEquals([row?.rate, row?.count], ["0.00", 3]);
 });

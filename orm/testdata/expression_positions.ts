@@ -85,13 +85,10 @@ const assignment = (write) => (d) => {
   return { code: `${name} = ${code}`, run };
 };
 
-/** Each table has its own name, since a warning is written once. */
-let tableCount = 0;
-
 /** Creates a table of the columns that were drawn, and tells what becomes of each row. */
 function inTable(d, code, more, options) {
   const names = [...d.columns];
-  const made = orm.table(`made_${++tableCount}`, { ...declareAll(names), ...more }, options);
+  const made = orm.table("made", { ...declareAll(names), ...more }, options);
   const run = async (db) => {
     await db.createTable(made);
     try {

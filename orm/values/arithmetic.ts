@@ -2,6 +2,7 @@ import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
 import { containsSum, DECIMAL_FRACTIONS, isFractionFor, isInteger } from "../_integer_sums.ts";
 import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
 import { isDated } from "../_times.ts";
+import { Column } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { cast, type Operand } from "../expressions.ts";
@@ -76,6 +77,13 @@ function resultKind(left: Sql, right: Sql): ValueKind | undefined {
   return second === undefined ? left.kind : widerKind(first, second);
 }
 
+/** The results of arithmetic with a column of doubles. */
+const DOUBLES: WeakSet<Sql> = /* @__PURE__ */ new WeakSet();
+
+function isSurelyDouble(side: Sql): boolean {
+  return DOUBLES.has(side) || (side instanceof Column && side.kind === "real");
+}
+
 function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
   if (right === null || right === undefined) {
     throw new DatabaseError("bad_query", `Cannot calculate with ${right}`);
@@ -95,10 +103,13 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
   const kind = resultKind(left, other);
   const truncates = operator === "/" && isInteger(left) && isInteger(other) &&
     (containsSum(left) || containsSum(other));
-  const spelling = (dialect: Dialect) =>
-    truncates && dialect.name === "postgres"
-      ? ["div(", ", ", ")"] as const
-      : dialect.arithmetic?.(operator, kind) ?? ["(", ` ${operator} `, ")"] as const;
+  // In a definition, SQLite takes a whole constant for an integer, even if it is of kind real.
+  const mayBeWhole = kind === "real" && ![left, other].some(isSurelyDouble);
+  const spelling = (dialect: Dialect): readonly [string, string, string] => {
+    if (truncates && dialect.name === "postgres") return ["div(", ", ", ")"];
+    if (mayBeWhole && operator === "/" && dialect.name === "sqlite") return ["(", " * 1.0 / ", ")"];
+    return dialect.arithmetic?.(operator, kind) ?? ["(", ` ${operator} `, ")"];
+  };
   const part = (index: 0 | 1 | 2) => dialectText((dialect) => spelling(dialect)[index]).chunks;
 
   // PostgreSQL gives an untyped parameter the type of the other side.
@@ -113,6 +124,7 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
   if (kind === "real" && !isDouble(left) && !(right instanceof Sql && isDouble(other))) {
     DECIMAL_FRACTIONS.add(result);
   }
+  if (kind === "real" && !mayBeWhole) DOUBLES.add(result);
   return result;
 }
 
