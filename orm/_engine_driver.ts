@@ -27,8 +27,10 @@ function toServerSocket(stream: Duplex): ServerSocket {
 
 /** Loads the engine, and opens it on a data folder or in memory. */
 export async function openEngine(path?: string, identity: EngineIdentity = {}): Promise<Engine> {
-  // @ts-types="./postgres/engine_types.ts"
-  const { Engine } = await import("./engine/mod.ts");
+  const loading =
+    // @ts-types="./postgres/engine_types.ts"
+    import("./engine/mod.ts");
+  const { Engine } = await loading;
   return await Engine.open(path, identity);
 }
 
