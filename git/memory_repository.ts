@@ -160,7 +160,17 @@ export class MemoryRepository {
     this.refs.setSymbolic("HEAD", `refs/heads/${encodeText(branch)}`);
   }
 
-  /** Makes an empty repository: SHA-1 and a branch `master` unless told otherwise. */
+  /**
+   * Makes an empty repository: SHA-1 and a branch `master` unless told otherwise.
+   *
+   * @example
+   * ```ts
+   * import { MemoryRepository } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(MemoryRepository.init({ branch: "main" }).head(), undefined);
+   * ```
+   */
   static init(options: { algorithm?: HashAlgorithm; branch?: string } = {}): MemoryRepository {
     return new MemoryRepository(options.algorithm ?? SHA1, options.branch ?? "master");
   }
@@ -175,7 +185,19 @@ export class MemoryRepository {
     return this.refs.id("HEAD");
   }
 
-  /** Puts a file into the index. Throws `GitError` ("unsafe") for paths that Git refuses. */
+  /**
+   * Puts a file into the index. Throws `GitError` ("unsafe") for paths that Git refuses.
+   *
+   * @example
+   * ```ts
+   * import { MemoryRepository } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const repository = MemoryRepository.init();
+   * const id = repository.add("empty.txt", new Uint8Array());
+   * assertEquals(id, "e69de29bb2d1d6434b8b29ae775ad8c2e48c5391");
+   * ```
+   */
   add(path: string, content: Uint8Array, mode: number = MODE_FILE): ObjectId {
     const name = encodeText(path);
     ensureSafePath(name, mode);
@@ -237,7 +259,19 @@ export class MemoryRepository {
     return close();
   }
 
-  /** Commits the index on the branch of `HEAD`; returns the commit. */
+  /**
+   * Commits the index on the branch of `HEAD`; returns the commit.
+   *
+   * @example
+   * ```ts
+   * import { MemoryRepository } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const repository = MemoryRepository.init();
+   * const id = repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+   * assertEquals(repository.head(), id);
+   * ```
+   */
   commit(options: MemoryCommitOptions): ObjectId {
     const head = this.head();
     const author = encodeText(options.author);
@@ -266,7 +300,19 @@ export class MemoryRepository {
     if (id !== undefined) this.readTree(commitLinks(this.objects, id).tree);
   }
 
-  /** The history of `HEAD`, or of what `options` names, newest first. */
+  /**
+   * The history of `HEAD`, or of what `options` names, newest first.
+   *
+   * @example
+   * ```ts
+   * import { MemoryRepository } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const repository = MemoryRepository.init();
+   * repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
+   * for await (const { commit } of repository.log()) assertEquals(commit.message, "First\n");
+   * ```
+   */
   log(options: Partial<RevListOptions> = {}): AsyncGenerator<LogEntry> {
     const head = this.head();
     return log(this.objects, { include: head === undefined ? [] : [head], ...options });
