@@ -30,7 +30,7 @@ export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row>
    *
    * @internal
    */
-  start(lease: PoolLease, pg: PgModule | undefined, types: PgTypes): this {
+  start(lease: PoolLease, pg: PgModule | undefined, types?: PgTypes): this {
     if (pg?.defaults?.parseInputDatesAsUTC) this.#values = parameterTexts(this.#given, pg);
     this.#rows = this.#fetch(lease, pg, types);
     return this;
@@ -70,7 +70,7 @@ export class PgCursor<Row = Record<string, unknown>> implements PgRowReader<Row>
   async *#fetch(
     lease: PoolLease,
     pg: PgModule | undefined,
-    types: PgTypes,
+    types: PgTypes | undefined,
   ): AsyncGenerator<Row, void, void> {
     const text = this.#text;
     try {
