@@ -233,7 +233,7 @@ Deno.test("A call in a definition keeps an argument that starts with two parenth
   assertEquals((await db.insert(halves).values({ price: 6 }).returning().first())?.half, 4);
 });
 
-Deno.test("`introspect` gives back the exact definitions as they are", async () => {
+Deno.test("`introspect` gives back the exact definitions as they are (Deno)", async () => {
   await using db = orm.memory();
   await db.createTable(table("exact", {
     price: money(),
