@@ -12,6 +12,12 @@ import { freeNames, NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 
 const TYPES = `${NODE_FOLDER}/types.ts`;
 const RELATIVE = /((?:\bfrom |\bimport\(|^import )")(\.{1,2}\/[^"]+)\.ts"/gm;
+const INDENTATION = /^(?: {4})+/gm;
+
+/** Indents with tabs, as the package's scripts are. The compiler's spaces would add 140 KB. */
+function withTabs(text: string): string {
+  return text.replaceAll(INDENTATION, (spaces) => "\t".repeat(spaces.length / 4));
+}
 
 /** Loads the whole source. One file at a time, the compiler cannot see the types that it infers. */
 function loadProgram(paths: string[], globals: string): ts.Program {
@@ -77,11 +83,12 @@ export async function writeDeclarations(out: string): Promise<void> {
   );
   const entries = new Set(Object.values(readConfig().exports).map((path) => joinPosix(path)));
   for (const [path, text] of JSON.parse(json) as [string, string][]) {
-    writeFile(join(out, path.replace(/ts$/, "d.cts")), text.replaceAll(RELATIVE, '$1$2.cjs"'));
+    const declarations = withTabs(text).replaceAll(RELATIVE, '$1$2.cjs"');
+    writeFile(join(out, path.replace(/ts$/, "d.cts")), declarations);
     if (!entries.has(path)) continue;
     // From CommonJS, a default export would be the whole module.
     const forModules = /^export default /m.test(text)
-      ? text.replaceAll(RELATIVE, '$1$2.cjs"')
+      ? declarations
       : `export * from "./${basename(path, ".ts")}.cjs";\n`;
     writeFile(join(out, path.replace(/ts$/, "d.ts")), forModules);
   }
