@@ -1,4 +1,5 @@
 import { fitDecimal } from "./_encode.ts";
+import { showsDigits, withAllDigits } from "./_integer_sums.ts";
 import {
   hasMilliseconds,
   inFormOf,
@@ -47,6 +48,9 @@ function assigned(column: Column, given: Sql): Sql {
   if (given.kind === "text") return fromText(column, given);
 
   const from = kindOf(given);
+  if (from === "real" && showsDigits(kind)) {
+    return inKind(withAllDigits(given), kind);
+  }
   const isFraction = from === "real" || from === "numeric";
   const isRounded = isFraction && ["integer", "bigint", "numeric"].includes(kind);
   if (isRounded || (kind === "text" && from !== undefined)) return inKind(given, kind);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { ValueKind } from "./dialect.ts";
 import type { Sql, SqlChunk } from "./sql.ts";
 
 const MARKED = new WeakSet<Exclude<SqlChunk, string>>();
@@ -31,13 +32,34 @@ export function isFractionFor(left: Sql, right: unknown): right is number {
     !Number.isInteger(right);
 }
 
-/** Doubles that PostgreSQL computes as decimals, and so rounds half away from zero, not to even. */
-export const DECIMAL_FRACTIONS: WeakSet<Sql> = new WeakSet();
+/**
+ * Doubles that PostgreSQL computes as decimals, and so rounds half away from zero, not to even. Each has
+ * a function that writes it with decimals for SQLite, unless it is a field of a subquery. PostgreSQL's
+ * text stays the same, since it may have to match that of GROUP BY.
+ */
+export const DECIMAL_FRACTIONS: WeakMap<Sql, (() => Sql) | undefined> = new WeakMap();
+
+/** Whether values of a kind tell `3.0` from `3`. */
+export function showsDigits(kind: ValueKind): boolean {
+  return kind === "numeric" || kind === "text";
+}
+
+/** Such a double as a decimal with all of PostgreSQL's digits; anything else stays as it is. */
+export function withAllDigits(expression: Sql): Sql {
+  return DECIMAL_FRACTIONS.get(expression)?.() ?? expression;
+}
 
 /** Marks a double that passes on the value of one of its operands, if none of those is a true double. */
-export function markFraction<T extends Sql>(result: T, ...operands: readonly Sql[]): T {
+export function markFraction<T extends Sql>(
+  result: T,
+  operands: readonly Sql[],
+  asDecimal?: () => Sql,
+): T {
   const isDecimal = (operand: Sql) => DECIMAL_FRACTIONS.has(operand) || operand.kind !== "real";
   const passesFraction = operands.some((operand) => DECIMAL_FRACTIONS.has(operand));
-  if (passesFraction && operands.every(isDecimal)) DECIMAL_FRACTIONS.add(result);
+  if (passesFraction && operands.every(isDecimal)) DECIMAL_FRACTIONS.set(result, asDecimal);
   return result;
 }
+
+/** Subqueries with such doubles, and a function that writes the named fields with all of their digits. */
+export const FRACTION_QUERIES: WeakMap<object, (keys: readonly string[]) => object> = new WeakMap();

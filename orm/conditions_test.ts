@@ -12,6 +12,7 @@ import {
   not,
   table,
 } from "./mod.ts";
+import * as orm from "./mod.ts";
 import { databaseTest } from "./testdata/databases.ts";
 
 const items = table("items", { n: integer() });
@@ -52,4 +53,13 @@ Deno.test("An extra argument is refused rather than dropped", async () => {
     await assertRejects(call, DatabaseError, `${name}() takes`);
   }
   assertEquals(await select.where(and(...[items.n].map(isNull).map(not))).find(), [{ n: 1 }]);
+});
+
+databaseTest("isNull() and isNotNull() take a text parameter", async (db) => {
+  const one = orm.table("one", { id: orm.integer() });
+  await db.createTable(one);
+  await db.insert(one).values({ id: 1 });
+  const size = orm.value("small", "text");
+  const fields = { absent: orm.isNull(size), present: orm.isNotNull(size) };
+  assertEquals(await db.select(fields).from(one).find(), [{ absent: false, present: true }]);
 });

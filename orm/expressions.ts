@@ -1,6 +1,12 @@
 import { checkOptions } from "../_internal/options.ts";
 import { conditionOf, isNothing, negated, nothing, refuseExtra } from "./_conditions.ts";
-import { isFractionFor, markFraction, markSum } from "./_integer_sums.ts";
+import {
+  isFractionFor,
+  markFraction,
+  markSum,
+  showsDigits,
+  withAllDigits,
+} from "./_integer_sums.ts";
 import {
   comparedWith,
   conversionOf,
@@ -559,7 +565,7 @@ export function between<T>(
  */
 export function isNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNull", arguments, 1);
-  return sql<boolean>`${typed(enclosed(expression))} IS NULL`.reads("boolean");
+  return sql<boolean>`${typed(enclosed(expression), true)} IS NULL`.reads("boolean");
 }
 /**
  * Whether it is not NULL.
@@ -570,7 +576,7 @@ export function isNull(expression: Sql): Sql<boolean> {
  */
 export function isNotNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNotNull", arguments, 1);
-  return sql<boolean>`${typed(enclosed(expression))} IS NOT NULL`.reads("boolean");
+  return sql<boolean>`${typed(enclosed(expression), true)} IS NOT NULL`.reads("boolean");
 }
 /**
  * Whether a query gives a row.
@@ -674,7 +680,10 @@ function aggregate<T>(
   if (name === "min" || name === "max") EXTREMES.add(head);
   const chunks = [head, ...typed(expressionOf(expression)).chunks, part(1)];
   if (name === "avg") return new Sql<T>(chunks, kind);
-  return markFraction(new Sql<T>(chunks, kind, expression.codec), expression);
+  return markFraction(new Sql<T>(chunks, kind, expression.codec), [expression], () => {
+    const decimal = withAllDigits(expression);
+    return aggregate(name, decimal, decimal.kind);
+  });
 }
 /**
  * The sum; null for no rows.
@@ -709,7 +718,7 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   const head = text(({ name }) => name === "sqlite" ? "decimal_mean(" : "avg(CAST(");
   const tail = text(({ name }) => name === "sqlite" ? ")" : " AS numeric))");
   const decimal = expressionOf(expression).kind === "real"
-    ? inKind(expression, "numeric")
+    ? inKind(withAllDigits(expression), "numeric")
     : expression;
   return new Sql([head, ...decimal.chunks, tail], "numeric");
 }
@@ -809,7 +818,8 @@ export function cast<T = unknown>(
   expression: Sql | string | number | bigint,
   kind: ValueKind,
 ): Sql<T> {
-  const given = withoutSortKey(typed(value<unknown>(expression)));
+  const source = value<unknown>(expression);
+  const given = withoutSortKey(typed(showsDigits(kind) ? withAllDigits(source) : source));
   const part = (index: 0 | 1) => text((dialect) => castSpelling(dialect, given, kind)[index]);
   return new Sql<T>([part(0), ...given.chunks, part(1)], kind);
 }

@@ -11,7 +11,9 @@ import {
   open,
   table,
 } from "./mod.ts";
+import * as orm from "./mod.ts";
 import { EngineServer } from "./engine/mod.ts";
+import { databaseTest } from "./testdata/databases.ts";
 
 const prices = table("prices", { cents: integer() });
 
@@ -38,4 +40,38 @@ Deno.test("an integer column is compared and calculated with fractions", async (
     const changed = await db.update(prices).set({ cents: multiply(cents, 0.5) }).all().returning();
     assertEquals(changed, [{ cents: 76 }, { cents: 77 }]);
   }
+});
+
+databaseTest("An integer with a fraction becomes a decimal with all of its digits", async (db) => {
+  const lines = table("lines", { qty: integer(), amount: orm.numeric(), label: orm.text() });
+  await db.createTable(lines);
+  await db.insert(lines).values({ qty: 2 });
+  const triple = orm.multiply(lines.qty, 1.5);
+
+  const cases = [
+    [triple, "3.0"],
+    [orm.add(triple, 0.25), "3.25"],
+    [orm.multiply(triple, 0.5), "1.50"],
+    [orm.divide(lines.qty, 1.5), "1.3333333333333333"],
+    [orm.coalesce(triple, lines.qty), "3.0"],
+  ];
+  for (const [expression, digits] of cases) {
+    await db.update(lines).set({ amount: expression, label: expression }).all();
+    const { amount, label } = lines;
+    const rows = await db.select({ amount, label, cast: orm.cast(expression, "numeric") })
+      .from(lines).find();
+    assertEquals(rows, [{ amount: digits, label: digits, cast: digits }]);
+  }
+
+  const grouped = db.select({ shown: orm.cast(triple, "text") }).from(lines).groupBy(triple);
+  assertEquals(await grouped.find(), [{ shown: "3.0" }]);
+  const copy = db.insert(lines).select(db.select({ amount: triple }).from(lines));
+  assertEquals(await copy.returning({ amount: lines.amount }).find(), [{ amount: "3.0" }]);
+  await db.delete(lines).where(orm.isNull(lines.qty));
+
+  const total = orm.cast(orm.sum(triple), "text");
+  assertEquals(await db.select({ total }).from(lines).find(), [{ total: "3.0" }]);
+  const scaled = orm.cast(orm.multiply(triple, orm.placeholder("by")), "numeric");
+  const prepared = db.select({ scaled }).from(lines).prepare();
+  assertEquals(await prepared.find({ by: 0.5 }), [{ scaled: "1.50" }]);
 });

@@ -9,6 +9,7 @@ import {
   isSet,
   nextVersion,
 } from "./_assignments.ts";
+import { FRACTION_QUERIES, showsDigits } from "./_integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
@@ -190,7 +191,13 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   select(
     query: SqlSource & { as(name: string): TableBase | Subquery<string, never> },
   ): Insert<T, Row> {
-    return this.#next({ query: query.as("source") as unknown as SqlSource });
+    const source = query.as("source");
+    const withDigits = FRACTION_QUERIES.get(source)?.(
+      [...this.#info.columns].flatMap(([key, { definition }]) =>
+        showsDigits(definition.kind) ? [key] : []
+      ),
+    );
+    return this.#next({ query: (withDigits ?? source) as unknown as SqlSource });
   }
 
   /**

@@ -1,3 +1,4 @@
+import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "./_integer_sums.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
@@ -933,7 +934,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       source: this.#toSql(true),
     };
     noteSubquery(info, this.#state);
-    return makeTable(info) as unknown as Subquery<N, ResultOf<F, S, J, string>>;
+    const subquery = makeTable(info);
+    const { distinct, compounds } = this.#state;
+    const comparesRows = distinct || compounds.length > 0;
+    if (!comparesRows && expressions.some((one) => DECIMAL_FRACTIONS.has(one))) {
+      FRACTION_QUERIES.set(subquery, (keys) => this.#withAllDigits(keys).as(name));
+    }
+    return subquery as unknown as Subquery<N, ResultOf<F, S, J, string>>;
+  }
+
+  #withAllDigits(keys: readonly string[]): Select<F, S, J> {
+    const { names, expressions } = this.#select();
+    const fields = names.map((key, at) => {
+      const field = expressions[at]!;
+      return [key, keys.includes(key) ? withAllDigits(field) : field];
+    });
+    return this.#next({ fields: Object.fromEntries(fields) });
   }
 
   /** The statement, as a piece of another. */

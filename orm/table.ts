@@ -267,13 +267,15 @@ function checkName(what: string, name: string): void {
  *   arithmetic with them, and the condition of an index, work on the stored text, with a warning.
  * - `dateAdd()` takes a constant interval, and neither it nor `dateTrunc()` takes a time zone.
  * - `add()` of intervals, the array functions, ordering arrays or JSON, and comparing times of
- *   different formats are refused when the table is created. For a `cast()` that SQLite does
- *   differently, there is a warning.
+ *   different formats are refused when the table is created. Comparing a timestamp with an instant,
+ *   and a `cast()` that SQLite does differently, get a warning.
  * - In a table or a view, `cast()` from text neither checks nor normalizes it, and `jsonText()`
  *   prints objects, arrays and huge numbers as SQLite does. Plain `->>` also prints `true` as 1.
  * - Comparisons of intervals or of timestamps in different formats, `jsonContains()`, and `like()`
  *   with a computed pattern need functions of ours. Other programs can read such a table, but not
  *   write to it.
+ *
+ * The option `exact` of `sqlite()` and `open()` turns each of these warnings into an error.
  *
  * Release 0.3 compared decimals as text in a check such as `` sql`pct > 0` ``. The next `migrate
  * generate` corrects that check, and the migration fails if a stored row violates it.
@@ -459,7 +461,7 @@ export function alias<const A extends string, T extends TableBase>(
 /** A field of a named query that is not a table's column: less is known about what the driver gives for it. */
 export function computedColumn(table: string, key: string, field: Sql): Column {
   const column = new Sql(identifier(table, key).chunks, field.kind, field.codec) as Column;
-  markFraction(column, field);
+  markFraction(column, [field]);
   return containsSum(field) ? markSum(column) : column;
 }
 

@@ -1,5 +1,11 @@
 import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
-import { containsSum, DECIMAL_FRACTIONS, isFractionFor, isInteger } from "../_integer_sums.ts";
+import {
+  containsSum,
+  DECIMAL_FRACTIONS,
+  isFractionFor,
+  isInteger,
+  withAllDigits,
+} from "../_integer_sums.ts";
 import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
 import { isDated } from "../_times.ts";
 import { Column } from "../column.ts";
@@ -84,6 +90,22 @@ function isSurelyDouble(side: Sql): boolean {
   return DOUBLES.has(side) || (side instanceof Column && side.kind === "real");
 }
 
+/** A calculation that SQLite does with decimals, and PostgreSQL by its usual spelling. */
+function withDecimals(
+  left: Sql,
+  operator: ArithmeticOperator,
+  right: Sql,
+  postgres: readonly [string, string, string],
+): Sql {
+  const part = (index: 0 | 1 | 2) =>
+    dialectText((dialect) => (dialect.arithmetic?.(operator, "numeric") ?? postgres)[index]).chunks;
+  const [first, second] = [left, right].map(withAllDigits);
+  return new Sql(
+    [...part(0), ...first!.chunks, ...part(1), ...second!.chunks, ...part(2)],
+    "numeric",
+  );
+}
+
 function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
   if (right === null || right === undefined) {
     throw new DatabaseError("bad_query", `Cannot calculate with ${right}`);
@@ -92,10 +114,10 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
   checkKind(left.kind, operator);
   if (isFractionFor(left, right)) {
     // As a decimal, which PostgreSQL rounds in the same way as SQLite if it is stored as an integer.
-    const result = sql`(${typed(left)} ${raw(operator)} CAST(${right} AS numeric))`.reads<T>(
-      "real",
-    );
-    DECIMAL_FRACTIONS.add(result);
+    const [whole, fraction] = [typed(left), value(right)];
+    const result = sql`(${whole} ${raw(operator)} CAST(${fraction} AS numeric))`.reads<T>("real");
+    const postgres = ["(", ` ${operator} CAST(`, " AS numeric))"] as const;
+    DECIMAL_FRACTIONS.set(result, () => withDecimals(whole, operator, fraction, postgres));
     return result;
   }
 
@@ -121,8 +143,9 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
     kind === left.kind ? left.codec : left.kind === "numeric" ? AS_DECIMAL : undefined,
   );
   const isDouble = (side: Sql) => kindOf(side) === "real" && !DECIMAL_FRACTIONS.has(side);
-  if (kind === "real" && !isDouble(left) && !(right instanceof Sql && isDouble(other))) {
-    DECIMAL_FRACTIONS.add(result);
+  if (kind === "real" && !isDouble(left) && !(right instanceof Sql && isDouble(right))) {
+    const postgres = ["(", ` ${operator} `, ")"] as const;
+    DECIMAL_FRACTIONS.set(result, () => withDecimals(first!, operator, second!, postgres));
   }
   if (kind === "real" && !mayBeWhole) DOUBLES.add(result);
   return result;

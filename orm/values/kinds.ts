@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { DECIMAL_FRACTIONS, markFraction } from "../_integer_sums.ts";
+import { DECIMAL_FRACTIONS, markFraction, withAllDigits } from "../_integer_sums.ts";
 import { isDated, MOMENTS } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
 import {
@@ -242,7 +242,13 @@ export function oneOf<T>(alternatives: readonly Sql[], write: (results: Sql[]) =
     }
     return inFormOf(form, typed(result));
   });
-  return markFraction(new Sql<T>(write(results).chunks, form.kind, form.codec), ...computed);
+  const chosen = new Sql<T>(write(results).chunks, form.kind, form.codec);
+  return markFraction(chosen, computed, () => {
+    const decimals = alternatives.map((alternative, at) =>
+      inKind(isParameter(alternative) ? results[at]! : withAllDigits(alternative), "numeric")
+    );
+    return new Sql(write(decimals).chunks, "numeric");
+  });
 }
 
 /** The present moment, as `now()` has it. */
