@@ -50,7 +50,7 @@ import {
 } from "./mod.ts";
 import type { ValueKind } from "./dialect.ts";
 import { checkModelFiles } from "./migrations/check_model_files.ts";
-import { leftOut } from "./migrations/left_out.ts";
+import { leftOut, otherSchemas } from "./migrations/left_out.ts";
 import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 
@@ -802,6 +802,12 @@ export const COMMANDS: Group<void> = {
         console.log(modelSource(schema).trimEnd());
         for (const name of await leftOut(db, schema, lists.schema)) {
           console.error(`No model for the ${printable(name)}; migrations leave it as it is.`);
+        }
+        for (const name of (await otherSchemas(db, lists.schema)).map(printable)) {
+          console.error(
+            `No models for the schema ${name}: add --schema ${name}. Otherwise ` +
+              "`migrate generate` drops the tables that your migrations made there.",
+          );
         }
       },
     }),

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { EngineServer } from "../engine/mod.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -151,6 +152,19 @@ Deno.test("`introspect` names the views and tables for which it writes no model"
     "No model for the table __proto__, whose name starts with an underscore; " +
     "migrations leave it as it is.",
   ]);
+});
+
+Deno.test("`introspect` names the schemas whose tables it leaves out", async () => {
+  await using server = await EngineServer.start({ port: 0, password: "secret" });
+  const url = `postgres://postgres:secret@127.0.0.1:${server.port}/postgres`;
+  await using db = open(url);
+  await db.script(`CREATE SCHEMA billing; CREATE TABLE billing.invoices (n int);
+    CREATE SCHEMA vacant; CREATE TABLE users (n int)`);
+  const named = async (...flags: string[]) =>
+    (await running("introspect", url, ...flags)).output.match(/^No models .*?\./gm);
+
+  assertEquals(await named(), ["No models for the schema billing: add --schema billing."]);
+  assertEquals(await named("--schema", "billing"), null);
 });
 
 Deno.test("Renames with an unknown key are refused, since the column would be dropped", async () => {

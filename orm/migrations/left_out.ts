@@ -29,3 +29,22 @@ export async function leftOut(
     .map((name) => `table ${name}, whose name starts with an underscore`);
   return [...relations, ...tables];
 }
+
+/** An extension's tables are not the application's. */
+const OTHER_SCHEMAS = `SELECT DISTINCT nspname::text
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE relkind IN ('r', 'p') AND nspname !~ '^pg_' AND NOT $1::jsonb ? nspname
+    AND nspname NOT IN (current_schema(), 'information_schema')
+    AND NOT EXISTS (
+      SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e'
+    )
+  ORDER BY 1`;
+
+/** Names PostgreSQL's schemas that have tables, other than the connection's own and `schemas`. */
+export async function otherSchemas(db: Database, schemas: readonly string[]): Promise<string[]> {
+  if (db.dialect.name === "sqlite") return [];
+  const rows = await db.exclusive((connection) =>
+    read(connection, OTHER_SCHEMAS, JSON.stringify(schemas))
+  );
+  return rows.map(([name]) => String(name));
+}
