@@ -68,7 +68,7 @@ function verdictOf(ours, theirs) {
 postgresTest(
   "Random expressions give PostgreSQL's result on SQLite, or are refused by name",
   async () => {
-    await using lite = memory();
+    await using lite = memory({ exact: true });
     await using server = postgres(await cluster.createDatabase(), { prepare: false });
     await Promise.all([prepare(lite), prepare(server)]);
 

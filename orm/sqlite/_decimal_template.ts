@@ -1,6 +1,6 @@
 import type { Wrapping } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { warnOfDifference } from "./_warn_of_difference.ts";
+import type { OnDifference } from "./_differences.ts";
 
 const OPERATOR = "(?:<=|>=|<>|!=|==|=|<|>)";
 const LITERAL = "(?:-?\\d+(?:\\.\\d+)?|'[^']*')";
@@ -46,6 +46,7 @@ export function compareDecimals(
   strings: readonly string[],
   isDecimal: readonly boolean[],
   key: Wrapping,
+  onDifference: OnDifference,
 ): string[] {
   const texts = strings.map((text) => [text]);
   const keyed = new Set<number>();
@@ -77,7 +78,7 @@ export function compareDecimals(
       const tail = rest.slice(bounds?.[0].length).split(VALUE)[0]!;
       if (bounds === null || !ENDS.test(tail)) {
         if (right.replace(BETWEEN, "").trim() === "") refuse();
-        warnOfDifference(`\`${strings.join("…").slice(0, 200)}\``, "it compares decimals as text");
+        onDifference(`\`${strings.join("…").slice(0, 200)}\``, "it compares decimals as text");
         continue;
       }
 

@@ -11,7 +11,7 @@ import { TABLE, type TableBase } from "../table.ts";
 import { withExactDecimals } from "./_decimal_definition.ts";
 import type { Columns, Definition } from "./_definition_tokens.ts";
 import { withExactTimes } from "./_plain_times.ts";
-import { warnOfDifference } from "./_warn_of_difference.ts";
+import type { OnDifference } from "./_differences.ts";
 import { portable } from "./sqlite_portable.ts";
 import { affinityOf } from "./sqlite_table.ts";
 
@@ -36,11 +36,16 @@ const ISO_MOMENTS: readonly string[] = ["'timestamp'", "'instant'"];
  * An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3,
  * unless that is wrong for ordinary values.
  */
-function portableIn(dialect: Dialect, place: string, expression: string): string {
+function portableIn(
+  dialect: Dialect,
+  place: string,
+  expression: string,
+  onDifference: OnDifference,
+): string {
   return portable(expression, (name, [value, from = "", to = ""]) => {
     if (name === "cast_value") {
       if ([from, to].includes("'interval'") && [from, to].includes("'time'")) return undefined;
-      warnOfDifference(place, "it uses its own CAST");
+      onDifference(place, "it uses its own CAST");
       const rounds = from === "'json'" && ["'integer'", "'bigint'"].includes(to);
       const operand = rounds ? `iif(${value} GLOB '*[.eE]*', round(${value}), ${value})` : value;
       return `CAST(${operand} AS ${dialect.castName(to.slice(1, -1) as ValueKind)})`;
@@ -49,7 +54,7 @@ function portableIn(dialect: Dialect, place: string, expression: string): string
       ? [from, to].every((kind) => ISO_MOMENTS.includes(kind))
       : name === "list_key" || (name === "json_sort_key" && expression.includes("->"));
     if (!isClose) return undefined;
-    warnOfDifference(place, "it compares the stored values");
+    onDifference(place, "it compares the stored values");
     return value;
   });
 }
@@ -60,8 +65,12 @@ function translated(expression: string, columns: Columns, target?: ColumnDefinit
   return { text, doubt: doubt ?? times.doubt };
 }
 
-/** The same table, with expressions that give PostgreSQL's results. A warning names those that may not. */
-export function withExactDefinitions(dialect: Dialect, table: TableBase): TableBase {
+/** The same table, with expressions that give PostgreSQL's results. Those that may not are reported. */
+export function withExactDefinitions(
+  dialect: Dialect,
+  table: TableBase,
+  onDifference: OnDifference,
+): TableBase {
   const info = table[TABLE];
   const stored: Columns = new Map(
     [...info.columns.values()].map(({ name, definition }) => [
@@ -72,13 +81,14 @@ export function withExactDefinitions(dialect: Dialect, table: TableBase): TableB
   const rewrite = (place: string, expression: Sql, target?: ColumnDefinition): Sql => {
     const schemaText = (written: string) => {
       const { text, doubt } = translated(written, stored, target);
-      if (doubt !== undefined) warnOfDifference(place, doubt);
-      return portableIn(dialect, place, text);
+      if (doubt !== undefined) onDifference(place, doubt);
+      return portableIn(dialect, place, text, onDifference);
     };
     try {
       return raw(inline({ ...dialect, schemaText }, expression));
     } catch (error) {
-      if (error instanceof DatabaseError) error.message += ` (in ${place})`;
+      const lacksPlace = error instanceof DatabaseError && !error.message.includes(place);
+      if (lacksPlace) error.message += ` (in ${place})`;
       throw error;
     }
   };
@@ -111,10 +121,10 @@ export function withExactDefinitions(dialect: Dialect, table: TableBase): TableB
   // SQLite uses a partial index only for queries that repeat its condition, so that is not translated.
   const indexText = (written: string) => {
     const place = `the condition of an index of ${info.name}`;
-    const result = portableIn(dialect, place, withoutQuery(written));
+    const result = portableIn(dialect, place, withoutQuery(written), onDifference);
     const { text, doubt } = translated(written, stored);
     if (doubt !== undefined || (text !== written && !written.includes("decimal_key("))) {
-      warnOfDifference(place, "it compares the stored values");
+      onDifference(place, "it compares the stored values");
     }
     return result;
   };

@@ -16,7 +16,7 @@ import {
 import type { ValueKind } from "../dialect.ts";
 import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
 import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";
-import { warnOfDifference } from "./_warn_of_difference.ts";
+import type { OnDifference } from "./_differences.ts";
 
 const AS_TEXT = "it takes dates, times and intervals as text";
 
@@ -199,13 +199,14 @@ class Rewriter {
 export function timeTemplate(
   strings: readonly string[],
   kinds: readonly (ValueKind | undefined)[],
+  onDifference: OnDifference,
 ): readonly string[] {
   // No SQL has a NUL, so these names stand for the values.
   const columns = new Map(kinds.flatMap((kind, at) => kind ? [[`\0${at}`, { kind }]] : []));
   const expression = strings.map((text, at) => at === 0 ? text : `"\0${at - 1}"${text}`).join("");
 
   const text = new Rewriter(expression, columns, (value) => `interval_key(${value})`).rewrite();
-  if (text === undefined) warnOfDifference(`\`${strings.join("…").slice(0, 200)}\``, AS_TEXT);
+  if (text === undefined) onDifference(`\`${strings.join("…").slice(0, 200)}\``, AS_TEXT);
   if (text === undefined || text === writeTokens(tokensOf(expression))) return strings;
   const texts = ` ${text} `.split(/"\0\d+"/);
   return texts.length === strings.length ? texts : strings;

@@ -26,6 +26,7 @@ import {
 } from "./sqlite_table.ts";
 import { translate } from "./sqlite_errors.ts";
 import { withExactDefinitions } from "./_definitions.ts";
+import type { OnDifference } from "./_differences.ts";
 import { addFunctions } from "./sqlite_functions.ts";
 import { prepareArrays } from "./sqlite_rows.ts";
 import type { Dialect, DriverValue, SchemaDialect, ValueKind } from "../dialect.ts";
@@ -451,14 +452,14 @@ async function replay(texts: readonly string[]): Promise<SchemaDescription | und
 }
 
 /** The part of SQLite's dialect that reads and changes schemas. */
-export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
+export const sqliteSchema = (dialect: Dialect, onDifference: OnDifference): SchemaDialect => ({
   introspect,
   statements: statementsOf,
   create: (models) => [
-    ...tablesAmong(models).map((table) => withExactDefinitions(dialect, table)).flatMap((table) => [
-      createTableSql(dialect, table),
-      ...indexSql(dialect, table[TABLE]).values(),
-    ]),
+    ...tablesAmong(models).flatMap((model) => {
+      const table = withExactDefinitions(dialect, model, onDifference);
+      return [createTableSql(dialect, table), ...indexSql(dialect, table[TABLE]).values()];
+    }),
     ...viewSql(dialect, models),
   ],
   scratch: (_connection, run) => scratch(run),

@@ -273,3 +273,30 @@ databaseTest("A definition that is warned of is exact where it can be", async (d
     .returning().first();
   assertEquals([row?.rate, row?.count], ["0.00", 3]);
 });
+
+Deno.test("With `exact`, SQLite refuses by name what it otherwise warns of", async () => {
+  const shown = table("shown", {
+    at: orm.instant(),
+    label: orm.text().generatedAs(orm.cast(orm.identifier("at").reads("instant"), "text")),
+  });
+  const prices = table("prices", { price: money() });
+  const between = orm.sql<boolean>`${prices.price} BETWEEN 1 + 1 AND 20`;
+
+  for (const workers of [0, 1]) {
+    await using db = orm.memory({ exact: true, workers });
+    await assertRejects(
+      () => db.createTable(shown),
+      DatabaseError,
+      "Cannot compute the generated column shown.label on SQLite as PostgreSQL does",
+    );
+    await db.createTable(prices);
+    await assertRejects(
+      async () => await db.select().from(prices).where(between).find(),
+      DatabaseError,
+      "it compares decimals as text",
+    );
+  }
+
+  await using lenient = orm.memory();
+  assertEquals((await warningsOf(() => lenient.createTable(shown))).length, 1);
+});

@@ -27,6 +27,7 @@ import { kindComment, KINDS_VERSIONS, kindsMark } from "../migrations/sqlite_kin
 import { ForeignValues } from "./foreign_values.ts";
 import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
+import { warnOfDifference } from "./_differences.ts";
 
 const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
   integer: "INTEGER",
@@ -142,7 +143,7 @@ export const sqliteDialect: Dialect = {
   allowWrites: "PRAGMA query_only = OFF",
   explain: "EXPLAIN QUERY PLAN",
   get schema(): SchemaDialect {
-    return schema ??= sqliteSchema(sqliteDialect);
+    return schema ??= sqliteSchema(sqliteDialect, warnOfDifference);
   },
   placeholder: () => "?",
   storedValueChecks: (database) => ForeignValues.of(database),
@@ -156,8 +157,8 @@ export const sqliteDialect: Dialect = {
   ],
   kindComment: (definition, type) => kindComment(definition.kind, definition, type),
   decimalTemplate: (strings, isDecimal) =>
-    compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!),
-  timeTemplate,
+    compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, warnOfDifference),
+  timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, warnOfDifference),
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
   typeName,

@@ -19,7 +19,8 @@ import type {
 import { translate } from "./sqlite_errors.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
-import { sqliteDialect } from "./sqlite_dialect.ts";
+import { dialectOf } from "./_exact_dialect.ts";
+import type { sqliteDialect } from "./sqlite_dialect.ts";
 
 /** How many compiled statements are kept. */
 const MAX_STATEMENTS = 256;
@@ -43,6 +44,11 @@ export interface SqliteOptions {
   waitTimeoutMs?: number;
   /** Whether foreign keys are enforced; `true` by default. */
   foreignKeys?: boolean;
+  /**
+   * Refuses checks, defaults, generated columns, indexes and plain SQL whose result may differ from
+   * PostgreSQL's. By default they run, with a warning.
+   */
+  exact?: boolean;
   /** SQL functions by their names. They cannot be passed to `workers`. */
   functions?: Readonly<
     Record<string, (...values: never[]) => string | number | bigint | Uint8Array | null>
@@ -75,7 +81,7 @@ type Rows = DriverValue[][];
  */
 export class SqliteDriver implements Driver {
   /** {@linkcode sqliteDialect}. */
-  readonly dialect: typeof sqliteDialect = sqliteDialect;
+  readonly dialect: typeof sqliteDialect;
   readonly #database: DatabaseSync;
   readonly #lane: Lane;
   /** The streams whose statements are still running. */
@@ -98,6 +104,7 @@ export class SqliteDriver implements Driver {
     options = checkOptions("SqliteDriver", options, SQLITE_RULES, GUARDS_READ_ONLY);
     const { readOnly = false, create = !readOnly, busyTimeoutMs = 5_000, foreignKeys = true } =
       options;
+    this.dialect = dialectOf(options.exact);
     this.#lane = new Lane(options.waitTimeoutMs);
     if (!create && path !== ":memory:") refuseMissing(path);
     const { DatabaseSync } = nodeSqlite();
