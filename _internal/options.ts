@@ -223,9 +223,9 @@ const SECRET = /pass|secret|token|key|auth|credential|cookie|tls|users|header|me
 
 function mismatch(name: string, rule: CustomRule, value: unknown): string {
   const isHidden = SECRET.test(name) && !rule.isRange && /^(string|number)$/.test(typeof value);
-  return `"${name}" must be ${rule.expected}, not ${
-    isHidden ? `a ${typeof value}` : describeValue(value)
-  }`;
+  const found = isHidden ? `a ${typeof value}` : describeValue(value);
+  const items = rule === RULES.strings && Array.isArray(value) ? " with other items" : "";
+  return `"${name}" must be ${rule.expected}, not ${found}${items}`;
 }
 
 /**

@@ -122,3 +122,11 @@ Deno.test("`aliasedOption()` takes either name, but not both", () => {
     'Cannot use f(): give "dataDir" or "path", not both',
   );
 });
+
+Deno.test("An array with the wrong items is not just called an array", () => {
+  assertThrows(
+    () => checkOptions("openApi()", { servers: [{ url: "/" }] }, { servers: "strings" }),
+    TypeError,
+    "must be an array of strings, not an array with other items",
+  );
+});

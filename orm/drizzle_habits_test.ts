@@ -126,3 +126,12 @@ databaseTest("an error's `cause` has the database's own code", async (db) => {
   assertEquals([cause.code, cause.constraint], ["23505", "users_pkey"]);
   assertStringIncludes(cause.stack, "violates unique constraint");
 });
+
+databaseTest("an index on an expression is refused with what to write", async (db) => {
+  for (const expression of [orm.lower, orm.desc]) {
+    const people = table("people", { email: text() }, (t) => ({
+      indexes: [{ columns: [expression(t.email)] }],
+    }));
+    await assertRejects(() => db.createTable(people), orm.DatabaseError, "generatedAs()");
+  }
+});

@@ -153,6 +153,9 @@ export class Lexer<K extends string = string> {
       { maxModeDepth: "nonNegative", lazy: "boolean", allowUnreachable: "boolean" },
       POLICY,
     );
+    if (typeof rules?.[Symbol.iterator] !== "function") {
+      throw new TypeError("Cannot use Lexer: the rules must be an array of { name, pattern }");
+    }
     this.#maxModeDepth = options.maxModeDepth ?? 10_000;
     this.#allowUnreachable = options.allowUnreachable;
     const names = ["error", "end"];

@@ -223,3 +223,8 @@ Deno.test("Lexer excludes both cases from a negated set that ignores case", () =
   const rules = [{ name: "t", pattern: "[^a𐐀]+", ignoreCase: true }];
   assertEquals(lex(rules, "bBaAc𐐀𐐨").slice(0, 4), ["t:bB", "error:aA", "t:c", "error:𐐀𐐨"]);
 });
+
+Deno.test("Rules in an object, as moo takes them, are refused with the right form", () => {
+  const rules = { number: /\d+/ } as never;
+  assertThrows(() => new Lexer(rules), TypeError, "an array of { name, pattern }");
+});

@@ -2,12 +2,20 @@ import { fit } from "../_assignments.ts";
 import { namesIn, qualified } from "../_sql_tokens.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
 import { Sql } from "../sql.ts";
 import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "../table.ts";
 
 const nameText = (dialect: Dialect, info: TableInfo) => nameOf(info).prepare(dialect).text;
 
 function names(dialect: Dialect, columns: readonly Column[]): string {
+  if (columns.some((column) => typeof column?.name !== "string")) {
+    throw new DatabaseError(
+      "bad_query",
+      "An index or a key takes only columns, without desc(). For an expression, add a column " +
+        "with generatedAs(), or write the index in a migration.",
+    );
+  }
   return columns.map((column) => dialect.identifier(column.name)).join(", ");
 }
 
