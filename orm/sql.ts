@@ -299,7 +299,23 @@ export class Sql<T = unknown> {
     return new Sql<T>(chunks, this.kind);
   }
 
-  /** Says how the value is read, and with it its type: `sql<number>\`…\`.reads("integer")`. */
+  /**
+   * Says how the value is read from a row.
+   *
+   * @example
+   * ```ts
+   * import { integer, open, sql, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const items = table("items", { qty: integer() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(items);
+   * await db.insert(items).values({ qty: 3 }).run();
+   *
+   * const isOdd = sql<boolean>`${items.qty} % 2 = 1`.reads("boolean");
+   * assertEquals(await db.select({ isOdd }).from(items).find(), [{ isOdd: true }]);
+   * ```
+   */
   reads<U = T>(kind: ValueKind): Sql<U> {
     return new Sql<U>(this.chunks, kind);
   }

@@ -88,6 +88,15 @@ export class JsonPath {
    * The selected values with their paths.
    *
    * @throws {JsonPathError} With code `too-large`, beyond `maxNodes`.
+   *
+   * @example
+   * ```ts
+   * import { JsonPath } from "@groundwork/std/parser/json";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const [node] = new JsonPath("$..id").nodes({ user: { id: 7 } });
+   * assertEquals([node?.path, node?.value], ["$['user']['id']", 7]);
+   * ```
    */
   nodes(value: unknown): JsonPathNode[] {
     const { values, locations } = this.#evaluator.select(0, value, [null]);
