@@ -26,6 +26,7 @@ import { Member } from "./_member.ts";
 import { describePortHolder } from "./port_holders.ts";
 import { readyLinesOf } from "./ready_lines.ts";
 import { readRecords, writeRecords } from "./records.ts";
+import { findServerApart, servedError } from "./_served_folders.ts";
 import { SnapshotFile, snapshotUseOf } from "./_snapshot_file.ts";
 import { LOCAL_NAMES } from "./surroundings.ts";
 import { describeUnusedData } from "./unused_data.ts";
@@ -135,6 +136,12 @@ export class FolderServers implements Servers {
     return this.#members.get(container);
   }
 
+  /** Returns the folder on which a container's server has started, while it runs. */
+  openFolderOf(container: HostedContainer): string | undefined {
+    const member = this.#members.get(container);
+    return member && this.#openFolders.get(member)?.path;
+  }
+
   /** Returns the folder of a running server's data, if that has been deleted, moved or replaced since its start. */
   lostFolderOf(container: HostedContainer): string | undefined {
     const member = this.#members.get(container);
@@ -222,6 +229,9 @@ export class FolderServers implements Servers {
     const server = spec.server!;
     const definition = serviceNamed(server.kind);
     const installed = server.installed && await this.#findInstalled(spec);
+    const user = findServerApart(this.#host, server);
+    if (user !== undefined) throw servedError(user, spec, server);
+
     const folder = this.data.prepare(spec, server, say);
     const serverFolder = join(folder, idOf(definition));
     const snapshotFile = await SnapshotFile.load(container, this.data, serverFolder, say);

@@ -1,9 +1,7 @@
 /** Compose's operations on the containers of a host. */
-import { existsSync } from "node:fs";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { realPathOf } from "../stack/checkout.ts";
 import { newCommand, type Removal } from "../stack/deletion_gate.ts";
 import { hasData } from "../stack/kept_data.ts";
 import { findUndoable } from "../stack/undoable.ts";
@@ -12,13 +10,13 @@ import {
   describeAddress,
   type EngineAddress,
   type ServerData,
-  type Storage,
   volumeNameOf,
 } from "./container_spec.ts";
 import { type Owner, storagesOf } from "./data_store.ts";
 import type { Host } from "./host.ts";
 import { HostError } from "./host_error.ts";
 import type { HostedContainer } from "./hosted_container.ts";
+import { describeHidden, isSameMount, movesData } from "./_moved_storage.ts";
 import type {
   Caller,
   ContainerView,
@@ -33,6 +31,7 @@ import type {
   UpRequest,
 } from "./project_operations.ts";
 import { earlierLines, lineReaderOf } from "./_project_output.ts";
+import { findServerApart, findServerOn, servedError } from "./_served_folders.ts";
 import { describeMarkers } from "./set_up.ts";
 import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
@@ -61,9 +60,7 @@ function outlineOf({ server }: ContainerSpec): string {
 export function mustRecreate(old: ContainerSpec, spec: ContainerSpec, request: UpRequest): boolean {
   if (request.forced.includes(spec.service!)) return true;
   if (request.recreatesFor === "nothing") return false;
-  // Each checkout of a project has its own mounted folders.
-  return old.compose?.digest !== spec.compose?.digest ||
-    old.server?.storage.path !== spec.server?.storage.path ||
+  return old.compose?.digest !== spec.compose?.digest || movesData(old, spec) ||
     request.recreatesFor === "files" && outlineOf(old) !== outlineOf(spec);
 }
 
@@ -76,10 +73,6 @@ export function followersOf({ service }: ContainerSpec, { specs }: UpRequest): C
 
 function ownerOf(project: string, service: string): Owner {
   return { name: service, project, service };
-}
-
-function isSameMount(a: Storage, b: Storage): boolean {
-  return a.type === b.type && (a.path ?? a.name) === (b.path ?? b.name);
 }
 
 /** Whether a container has prepared a server. To run any other again might insert its rows twice. */
@@ -96,33 +89,6 @@ function notesFor({ tell }: Caller): (text: string) => void {
 function removalOf(request: RemovingRequest, caller: Caller): Removal {
   const { project, checkout, confirmed, command = newCommand(project) } = request;
   return { consent: { checkout, confirmed }, command, say: notesFor(caller) };
-}
-
-/** Whether the data of one mount stays behind when the file names another. A renamed folder takes it along. */
-function isLeftBehind(before: Storage, now: Storage): boolean {
-  // Each checkout of a project has its own folder of one name.
-  if (before.type === now.type && before.name === now.name) return false;
-  if (before.type !== "bind") return true;
-  if (!existsSync(before.path!)) return false;
-  return now.type !== "bind" || realPathOf(before.path!) !== realPathOf(now.path!);
-}
-
-/** Returns a note for a service whose new container does not see the data of its old one. */
-function describeHidden(service: string, before: Storage, now: Storage): string | undefined {
-  if (before.type === "anonymous" && now.type !== "anonymous") {
-    const mount = now.type === "tmpfs" ? "a tmpfs" : now.name;
-    return `${service} now mounts ${mount}, so it starts without its earlier data. That is kept ` +
-      "until down, and comes back without the mount";
-  }
-  if (before.type !== "volume" && before.type !== "bind") return undefined;
-  if (now.type === "volume" || now.type === "bind") {
-    if (!isLeftBehind(before, now)) return undefined;
-    return `${service} now mounts ${now.name} in place of ${before.name}, so it starts without ` +
-      "its earlier data. That is kept, and comes back with the earlier mount";
-  }
-  if (now.type !== "anonymous" && now.type !== "tmpfs") return undefined;
-  return `${service} no longer mounts ${before.name}, so it starts without that data. The data ` +
-    "is kept, and comes back with the mount";
 }
 
 /** The operations of all projects of a host. */
@@ -225,7 +191,7 @@ export class Projects implements ProjectOperations {
       const deleted = new Set<string>();
       // What an earlier version has stored must be in its new place before anything is deleted.
       for (const [service, kept] of Object.entries(storages)) {
-        data.upgrade(ownerOf(project, service), kept);
+        if (!findServerApart(this.#host, kept)) data.upgrade(ownerOf(project, service), kept);
       }
 
       for (const service of services) {
@@ -268,17 +234,20 @@ export class Projects implements ProjectOperations {
         if (services.includes(service)) data.refuseIfServed(ownerOf(project, service), kept);
       }
 
+      const shared = this.#findSharers(request);
+
       // Afterwards, a marker may be one that the set-up has just written.
       const markers = await this.#describeMarkers({ project, services });
       const done: string[] = [];
-      for (const service of services) {
+      for (const service of services.filter((service) => !shared.includes(service))) {
         const owner = ownerOf(project, service);
         const [container] = this.#select({ project, services: [service] });
         const kept = storages[service] ?? container?.spec.server;
         // The running container may have the mounts of another checkout, which this one's file does not name.
         const server = container?.isActive ? container.spec.server : undefined;
         if (server !== undefined) {
-          const consent = isSameMount(server.storage, kept!.storage) ? removal.consent : "none";
+          const isOfFile = isSameMount(project, server.storage, kept!.storage);
+          const consent = isOfFile ? removal.consent : "none";
           const clear = () => this.#clear(owner, server, container, { ...removal, consent });
           await container!.restart(undefined, clear);
           done.push(service);
@@ -433,6 +402,25 @@ export class Projects implements ProjectOperations {
     }
   }
 
+  /**
+   * Returns the services of a reset whose data goes with that of another, which runs on it.
+   *
+   * @throws {Error} If a server that is not reset runs on the data of one.
+   */
+  #findSharers({ project, services, storages }: ResetRequest): string[] {
+    return services.filter((service) => {
+      const owner = ownerOf(project, service);
+      const [container] = this.#select({ project, services: [service] });
+      const own = container?.spec.server;
+      const kept = container?.isActive && own || storages[service] || own;
+      const user = kept && findServerOn(this.#host, owner, kept);
+      if (user === undefined || user.spec === container?.spec) return false;
+
+      if (user.spec.project === project && services.includes(user.spec.service!)) return true;
+      throw servedError(user, owner, kept!);
+    });
+  }
+
   /** Takes away the data of a server that does not run. Returns whether it has deleted any. */
   #clear(
     owner: Owner,
@@ -562,6 +550,7 @@ export class Projects implements ProjectOperations {
     if (old !== undefined && !mustRecreate(old.spec, spec, request)) {
       // Its next start reads the mounted files as they are now. A server that runs keeps its settings.
       if (old.spec.compose?.digest !== spec.compose?.digest) return old;
+      if (movesData(old.spec, spec)) return old;
       const { server } = old.isActive ? old.spec : spec;
       old.update({ ...spec, ...server && { server } });
       return old;
@@ -581,7 +570,7 @@ export class Projects implements ProjectOperations {
 
     const [before, now] = [old?.spec, spec].map((one) => one?.server?.storage);
     const isGone = request.renewsData && before?.type === "anonymous";
-    const hidden = before && now && !isGone && describeHidden(spec.service!, before, now);
+    const hidden = before && now && !isGone && describeHidden(spec, before, now);
     if (hidden) removal.say(hidden);
 
     const container = this.#host.create(spec);
