@@ -185,6 +185,8 @@ export class Client<Host extends ClientHost = ClientHost> {
   commands = 0;
   /** Errors replied by the running command. */
   errors = 0;
+  /** The text of the latest, which a client without a connection cannot read from its output. */
+  lastError = "";
 
   /**
    * @param engine The server's state.
@@ -299,6 +301,7 @@ export class Client<Host extends ClientHost = ClientHost> {
   /** Error; line breaks become blanks. An error that a script passes on is counted already. */
   error(text: string, isCounted = false): void {
     this.errors++;
+    this.lastError = text;
     if (/[\r\n]/.test(text)) text = text.replace(/[\r\n]/g, " ");
     if (!isCounted) this.engine.stats.countError(text);
     this.raw(`-${text}\r\n`);

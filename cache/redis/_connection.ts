@@ -28,6 +28,8 @@ const CLOCK_INTERVAL = 256;
 const TURN_MS = 4;
 /** A pause between two reads in which others had a turn anyway. */
 const IDLE_MS = 0.5;
+/** The most reads that an early client's first command waits for. A client that has left sends no more. */
+const MAX_EARLY_READS = 256;
 
 function addressOf(address: Deno.Addr): string {
   if (!("hostname" in address)) return `${"path" in address ? address.path : "unix"}:0`;
@@ -70,6 +72,8 @@ export class Connection implements Transport {
   #closeWhenDrained = false;
   #stalled = false;
   #reading = false;
+  /** Whether its requests are held, and are dropped if the client leaves meanwhile. */
+  #watchesEnd = false;
   /** The buffer of the last read. */
   #space: Uint8Array | undefined;
   /** A request that was read and has to wait. */
@@ -92,9 +96,33 @@ export class Connection implements Transport {
     this.client = new Client(engine, this);
   }
 
-  /** Starts reading. */
-  start(): void {
+  /**
+   * Starts reading.
+   *
+   * @param isEarly Whether the client has come while the server was loading. Redis would have refused its
+   * commands, so they run only if it is still there.
+   */
+  start(isEarly: boolean): void {
+    if (isEarly) this.#confirmPresence();
     this.#read();
+  }
+
+  /** Holds the requests until all that has arrived is read, since only a further read shows the socket's end. */
+  async #confirmPresence(): Promise<void> {
+    const { client } = this;
+    client.paused = this.#watchesEnd = true;
+    let bytesIn = -1;
+    for (let reads = 0; reads < MAX_EARLY_READS && bytesIn < client.bytesIn; reads++) {
+      bytesIn = client.bytesIn;
+      await turn();
+      await turn();
+    }
+    this.resume();
+  }
+
+  /** Whether to read on. Commands that wait only for a turn or for a script run even if their client has left. */
+  get #wantsInput(): boolean {
+    return !this.#stalled && (!this.client.paused || this.#watchesEnd);
   }
 
   #read(): void {
@@ -125,7 +153,7 @@ export class Connection implements Transport {
     prefetch(client.db.dict, this.#space!, count);
     this.process();
     engine.finishSoon();
-    if (!this.#stalled && !client.paused) this.#read();
+    if (this.#wantsInput) this.#read();
   };
 
   #queryTooLarge(): boolean {
@@ -169,11 +197,11 @@ export class Connection implements Transport {
     const { client } = this;
     const engine = this.#engine;
     if (this.#closed) return;
-    client.paused = false;
+    client.paused = this.#watchesEnd = false;
     engine.now = engine.clock.now();
     this.process();
     engine.finishSoon();
-    if (!this.#stalled && !client.paused) this.#read();
+    if (this.#wantsInput) this.#read();
   }
 
   #run(start: number): void {
@@ -194,9 +222,7 @@ export class Connection implements Transport {
           client.debugger.take(args);
           continue;
         }
-        const mustWait = engine.suspension.mustWait(client) ||
-          engine.pause.mustWait(client, args) || engine.blocking.mustWait(client);
-        if (mustWait) {
+        if (this.#mustWait(args)) {
           this.#held = args;
           return;
         }
@@ -212,6 +238,15 @@ export class Connection implements Transport {
       client.error(`ERR Protocol error: ${error.message}`);
       client.closing = true;
     }
+  }
+
+  #mustWait(args: string[]): boolean {
+    const { client } = this;
+    const { suspension, pause, blocking } = this.#engine;
+    if (suspension.mustWait(client)) return true;
+    if (!pause.mustWait(client, args)) return blocking.mustWait(client);
+    this.#watchesEnd = true;
+    return true;
   }
 
   /** Bytes not yet handed to the system. */

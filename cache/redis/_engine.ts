@@ -119,6 +119,8 @@ export class Engine {
   onLog: (entry: RedisLogEntry) => void = logWarnings;
   /** Hears the error for a command that Redis has and this server lacks. */
   onRefusal: ((message: string) => void) | undefined;
+  /** Whether it ends even if its files cannot be written, since its owner cannot go on serving it. */
+  mustEnd = false;
   /** Whether scripts may run commands that they may not run: DEBUG SET-DISABLE-DENY-SCRIPTS. */
   scriptsMayAll = false;
   /** The script that runs. */

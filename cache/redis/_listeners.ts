@@ -1,4 +1,5 @@
 /** The addresses that a server listens on: those of `bind` with `port` and `tls-port`, and a Unix socket. */
+import { drainBacklog } from "../../_internal/net/backlog.ts";
 import { type BorrowedAddress, borrowedListener } from "../../_internal/net/borrowed_listener.ts";
 import { closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import { listenErrorOf } from "../../_internal/net/free_port.ts";
@@ -50,11 +51,11 @@ export class Listeners {
   /** The end of the last change of a port. */
   #moved: Promise<void> = Promise.resolve();
   readonly #early: Connection[] = [];
-  #onConnection: ((connection: Connection) => void) | undefined;
+  #onConnection: ((connection: Connection, isEarly: boolean) => void) | undefined;
 
   readonly #take = (connection: Connection): void => {
     if (this.#onConnection === undefined) this.#early.push(connection);
-    else this.#onConnection(connection);
+    else this.#onConnection(connection, false);
   };
 
   /** The listener that stands for the server: the first of `port`, of `tls-port`, or else the Unix socket. */
@@ -171,10 +172,15 @@ export class Listeners {
     );
   }
 
+  /** Accepts the connections that have come while the server was loading, so that they count as early. */
+  takeBacklog(): Promise<void> {
+    return drainBacklog(this.#early);
+  }
+
   /** Hands over the connections that wait, and all that follow. */
-  serve(onConnection: (connection: Connection) => void): void {
+  serve(onConnection: (connection: Connection, isEarly: boolean) => void): void {
     this.#onConnection = onConnection;
-    for (const connection of this.#early.splice(0)) onConnection(connection);
+    for (const connection of this.#early.splice(0)) onConnection(connection, true);
   }
 
   /** Stops accepting at once, and resolves when the addresses are free. */

@@ -394,7 +394,7 @@ Deno.test("keys that came by `RESTORE` or `MIGRATE` are replayed from the append
   assertEquals(await call(server, ["MGET", "a", "b", "c"]), [["1", "1", "1"]]);
 });
 
-Deno.test("commands of the append-only file that fail at the start are logged", async () => {
+Deno.test("commands of the append-only file that fail at the start are skipped and logged on request", async () => {
   using folder = temporaryFolder();
   const aof = `${folder.path}/t.aof`;
   const requests = [["SET", "a", "x"], ["INCR", "a"], ["SET", "b", "1"], ["INCR", "a"]];
@@ -403,6 +403,7 @@ Deno.test("commands of the append-only file that fail at the start are logged", 
   await using _ = await RedisServer.start({
     port: 0,
     aof,
+    parameters: { "propagation-error-behavior": "ignore" },
     log: (entry) => logged.push(entry.message),
   });
   assertEquals(logged.filter((line) => line.includes("may be incomplete")), [

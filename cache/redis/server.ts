@@ -27,6 +27,7 @@ import { infoSections } from "./_info.ts";
 import { Listeners } from "./_listeners.ts";
 import { isLogged, LogFile, logWarnings } from "./_log.ts";
 import { holdsJson } from "./_modules.ts";
+import { isWellFormed } from "./persistence/aof_reader.ts";
 import { Persistence } from "./persistence/persistence.ts";
 import { repairFiles } from "./persistence/repair.ts";
 import {
@@ -221,7 +222,7 @@ export class RedisServer implements AsyncDisposable {
   ) {
     this.#engine = engine;
     ENGINES.set(this, engine);
-    GREETERS.set(this, (client) => this.#greet(client));
+    GREETERS.set(this, (client, isEarly) => this.#greet(client, isEarly));
     engine.activity = activityOf(this);
     this.#listeners = listeners;
     this.#isSecure = tls !== undefined;
@@ -233,7 +234,7 @@ export class RedisServer implements AsyncDisposable {
     engine.replication.start();
     engine.cluster?.start();
     this.#writePid();
-    listeners.serve((conn) => this.#greet(conn));
+    listeners.serve((conn, isEarly) => this.#greet(conn, isEarly));
     if (signal?.aborted) this.#onAbort();
     else signal?.addEventListener("abort", this.#onAbort);
   }
@@ -336,6 +337,7 @@ export class RedisServer implements AsyncDisposable {
         engine.cluster?.open();
       });
       if (!engine.commands.hasJson && holdsJson(engine.dbs)) await enableJson(engine);
+      if (onDisk && !borrowed) await listeners.takeBacklog();
     } catch (error) {
       persistence.close();
       await Promise.all([listeners?.close(), engine.cluster?.close()]);
@@ -371,8 +373,11 @@ export class RedisServer implements AsyncDisposable {
     const { commands } = engine;
     configuring(() => config.renames.forEach(([from, to]) => commands.rename(from, to)));
     // The commands of modules have a dot, and their code may not have loaded.
-    const isKnown = (args: string[]) =>
-      args[0]!.includes(".") || commands.lookup(commands.resolveStored(args)) !== undefined;
+    const isKnown = (args: string[]): boolean => {
+      if (args[0]!.includes(".")) return true;
+      const command = commands.lookup(commands.resolveStored(args));
+      return command !== undefined && isWellFormed(command, args);
+    };
     return loading(() => repairFiles(config, isKnown));
   }
 
@@ -522,7 +527,7 @@ export class RedisServer implements AsyncDisposable {
     }
   }
 
-  #greet(conn: ByteStream): void {
+  #greet(conn: ByteStream, isEarly = false): void {
     if (this.#hasCutScript || this.#ended) return closeStream(conn);
     const engine = this.#engine;
     const { config } = engine;
@@ -557,7 +562,7 @@ export class RedisServer implements AsyncDisposable {
     engine.acl.logOut(connection.client);
     this.#connections.add(connection);
     engine.clients.set(connection.client.id, connection.client);
-    connection.start();
+    connection.start(isEarly);
   }
 
   /**
@@ -594,7 +599,7 @@ export class RedisServer implements AsyncDisposable {
       if (!this.#hasCutScript && (save ?? persistence.savesAtEnd)) persistence.saveAtEnd();
     } catch (error) {
       const message = `Cannot end without loss: ${(error as Error).message.replace(/^ERR /, "")}`;
-      force ||= this.#hasCutScript;
+      force ||= this.#hasCutScript || this.#engine.mustEnd;
       this.#engine.log("warning", `${message}. ${force ? "Ending all the same." : "Going on."}`);
       if (!force) throw new RedisServerError("ERR_SAVE", message, { cause: error });
     }

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { assert } from "../../_internal/assert.ts";
+import { drainBacklog } from "../../_internal/net/backlog.ts";
 import { closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import {
   listen,
@@ -33,7 +34,7 @@ interface Door {
 
 /** A client that has come before its server was open. */
 interface EarlyClient {
-  serve(): void;
+  serve(isEarly: boolean): void;
   drop(): void;
 }
 
@@ -64,10 +65,14 @@ export class Doors {
     this.isShared = isShared;
   }
 
-  /** Opens a door, and returns its port. `serve` gets no client before the server is open. */
-  open(name: string, options: DoorOptions, serve: (client: Connection) => void): Promise<number> {
+  /** Opens a door, and returns its port. `serve` gets no client before the server is open, and hears which have waited. */
+  open(
+    name: string,
+    options: DoorOptions,
+    serve: (client: Connection, isEarly: boolean) => void,
+  ): Promise<number> {
     const take = (client: Connection) =>
-      this.#take({ serve: () => serve(client), drop: () => closeStream(client) });
+      this.#take({ serve: (isEarly) => serve(client, isEarly), drop: () => closeStream(client) });
     return this.#add(name, options, (address) => listen(address, take));
   }
 
@@ -100,8 +105,9 @@ export class Doors {
     });
 
     assert(this.#doors.size > 0, "a server has a door");
+    await drainBacklog(early);
     this.#early = undefined;
-    for (const client of early) client.serve();
+    for (const client of early) client.serve(true);
     return server;
   }
 
@@ -136,7 +142,7 @@ export class Doors {
   }
 
   #take(client: EarlyClient): void {
-    if (this.#early === undefined) client.serve();
+    if (this.#early === undefined) client.serve(false);
     else if (this.#early.length < MAX_EARLY_CLIENTS) this.#early.push(client);
     else client.drop();
   }

@@ -6,7 +6,8 @@ import { RequestParser, RespProtocolError } from "../resp.ts";
 import { CommandError, toByteString } from "../data/values.ts";
 import { type Memory, sizeOfRequest } from "../_memory.ts";
 import type { RedisLogEntry } from "../_log.ts";
-import type { CommandTable } from "../_command.ts";
+import { type Command, type CommandTable, fitsArity } from "../_command.ts";
+import type { Config } from "../_config.ts";
 import type { Blocking } from "../_blocking.ts";
 import type { Dispatcher } from "../_dispatcher.ts";
 
@@ -21,14 +22,44 @@ export class AofError extends Error {
   override readonly name = "AofError";
 }
 
+/** A file that is whole, with a command that fails on this server. A repair would not help. */
+export class ReplayError extends Error {
+  /** Always `"ReplayError"`. */
+  override readonly name = "ReplayError";
+}
+
+/** Redis' own parameter. Its only value is its default, but only a user who names it gets failures skipped. */
+const SKIP_PARAMETER = "propagation-error-behavior";
+const DATABASE_INDEX = /^(?:0|[1-9]\d{0,9})$/;
+
 /** The parts of the engine that replaying a file needs. */
 export interface ReplayHost extends ClientHost {
   loading: boolean;
   readonly commands: CommandTable;
+  readonly config: Config;
   readonly blocking: Pick<Blocking, "readyKeys">;
   readonly dispatcher: Pick<Dispatcher, "call">;
   readonly memory: Pick<Memory, "checkLoad">;
   log(level: RedisLogEntry["level"], message: string): void;
+}
+
+/** Whether a server can have written this request for a command. */
+export function isWellFormed(command: Command, args: readonly string[]): boolean {
+  return fitsArity(command, args) && (command.name !== "select" || DATABASE_INDEX.test(args[1]!));
+}
+
+/** Returns the way out for data of a database that the server lacks. */
+export function adviseDatabases(config: Config, index: number): string {
+  const setting = config.yes("cluster-enabled")
+    ? 'without "cluster-enabled"'
+    : `with the "databases" that it was written with (--databases ${index + 1} or more)`;
+  return `it has data of database ${index}, which this server lacks. Start the server ${setting}`;
+}
+
+function describeFailure(name: string, reply: string, offset: number): string {
+  const reason = reply.slice(0, 200);
+  return `'${name}' after byte ${offset} fails with "${reason}". Start the server with the ` +
+    `settings that the file was written with, or skip what fails with --${SKIP_PARAMETER} ignore`;
 }
 
 /**
@@ -36,6 +67,7 @@ export interface ReplayHost extends ClientHost {
  *
  * @param mayBeCut Whether the file may end in the middle of a command or of a transaction.
  * @throws {AofError} for damage.
+ * @throws {ReplayError} for a command that fails, since all that follow it may then do something else.
  */
 export function replayAof(
   engine: ReplayHost,
@@ -52,12 +84,21 @@ export function replayAof(
     if (command === undefined) {
       throw new CommandError(`unknown command '${args[0]!.slice(0, 64)}'`);
     }
+    if (!isWellFormed(command, args)) {
+      throw new CommandError(`wrong arguments for '${command.fullName}'`);
+    }
+
     engine.memory.checkLoad(sizeOfRequest(args));
     client.errors = 0;
     engine.dispatcher.call(client, command, args);
-    if (client.errors > 0) {
-      failures.set(command.fullName, (failures.get(command.fullName) ?? 0) + 1);
+    if (client.errors === 0) return;
+
+    const { name, fullName } = command;
+    if (name === "select") throw new ReplayError(adviseDatabases(engine.config, Number(args[1])));
+    if (!engine.config.isGiven(SKIP_PARAMETER)) {
+      throw new ReplayError(describeFailure(fullName, client.lastError, good));
     }
+    failures.set(fullName, (failures.get(fullName) ?? 0) + 1);
   };
   engine.loading = true;
   try {

@@ -13,7 +13,14 @@ import { systemClock } from "../../../_internal/time.ts";
 import type { Effect, Effects, EffectSink } from "../_effects.ts";
 import type { DataFolder } from "./data_folder.ts";
 import { type AofFile, AofManifest } from "./aof_manifest.ts";
-import { AofError, countCommands, hasPreamble, replayAof, type ReplayHost } from "./aof_reader.ts";
+import {
+  AofError,
+  countCommands,
+  hasPreamble,
+  replayAof,
+  ReplayError,
+  type ReplayHost,
+} from "./aof_reader.ts";
 import { DamageError, exists, type Files, reasonOf, writeAll } from "./files.ts";
 import type { ImageWriter } from "./image.ts";
 import { EffectBuffer } from "../_effect_buffer.ts";
@@ -127,13 +134,17 @@ export class AppendOnly implements EffectSink {
     const manifest = this.#manifest;
     const single = `${this.engine.config.path("dir")}/${manifest.name}`;
     if (!manifest.exists && exists(single) && Deno.statSync(single).isFile) {
-      // A single file from before Redis 7 becomes the base of the set.
+      // A single file from before Redis 7 becomes the base of the set, once it has loaded.
+      this.#replay([single], onLoading);
       this.files.replace(single, `${manifest.folder}/${manifest.name}`);
       manifest.replace([{ name: manifest.name, sequence: 1, type: "b" }]);
       this.files.syncFolder(dirname(single));
+      this.#measure();
+    } else {
+      manifest.check();
+      this.load(onLoading);
     }
-    manifest.check();
-    this.load(onLoading);
+
     const last = manifest.files.at(-1);
     if (last?.type === "i") {
       this.#fd = this.files.open(manifest.pathOf(last), "append");
@@ -152,21 +163,25 @@ export class AppendOnly implements EffectSink {
 
   /** Runs all files of the set. */
   load(onLoading?: (commands: number) => void): void {
-    const { files } = this.#manifest;
-    const contents = files.map((file) => Deno.readFileSync(this.#manifest.pathOf(file)));
+    this.#replay(this.#manifest.files.map((file) => this.#manifest.pathOf(file)), onLoading);
+    this.#measure();
+  }
+
+  #replay(paths: readonly string[], onLoading?: (commands: number) => void): void {
+    const contents = paths.map((path) => Deno.readFileSync(path));
     onLoading?.(contents.reduce((sum, bytes) => sum + countCommands(bytes), 0));
-    files.forEach((file, i) => {
-      const path = this.#manifest.pathOf(file);
+    paths.forEach((path, i) => {
       const bytes = contents[i]!;
-      const isLast = i === files.length - 1;
+      const isLast = i === paths.length - 1;
       const mayBeCut = isLast && this.engine.config.yes("aof-load-truncated");
       let good: number;
       try {
         const from = hasPreamble(bytes) ? this.loadImage(bytes, path) : 0;
         good = replayAof(this.engine, bytes, from, mayBeCut);
       } catch (error) {
-        if (!(error instanceof AofError)) throw error;
-        throw new DamageError(`Cannot load ${path}: ${error.message}`, { cause: error });
+        if (!(error instanceof AofError) && !(error instanceof ReplayError)) throw error;
+        const Failure = error instanceof AofError ? DamageError : Error;
+        throw new Failure(`Cannot load ${path}: ${error.message}`, { cause: error });
       }
       if (good === bytes.length) return;
       // A flipped digit in a length also looks like a command that a crash has cut off.
@@ -181,7 +196,6 @@ export class AppendOnly implements EffectSink {
       );
       Deno.truncateSync(path, good);
     });
-    this.#measure();
   }
 
   /** Makes these the files of the set. */

@@ -9,6 +9,7 @@ import { type Clock, systemClock } from "../../../_internal/time.ts";
 import { callSafely } from "../../../_internal/call_safely.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type AclFileHost, userLines } from "../acl/file.ts";
+import { adviseDatabases } from "./aof_reader.ts";
 import { AppendOnly, type AppendOnlyHost } from "./append_only.ts";
 import { type Db, sizeOfValue } from "../_db.ts";
 import { digestOf, digestOfKey } from "../data/digest.ts";
@@ -180,7 +181,7 @@ export class Persistence {
       library: (source) => void engine.functions.load(source, merge),
       key: (index, key, value, expiry, idle, frequency) => {
         const db = engine.dbs[index];
-        if (db === undefined) throw new Error(`key of database ${index}, which does not exist`);
+        if (db === undefined) throw new Error(adviseDatabases(engine.config, index));
         // A replica keeps expired keys, since its primary may yet extend them.
         if (expiry !== -1 && expiry <= engine.now && !engine.isReplica) {
           this.#loadedExpired++;

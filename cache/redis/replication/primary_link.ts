@@ -63,6 +63,7 @@ export interface LinkHost extends ClientHost {
     /** Replaces all data by a snapshot, and returns the snapshot's fields. */
     replaceData(spool: Spool): Promise<ReadonlyMap<string, string>>;
   } | null;
+  logSeldom(message: string): void;
   log(level: RedisLogEntry["level"], message: string): void;
   finish(): void;
   drop(client: Client): void;
@@ -281,6 +282,7 @@ export class PrimaryLink {
     engine.applying = true;
     try {
       for (let args; !engine.suspension.isActive && (args = parser.next()) !== null;) {
+        if (args.length === 2) this.#refuseMissingDatabase(args);
         engine.dispatcher.execute(client, engine.commands.resolveStored(args));
         if (client.errors > 0) this.#refused(client, args);
         client.out = "";
@@ -297,6 +299,15 @@ export class PrimaryLink {
     engine.finish();
     if (this.#wantsAck) this.#acknowledge();
     return ms;
+  }
+
+  /** @throws {Error} For a SELECT that would fail, since all that follows it would change the wrong database. */
+  #refuseMissingDatabase([name, index]: string[]): void {
+    const { engine } = this;
+    if (name!.length !== 6 || name!.toLowerCase() !== "select" || engine.dbs[Number(index)]) return;
+    const reason = `the primary uses database ${Number(index)}, which this replica lacks`;
+    engine.logSeldom(`Replication cannot go on: ${reason}. Give both the same "databases"`);
+    throw new Error(reason);
   }
 
   #refused(client: Client, args: string[]): void {

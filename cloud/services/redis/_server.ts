@@ -162,6 +162,8 @@ export class OpenRedisServer implements Server<RedisData> {
 
   async close(): Promise<void> {
     await this.sentinel?.[Symbol.asyncDispose]();
+    // The doors are closed, so a server that went on would only keep its successor from the files.
+    ENGINES.get(this.#server)!.mustEnd = true;
     await this.#server.close({ force: this.#context.folder === undefined });
   }
 }

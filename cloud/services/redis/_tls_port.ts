@@ -26,7 +26,7 @@ const certificateOf = settingsReader(({ settings }: Context) =>
 /** Opens the main door, and one for TLS if the main one does not speak it. */
 export async function openDoors(
   context: Context,
-  greet: (client: ByteStream) => void,
+  greet: (client: ByteStream, isEarly: boolean) => void,
 ): Promise<{ port: number; tlsPort: number | undefined }> {
   const { settings: { requiresTls = false }, doors } = context;
   const tls = certificateOf(context);

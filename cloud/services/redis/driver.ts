@@ -126,9 +126,9 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
   async open(context) {
     const { settings, folder, stack } = context;
     const setup = setupOf(context);
-    const { port, tlsPort } = await openDoors(context, (client) => {
+    const { port, tlsPort } = await openDoors(context, (client, isEarly) => {
       tellRun({ type: "client", title: REDIS.title });
-      return GREETERS.get(server)!(client);
+      return GREETERS.get(server)!(client, isEarly);
     });
 
     let open: OpenRedisServer | undefined = undefined;
