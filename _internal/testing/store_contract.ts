@@ -41,6 +41,7 @@ export type StoreCaseName =
   | "nothing gone for good"
   | "held folder"
   | "torn tail"
+  | "failed replay"
   | "vanished folder"
   | "refused write"
   | "bounded reads";
@@ -65,6 +66,8 @@ export interface StoreSubject {
   unchecked?: RegExp;
   /** Matches the error of reading a damaged record that a repair leaves in its file. */
   failsReads?: RegExp;
+  /** Matches the error of a server that starts, and refuses each request for the log that it could not replay. */
+  refusesLog?: RegExp;
   /** Whether a record that `get()` has returned leaves the store, as the lines of an agent do. */
   handsOver?: boolean;
   /** The kind of the error for a write on a full disk, if it is not `disk_full`. */
@@ -304,6 +307,59 @@ async function damageBySeeds(subject: StoreSubject): Promise<void> {
   assert(failures.length === 0, failures.join("\n"));
 }
 
+/** Flips a bit in the log that takes writes, before its last record. Returns the log's name. */
+function damageLog(subject: StoreSubject, data: string, copy: string): string {
+  copyFolder(copy, data);
+  const { path } = subject.tear!(data);
+  copyFolder(copy, data);
+
+  // A format without checksums can only notice a change of its framing, which follows a value.
+  const bytes = fs.readFileSync(path);
+  const value = valueOf(KEYS.at(-3)!);
+  const found = bytes.indexOf(subject.unchecked?.test(path) ? value : markOf(KEYS.at(-3)!));
+  const usedBytes = bytes.findLastIndex((byte) => byte !== 0) + 1;
+  assert(usedBytes > 0, `${path} has no records`);
+  const offset = found < 0 ? usedBytes >> 1 : found;
+  if (subject.unchecked?.test(path)) bytes.fill("?", offset, offset + value.length + 8);
+  else bytes[offset]! ^= 1;
+  fs.writeFileSync(path, bytes);
+  return basename(path);
+}
+
+async function checkFailedReplay(subject: StoreSubject): Promise<void> {
+  using folder = temporaryFolder();
+  const data = join(folder.path, "data");
+  const copy = join(folder.path, "copy");
+  await fill(subject, data, copy, true);
+  const name = damageLog(subject, data, copy);
+  const before = contentsOf(data);
+
+  const opened = await subject.open(data, ignore).catch((error: Error) => error);
+  if (opened instanceof Error) {
+    assert(opened.message.includes(name), `The file is not named: ${opened.message}`);
+    assertMatch(opened.message, subject.advice);
+  } else {
+    await using store = opened;
+    if (subject.refusesLog === undefined) {
+      assert(subject.handsOver, "The store has opened");
+      return await assertWhole(store);
+    }
+    assertMatch(
+      (await assertRejects(() => store.get(KEYS[0]!), Error)).message,
+      subject.refusesLog,
+    );
+  }
+
+  const after = contentsOf(data);
+  for (const [name, bytes] of before) {
+    if (BOOKKEEPING.test(name) || subject.bookkeeping?.test(name)) continue;
+    assert(after.get(name)?.equals(bytes), `The refusal has changed ${name}`);
+  }
+  await subject.repair(data, opened instanceof Error ? opened.message : "");
+  await using repaired = await subject.open(data, ignore);
+  await repaired.put("after", "yes");
+}
+
 function isRefused(write: Promise<unknown>): Promise<boolean> {
   return write.then(() => false, () => true);
 }
@@ -356,6 +412,11 @@ const CASES: Record<StoreCaseName, Case> = {
         `No entry has ${path} and ${sizeBytes}:\n${lines.join("\n")}`,
       );
     },
+  },
+  "failed replay": {
+    title: "does not serve a log that it cannot replay, and leaves it for a repair",
+    obstacle: () => isWindows() && "copies locked files",
+    run: checkFailedReplay,
   },
   "vanished folder": {
     title: "refuses writes and turns unhealthy when its folder vanishes, and spares the next one",
@@ -460,6 +521,9 @@ const CASES: Record<StoreCaseName, Case> = {
 export function storeContract(subject: StoreSubject): void {
   for (const [name, { title, obstacle, run }] of Object.entries(CASES)) {
     if (subject.notApplicable?.[name as StoreCaseName] !== undefined) continue;
+    // Only a store with a log can tear it.
+    const hasLog = subject.tear !== undefined && subject.notApplicable?.["torn tail"] === undefined;
+    if (name === "failed replay" && !hasLog) continue;
 
     const reason = obstacle?.() || undefined;
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;

@@ -43,7 +43,7 @@ const OPTIONS = {
   "--alerts <file>": 'Alert rules: a rule file of Loki, or YAML with a list "alerts".',
   "--alertmanager <file>": "An alertmanager.yml, by which alerts go to people.",
   "--alertmanager-url <url>...": "An Alertmanager that gets all alerts.",
-  "--repair": "Start without the lines of missing or shortened files.",
+  "--repair": "Start without the lines of missing, shortened or damaged files.",
   "--admin": "Allow deleting lines.",
 } as const;
 

@@ -78,7 +78,7 @@ export interface LogStoreOptions {
    * Grafana's Logs Drilldown starts from them. Default: false.
    */
   discoverLabels?: boolean | undefined;
-  /** Opens a folder that has lost a file or a part of one, without those lines. Default: false. */
+  /** Opens a folder that has lost a file or a part of one, or whose write-ahead log is damaged, without those lines. Default: false. */
   repair?: boolean | undefined;
   /** Limits in place of {@linkcode DEFAULT_LOG_STORE_LIMITS}. */
   limits?: Partial<LogStoreLimits> | undefined;

@@ -157,12 +157,12 @@ export class Backend {
 
   /** Sends a request through the log, and gives the response with its header. */
   propose(kind: string, body: AnyMessage, context: Context): Promise<AnyMessage> {
-    return this.#propose(kind, body, context.user, this.#bounds(context));
+    return this.#propose(kind, body, context, this.#bounds(context));
   }
 
   /** Proposes a decision that rests on this leader's clock: it must not reach a later leader. */
   proposeAsLeader(kind: string, body: AnyMessage): Promise<AnyMessage> {
-    return this.#propose(kind, body, ROOT, { leaderTerm: this.node.term });
+    return this.#propose(kind, body, INTERNAL, { leaderTerm: this.node.term });
   }
 
   /** Only the wait for a leader is long enough to be worth the cost of a signal. */
@@ -173,15 +173,17 @@ export class Backend {
   async #propose(
     kind: string,
     body: AnyMessage,
-    username: string | undefined,
+    context: Context,
     options: ProposeOptions,
   ): Promise<AnyMessage> {
     const { node, state, limits, closing } = this;
-    const header = username === undefined ? undefined : { username };
+    const header = context.user === undefined ? undefined : { username: context.user };
     const data = this.api.InternalRaftRequest.encode({ header, [kind]: body }, { shared: true });
     if (data.length > limits.maxRequestBytes) throw etcdError("request is too large");
     while (this.durable?.isBacklogged && takesSpace(kind, body) && !closing.signal.aborted) {
       await sleep(BACKLOG_PAUSE_MS, { signal: closing.signal });
+      // A client that has given up meanwhile must not find its write done later.
+      context.signal.throwIfAborted();
     }
     this.refuseIfStopped();
     if (node.diskError !== undefined || !node.reserve(data.length)) {

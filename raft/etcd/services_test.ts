@@ -613,6 +613,20 @@ Deno.test("while the database is far behind, only writes that take space wait", 
   assertEquals(logged(), "put");
 });
 
+Deno.test("a write that waits for the database is dropped when its client leaves", async () => {
+  const { call, backend, logged } = testBackend();
+  const durable = { isBacklogged: true };
+  Object.assign(backend, { durable });
+  const leaving = new AbortController();
+  const putting = call("KV.put", { key: "k" }, { ...INTERNAL, signal: leaving.signal });
+  await turn();
+
+  leaving.abort(new Error("the client has left"));
+  durable.isBacklogged = false;
+  await assertRejects(() => putting, Error, "the client has left");
+  assertEquals(logged(), "");
+});
+
 Deno.test("a lease is gone if either the leader or this member says so, and gets an id if it has none", async () => {
   const { call, node } = testBackend();
   const { ID } = await call("Lease.leaseGrant", { TTL: 9n });

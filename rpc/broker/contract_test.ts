@@ -187,6 +187,7 @@ storeContract({
 storeContract({
   ...upkeep,
   name: "A broker's topic",
+  refusesLog: /kafka storage error/,
   async open(path, log) {
     const broker = await Broker.start({ port: 0, path, log });
     const kafka = await KafkaClient.connect(broker.kafkaUrl, { timeoutMs: 2_000 });

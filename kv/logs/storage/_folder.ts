@@ -105,6 +105,12 @@ export class Folder implements SegmentFiles {
     );
   }
 
+  /** Returns the refusal of a log whose acknowledged lines cannot be read from this offset on. */
+  damageError(number: number, offset: number): LogsError {
+    const reason = `it is damaged at offset ${offset}`;
+    return this.#lossError({ path: this.nameOf(number, "wal"), reason });
+  }
+
   #openInventory(repair: boolean, log: Log): void {
     const segments = this.list("seg"), flushed = segments.at(-1) ?? 0;
     const isNeeded = (name: string) => !name.endsWith(".wal") || parseInt(name) > flushed;

@@ -124,6 +124,7 @@ export class Store {
     folder.removeWalsUpTo(flushed);
     const logs = folder.list("wal");
     let lastBytes = 0;
+    let hasHoles = false;
     for (const number of logs) {
       const bytes = folder.readWal(number), name = folder.nameOf(number, "wal");
       const { end, damaged } = replay(bytes, (record) => {
@@ -133,11 +134,17 @@ export class Store {
           for (const id of ids) this.#batchIds.add(agent, id);
         }
       });
+      // A power cut may also leave holes, but only among the batches that were never acknowledged.
+      const lossAt = [...damaged, ...end < bytes.length ? [end] : []]
+        .find((offset) => folder.hasAcknowledged(number, offset));
+      if (lossAt !== undefined && !repair) throw folder.damageError(number, lossAt);
+
+      hasHoles ||= damaged.length > 0;
       for (const offset of damaged) {
         contents.reportDamage({}, `a batch is missing: ${name} is damaged at offset ${offset}`);
       }
       if (end < bytes.length) logTornTail(log, name, bytes.length - end);
-      const cutsLines = end < bytes.length && (repair || folder.hasAcknowledged(number, end));
+      const cutsLines = end < bytes.length && repair;
       if (damaged.length > 0 || cutsLines) folder.keepCopy(number, "wal");
       if (number !== logs.at(-1)) folder.noteWal(number, end);
       contents.head.closedWalBytes += lastBytes;
@@ -149,6 +156,8 @@ export class Store {
       ? folder.continueWal(this.#walNumber, lastBytes)
       : await folder.createWal(this.#walNumber, this.#checkpoint());
     folder.noteWal(this.#walNumber, this.#wal.size());
+    // The holes now count as acknowledged, and would stop the next start.
+    if (hasHoles) await this.flush();
   }
 
   #checkpoint(): Uint8Array {

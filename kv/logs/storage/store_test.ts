@@ -218,6 +218,25 @@ Deno.test("damage inside the write-ahead log costs one batch", async () => {
   ], 1]);
 });
 
+Deno.test("damage to an acknowledged batch stops the start, and a repair keeps the others", async () => {
+  const original = new MemoryFileSystem();
+  const path = "/logs/00000001.wal";
+  await using first = await openStore({ fileSystem: original }, "/logs");
+  for (let batch = 0; batch < 3; batch++) await send(first, batch);
+  const fileSystem = original.crash(() => 0);
+  const bytes = Buffer.from(fileSystem.contents(path));
+  overwrite(fileSystem, path, bytes.with(bytes.indexOf("line 7"), 0));
+  // Unlike a power cut, a kill leaves the record of what was acknowledged.
+  overwrite(fileSystem, "/logs/INVENTORY", original.contents("/logs/INVENTORY"));
+
+  const { message } = await assertRejects(() => openStore({ fileSystem }, "/logs"), LogsError);
+  assertStringIncludes(message, `${path}: it is damaged at offset`);
+  for (const repair of [true, false]) {
+    await using logs = await openStore({ fileSystem, repair }, "/logs");
+    assertEquals(await texts(logs), [...numbered(5), ...numbered(5, 10)]);
+  }
+});
+
 Deno.test("a deleted line is in no file, and stays deleted after a power cut", async () => {
   const fileSystem = new MemoryFileSystem();
   await using logs = await openStore({ fileSystem }, "/logs");
