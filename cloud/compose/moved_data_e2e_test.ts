@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** `up` follows a server's data to another place, and no command moves it while the server runs. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
 
@@ -26,10 +27,11 @@ function withVolume(form: string): string {
   return redisWith("data:/data", `volumes: { data: ${form} }`);
 }
 
-/** Returns the indices of a walk that goes from each form to each other. */
+/** Returns the indices of a walk between the plain form and each other, and in a soak run between all pairs. */
 function everyChange(count: number): number[] {
   const indices = Array.from({ length: count }, (_, index) => index);
-  return indices.flatMap((from) => indices.slice(from + 1).flatMap((to) => [from, to, from]));
+  return indices.slice(0, IS_SOAK ? count : 1)
+    .flatMap((from) => [from, ...indices.slice(from + 1).flatMap((to) => [to, from])]);
 }
 
 Deno.test("`up` follows each change of a top-level volume to the data that it names", async () => {

@@ -105,10 +105,14 @@ export class Doors {
     });
 
     assert(this.#doors.size > 0, "a server has a door");
-    await drainBacklog(early);
     this.#early = undefined;
     for (const client of early) client.serve(true);
     return server;
+  }
+
+  /** Accepts the clients that have come while a load kept this thread busy, so that they count as early. */
+  takeBacklog(): Promise<void> {
+    return drainBacklog(this.#early ?? []);
   }
 
   /** Frees the port of one door, or of all. Open connections stay. */

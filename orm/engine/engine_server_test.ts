@@ -1,12 +1,14 @@
 import { assertEquals, assertLess, assertRejects, assertStringIncludes } from "@std/assert";
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
+import { once } from "node:events";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import pg from "npm:pg@8.16.3";
 import postgres from "npm:postgres@3.4.7";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { PostgresPool } from "../postgres/mod.ts";
 import { engineWith, frame, STARTUP, untilBlocked, valuesOf } from "./_test_helpers.ts";
 import { Engine, EngineServer, type EngineServerLogEntry } from "./mod.ts";
@@ -140,6 +142,25 @@ Deno.test("a client that vanishes while it waits is rolled back", async () => {
   socket.destroy();
   await ended;
   assertEquals(await valuesOf(engine, "insert into t values (1); table t"), [1]);
+});
+
+Deno.test("the statements of a client that leaves while one waits are not run", async () => {
+  await using engine = await engineWith("create table t (n int); insert into t values (1)");
+  await using server = await EngineServer.start({ engine, hba: "host all all all trust" });
+  const queries = ["update t set n = 2", "insert into t values (3)"];
+  const pipeline = Buffer.concat([STARTUP, ...queries.map((sql) => frame("Q", `${sql}\0`))]);
+
+  for (const farewell of [Buffer.alloc(0), frame("X", "")]) {
+    await valuesOf(engine, "begin; lock table t");
+    const socket = connect(server.port, "127.0.0.1").resume();
+    socket.write(pipeline);
+    await untilBlocked(engine);
+    socket.end(farewell);
+    await once(socket, "close");
+    await until("the session's end", () => server.stats().connections === 0);
+
+    assertEquals(await valuesOf(engine, "commit; table t"), [1]);
+  }
 });
 
 Deno.test("a false length is refused, and a later protocol version is negotiated down", async () => {

@@ -155,6 +155,7 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
         log: (message) => context.log(logEntry("info", message, {})),
       });
     }
+    if (folder) await context.doors.takeBacklog();
     resources.move();
     return open;
   },

@@ -5,6 +5,7 @@ import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { connect, headersOf, seeded, startOn, text } from "../_test_helpers.ts";
 import { AmqpError, Broker } from "../mod.ts";
+import { AmqpClient } from "./client.ts";
 
 Deno.test("A restart keeps durable things, with priorities, delays and delivery counts", async () => {
   const [disk, clock] = [new MemoryFileSystem(), new ManualClock()];
@@ -80,6 +81,26 @@ Deno.test("A full store blocks publishers, serves consumers, and then unblocks",
     assertEquals(text((await consumer.expect("basic.deliver")).body), body);
   }
   await publisher.expect("connection.unblocked");
+});
+
+Deno.test("A blocked publisher's messages are stored though it has left, as in RabbitMQ", async () => {
+  const limits = { maxMemoryBytes: 2 ** 19, maxTransientBytes: 1 };
+  await using broker = await Broker.start({ port: 0, limits });
+  using filler = await connect(broker);
+  using admin = await connect(broker);
+  for (const queue of ["ballast", "q"]) await admin.declare(queue);
+  for (let count = 0; count < 60; count++) filler.put("ballast", "x".repeat(10_000));
+  await filler.expect("connection.blocked");
+  {
+    // Unlike a pair of streams, a socket takes one more write after its peer has left.
+    using leaver = await AmqpClient.connect(broker.url);
+    for (const size of [1, 2]) leaver.publish(1, { routingKey: "q" }, new Uint8Array(size));
+    assertEquals((await leaver.next()).name, "connection.blocked");
+  }
+  assertEquals(await admin.count("q"), 0);
+
+  await admin.call(1, "queue.delete", { queue: "ballast" });
+  await until("the messages", async () => await admin.count("q") === 2);
 });
 
 /** Each cut must keep what was confirmed before it, in order, and drop what was committed as done. */
