@@ -596,7 +596,7 @@ export class RedisServer implements AsyncDisposable {
         await this.#endScripts();
         await persistence.prepareEnd();
       } while (this.#engine.suspension.isActive || this.#engine.loading);
-      if (!this.#hasCutScript && (save ?? persistence.savesAtEnd)) persistence.saveAtEnd();
+      if (!this.#hasCutScript && (save ?? persistence.savesAtEnd)) this.#saveAtEnd();
     } catch (error) {
       const message = `Cannot end without loss: ${(error as Error).message.replace(/^ERR /, "")}`;
       force ||= this.#hasCutScript || this.#engine.mustEnd;
@@ -617,6 +617,15 @@ export class RedisServer implements AsyncDisposable {
     await turn();
     this.#removePid();
     this.#finished.resolve();
+  }
+
+  #saveAtEnd(): void {
+    try {
+      this.#persistence.saveAtEnd();
+    } catch (error) {
+      // The failure is logged, and the next start reads the append-only file, which is whole.
+      if (!this.#engine.mustEnd || !this.#engine.config.yes("appendonly")) throw error;
+    }
   }
 
   /** Ends scripts that have not written, and waits for the others; of one that is cut short nothing is kept. */

@@ -2,6 +2,7 @@
 /** A project's Redis starts again only with all its data. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
@@ -26,25 +27,47 @@ Deno.test("`up` fails for a Redis that has lost its `--databases`, and works wit
   assertEquals(await countVisit(await machine.up("shop")), 2);
 });
 
-const FULL_DISK =
-  `\`restart\` of a Redis on a full disk keeps its data, and does not find itself in the way${
-    canMountSmallDisk() ? "" : " (needs mount namespaces)"
-  }`;
+/** Registers a test of a project whose Redis has counted one visit, and has its data on a small disk. */
+function testOnSmallDisk(title: string, run): void {
+  const name = `${title}${canMountSmallDisk() ? "" : " (needs mount namespaces)"}`;
+  Deno.test(name, { ignore: !canMountSmallDisk() }, () =>
+    onSmallDisk(name, async (disk) => {
+      const files = { "shop/compose.yaml": redisWith(`"${disk}/files:/data"`, "") };
+      await using machine = await TestMachine.start(["shop"], files);
+      const url = await machine.up("shop");
+      await countVisit(url);
+      await run(machine, disk, url);
+    }));
+}
 
-Deno.test(
-  FULL_DISK,
-  { ignore: !canMountSmallDisk() },
-  () =>
-    onSmallDisk(FULL_DISK, async (disk) => {
-      const file = redisWith(`"${disk}/files:/data"`, "");
-      await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": file });
-      await countVisit(await machine.up("shop"));
+testOnSmallDisk("a Redis restarts on a full disk with all its data", async (machine, disk) => {
+  {
+    using _ballast = fillDisk(disk);
+    await machine.ok("shop", "restart db");
+    const log = await machine.ok("shop", "logs db");
+    assertEquals(log.match(/in use by another server|without loss/g), null, log);
+  }
+  assertEquals(await countVisit(await machine.up("shop")), 2);
+});
+
+testOnSmallDisk(
+  "`restart` refuses while a Redis has unsaved writes",
+  async (machine, disk, url) => {
+    const value = "x".repeat(100_000);
+    {
+      await using client = await RedisClient.connect(url);
       {
         using _ballast = fillDisk(disk);
-        const { stderr } = await machine.run("shop", "restart db");
-        const said = stderr + await machine.ok("shop", "logs db");
-        assertEquals(said.match(/in use by another server|Going on/g), null, said);
+        await client.set("late", value);
+        const { code, stderr } = await machine.run("shop", "restart db");
+        assertEquals(code, 1);
+        assertStringIncludes(stderr, "Its latest writes may be only in memory");
       }
-      assertEquals(await countVisit(await machine.up("shop")), 2);
-    }),
+      await until("a write", () => client.set("after", "1").then(() => true, () => false));
+    }
+
+    await machine.ok("shop", "restart db");
+    await using client = await RedisClient.connect(await machine.up("shop"));
+    assertEquals(await client.get("late"), value);
+  },
 );

@@ -36,6 +36,7 @@ import { describeMarkers } from "./set_up.ts";
 import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
+import { refuseUnsaved } from "./_unsaved_writes.ts";
 
 /** The parts of the operations that the process around a host supplies. */
 export interface ProjectHooks {
@@ -172,6 +173,7 @@ export class Projects implements ProjectOperations {
     return this.#change(async () => {
       const containers = this.#select(request);
       const all = [...containers, ...this.#selectForks(request)];
+      await refuseUnsaved(this.#host.folders, all);
       this.#warnOfLostFolders(all, caller);
       await Promise.all(all.map((container) => container.stop(request.timeoutMs)));
       const spared = new Set(request.services);
