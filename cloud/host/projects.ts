@@ -17,6 +17,7 @@ import type { Host } from "./host.ts";
 import { HostError } from "./host_error.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 import { describeHidden, isSameMount, movesData } from "./_moved_storage.ts";
+import { refuseUnsaved } from "./_unsaved_writes.ts";
 import type {
   Caller,
   ContainerView,
@@ -36,7 +37,6 @@ import { describeMarkers } from "./set_up.ts";
 import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
-import { refuseUnsaved } from "./_unsaved_writes.ts";
 
 /** The parts of the operations that the process around a host supplies. */
 export interface ProjectHooks {
