@@ -27,6 +27,7 @@ const MACRO = "[attr]";
 const BUILTIN = "[attr]binary -diff -merge -text\n";
 const MAX_FILE_BYTES = 100 * 1024 * 1024;
 const MAX_LINE_BYTES = 2048;
+const BYTE_ORDER_MARK = /^\xef\xbb\xbf/;
 
 // Only space, tab and CR are blank: other bytes may be parts of characters.
 const LINE = /^[ \t\r]*(?:(?<quoted>"(?:[^"\\]|\\.)*")|(?<bare>[^ \t\r#"][^ \t\r]*))(?<words>.*)/s;
@@ -38,7 +39,7 @@ function assignmentOf({ groups }: RegExpMatchArray): Assignment {
 }
 
 function linesOf(content: ByteString = ""): Line[] {
-  return (content.length > MAX_FILE_BYTES ? [] : content.split("\n"))
+  return (content.length > MAX_FILE_BYTES ? [] : content.replace(BYTE_ORDER_MARK, "").split("\n"))
     .filter((line) => line.length <= MAX_LINE_BYTES)
     .map((line) => LINE.exec(line)?.groups)
     .filter((parts) => parts !== undefined)

@@ -35,7 +35,7 @@ export interface PrettyContext {
     | ((id: ObjectId, style: "wrapped" | "bare", color: boolean) => ByteString)
     | undefined;
   /** The name of a commit by the nearest tag, for `%(describe)`. */
-  describe?: ((id: ObjectId, args: ByteString[]) => ByteString) | undefined;
+  describe?: ((id: ObjectId, args: ByteString[]) => ByteString | undefined) | undefined;
   /** The ref a commit was found through, for `%S`. */
   source?: ByteString | undefined;
   /** Columns of the terminal. Default 80. */

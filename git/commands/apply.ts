@@ -26,7 +26,7 @@ import { writeFilesTree, writeIndexTree } from "../status.ts";
 import { intendedEntry } from "../verbs/add_path.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import { ruleForPath } from "../verbs/whitespace.ts";
-import { conflictStyle } from "../verbs/merging/merge_settings.ts";
+import { mergeVersions } from "../verbs/merging/merge_settings.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { matchesGlob } from "../glob.ts";
 import { switchTree } from "../worktree.ts";
@@ -222,7 +222,6 @@ function whitespaceAction(cli: Cli, o: Options): string {
 }
 
 function planOptions(cli: Cli, o: Options): PlanOptions {
-  const labels = { ours: "ours", base: "base", theirs: "theirs" };
   return {
     objects: cli.findRepository()?.objects ?? new MemoryObjectStore(),
     matching: {
@@ -233,7 +232,7 @@ function planOptions(cli: Cli, o: Options): PlanOptions {
     },
     allowsOverlap: o.flag("allow-overlap"),
     allowsRejects: o.flag("reject"),
-    merging: o.flag("3way") ? { labels, style: conflictStyle(cli) } : undefined,
+    merging: o.flag("3way") ? (versions) => mergeVersions(cli, versions) : undefined,
   };
 }
 

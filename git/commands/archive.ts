@@ -11,11 +11,12 @@ import {
   joinLines,
   toByteString,
 } from "../_bytes.ts";
-import { baseName, readTextIfAny } from "../_files.ts";
+import { baseName, readFileIfAny } from "../_files.ts";
 import { isExecutable, runProgram, shellCommand } from "../_program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
-import { Attributes } from "../attributes.ts";
+import type { Attributes } from "../attributes.ts";
 import { currentTime } from "../date.ts";
+import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, peelTo, readBlob, readCommit, readTree } from "../objects/object_store.ts";
@@ -27,18 +28,27 @@ import {
   MODE_FILE,
   MODE_TREE,
 } from "../objects/objects.ts";
-import { expandFormat } from "../pretty.ts";
+import { expandFormat, type PrettyContext } from "../pretty.ts";
 import { unquotePath } from "../quote.ts";
 import { findInTree } from "../revision.ts";
 import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
+import { LogColors } from "../verbs/colors.ts";
 import { sshCommand } from "../verbs/connect.ts";
 import { nested } from "../verbs/nested.ts";
 import { makePathspec } from "../verbs/revisions.ts";
+import { signatureField, verifyObject } from "../verbs/signing.ts";
 import { die } from "../verbs/context.ts";
-import { bigBlobPieces, smudgeContent, useAttributes } from "../worktree_content.ts";
+import {
+  attributesFrom,
+  bigBlobPieces,
+  smudgeContent,
+  useAttributes,
+} from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
+import { Decorations, parseLogOptions } from "./_log_options.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { describeText } from "./describe.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
 
@@ -64,6 +74,8 @@ interface Source {
   readonly tree: ObjectId;
   readonly commit: ObjectId | undefined;
   readonly attributes: Attributes;
+  /** Expands the `$Format:…$` of a file, if the tree is that of a commit. */
+  readonly substitute: ((path: ByteString, data: Uint8Array) => Uint8Array) | undefined;
 }
 
 /** A file or folder of the source. */
@@ -102,18 +114,16 @@ function openSource(cli: Cli, name: ByteString, usesWorktreeAttributes: boolean)
   }
 
   const readRules = (path: ByteString) => {
-    if (usesWorktreeAttributes) return readTextIfAny(repo.worktreePath(prefix + path));
+    if (usesWorktreeAttributes) return readFileIfAny(repo.worktreePath(prefix + path));
     const file = findInTree(repo, folder, path);
-    return file && toByteString(readBlob(repo.objects, file.id));
+    return file && readBlob(repo.objects, file.id);
   };
+  const commit = peelTo(repo.objects, id, "commit");
   return {
     tree: folder,
-    commit: peelTo(repo.objects, id, "commit"),
-    attributes: new Attributes(
-      readRules,
-      [],
-      readTextIfAny(`${repo.paths.commonDir}/info/attributes`),
-    ),
+    commit,
+    attributes: attributesFrom(repo, readRules),
+    substitute: commit === undefined ? undefined : substitutionOf(cli, commit),
   };
 }
 
@@ -124,7 +134,8 @@ function listItems(cli: Cli, { tree, attributes }: Source, paths: readonly ByteS
     checkTreeDepth(depth);
     return readTree(cli.repo.objects, folder).flatMap(({ name, mode, id }) => {
       const path = base + name;
-      if (attributes.get(path).get("export-ignore") === true) return [];
+      const isFolder = isTreeMode(mode) || isGitlinkMode(mode);
+      if (attributes.get(isFolder ? `${path}/` : path).get("export-ignore") === true) return [];
       const inner = isTreeMode(mode) ? below(id, `${path}/`, depth + 1) : [];
       const isWanted = inner.length > 0 || (spec?.matches(cli.prefix + path) ?? true);
       return isWanted ? [{ path, mode, id }, ...inner] : [];
@@ -145,14 +156,14 @@ function folderEntry(path: ByteString): ArchiveEntry {
 
 function entryOf(
   cli: Cli,
-  { commit, attributes }: Source,
+  { substitute, attributes }: Source,
   { path, mode, id }: Item,
   { prefix, format }: { prefix: ByteString; format: string },
 ): ArchiveEntry {
   if (isTreeMode(mode) || isGitlinkMode(mode)) return { ...folderEntry(`${prefix}${path}/`), id };
 
   const { repo } = cli;
-  const expands = attributes.get(path).get("export-subst") === true && commit !== undefined;
+  const expands = attributes.get(path).get("export-subst") === true && substitute !== undefined;
   return {
     path: prefix + path,
     mode,
@@ -161,7 +172,7 @@ function entryOf(
     get data() {
       const blob = readBlob(repo.objects, id);
       const data = isFileMode(mode) ? smudgeContent(repo, path, blob) : blob;
-      return expands ? substitute(cli, data, commit) : data;
+      return expands ? substitute(path, data) : data;
     },
     openLarge() {
       const streams = format === "tar" && isFileMode(mode) && !expands;
@@ -305,15 +316,33 @@ async function fetchArchive(cli: Cli, o: Options, level: number | undefined): Pr
   return 0;
 }
 
-function substitute(cli: Cli, data: Uint8Array, id: ObjectId): Uint8Array {
-  const text = toByteString(data);
-  if (!text.includes("$Format:")) return data;
-  const commit = readCommit(cli.repo.objects, id);
-  return fromByteString(
-    text.replace(/\$Format:([^$\n]*)\$/g, (_, format: string) =>
-      expandFormat(format, id, commit, {
-        style: "format",
-        abbrev: (one) => cli.abbrev(one),
-      })),
-  );
+/** Returns the function that expands the placeholders of the files with `export-subst`. */
+function substitutionOf(cli: Cli, id: ObjectId): NonNullable<Source["substitute"]> {
+  const decorations = new Decorations(cli, parseLogOptions(cli, []));
+  const plain = new LogColors(cli, false);
+  // gitattributes(5): only one `%(describe)` is expanded in an archive, as each walks the history.
+  let describedPlace: ByteString | undefined;
+
+  const contextAt = (place: ByteString): PrettyContext => ({
+    style: "format",
+    abbrev: (other) => cli.abbrev(other),
+    decorate: (_, form) =>
+      form === "bare" ? decorations.text(id, plain, "", ", ", "") : decorations.text(id, plain),
+    describe(_, args) {
+      describedPlace ??= place;
+      return describedPlace === place ? describeText(cli, id, args) : undefined;
+    },
+    readMailmap: () => readMailmap(cli.repo),
+    signature: (letter) => signatureField(verifyObject(cli, id), letter),
+  });
+
+  return (path, data) => {
+    const text = toByteString(data);
+    if (!text.includes("$Format:")) return data;
+
+    const commit = readCommit(cli.repo.objects, id);
+    const expand = (_: string, format: ByteString, offset: number) =>
+      expandFormat(format, id, commit, contextAt(`${path}:${offset}`));
+    return fromByteString(text.replace(/\$Format:([^$\n]*)\$/g, expand));
+  };
 }

@@ -6,9 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { type Context, Exit } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
-import { conflictStyle } from "./merging/merge_settings.ts";
+import { conflictStyle, mergeVersions } from "./merging/merge_settings.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
-import { mergeFile } from "../diff/merge_file.ts";
 import {
   type GitIndex,
   type IndexEntry,
@@ -55,10 +54,7 @@ export function mergeStages(
     const entry = index.get(path, stage);
     return entry === undefined ? new Uint8Array() : readBlob(context.repo.objects, entry.id);
   });
-  return mergeFile(base!, ours!, theirs!, {
-    style,
-    labels: { base: "base", ours: "ours", theirs: "theirs" },
-  }).data;
+  return mergeVersions(context, { path, base: base!, ours: ours!, theirs: theirs! }, style).data;
 }
 
 const STAGES = { ours: 2, theirs: 3 } as const;

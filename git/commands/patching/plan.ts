@@ -7,7 +7,7 @@ import type { ByteString } from "../../_bytes.ts";
 import { directoriesAbove } from "../../_files.ts";
 import { applyHunks, type ApplyOptions } from "../../diff/apply_hunks.ts";
 import { type FilePatch, patchedBytes, type PatchHunk } from "../../diff/apply_patch.ts";
-import { mergeFile, type MergeFileOptions } from "../../diff/merge_file.ts";
+import type { MergeDriver, MergeDriverInput } from "../../diff/merge_content.ts";
 import { unlessFailing } from "../../errors.ts";
 import { hashObject } from "../../objects/hash_algorithm.ts";
 import { type ObjectStore, readBlob } from "../../objects/object_store.ts";
@@ -49,7 +49,9 @@ export interface PlanOptions {
   /** Whether a hunk may change lines that another has written. */
   readonly allowsOverlap?: boolean;
   /** Set to merge each patch whose base is in `objects`. */
-  readonly merging?: MergeFileOptions | undefined;
+  readonly merging?:
+    | ((versions: Omit<MergeDriverInput, "markerSize">) => ReturnType<MergeDriver>)
+    | undefined;
 }
 
 /** The content that a patch makes, or the reason why it makes none. */
@@ -166,12 +168,12 @@ function mergedContent(
   const recorded = recordedBase(patch, options.objects);
   const base = patch.isNew ? EMPTY : recorded;
   const theirs = base && textContent(patch, base, options).data;
-  const merge = theirs && mergeFile(base!, ours, theirs, options.merging);
+  const merge = theirs && options.merging?.({ path: pathOf(patch), base: base!, ours, theirs });
 
   return merge && {
     data: merge.data,
     isMerged: true,
-    stages: merge.conflicts > 0 ? [recorded, ours, theirs] : undefined,
+    stages: merge.clean ? undefined : [recorded, ours, theirs],
   };
 }
 

@@ -7,7 +7,13 @@
 import { type ByteString, shellQuote } from "../../_bytes.ts";
 import { nativePath, removeFile } from "../../_files.ts";
 import { runChild, shellPath } from "../../_program.ts";
-import type { MergeAttributes, MergeDriver } from "../../diff/merge_content.ts";
+import {
+  type MergeAttributes,
+  mergeContents,
+  type MergeDriver,
+  type MergeDriverInput,
+} from "../../diff/merge_content.ts";
+import { DEFAULT_MARKER_SIZE } from "../../diff/merge_file.ts";
 import type { MergeTreesOptions, SubmoduleRepository } from "../../diff/merge_trees.ts";
 import { FULL_SCORE } from "../../diff/tree_diff.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
@@ -137,6 +143,23 @@ export function mergeAttributes(
     const key = virtual ? config.get(`merge.${name}.recursive`) ?? name : value;
     return { driver: drivers.get(key) ?? "text", ...size > 0 && { markerSize: size } };
   };
+}
+
+/** Merges three versions of a file, as its attributes say. A file that has no lines stays ours. */
+export function mergeVersions(
+  context: Context,
+  versions: Pick<MergeDriverInput, "path" | "base" | "ours" | "theirs">,
+  style: ReturnType<typeof conflictStyle> = conflictStyle(context),
+): ReturnType<MergeDriver> {
+  const { driver, markerSize = DEFAULT_MARKER_SIZE } =
+    mergeAttributes(context)(versions.path, false) ?? {};
+  const { data, clean, isUndecided } = mergeContents({ ...versions, markerSize }, driver, {
+    lines: { style, labels: { base: "base", ours: "ours", theirs: "theirs" } },
+    preferred: undefined,
+  });
+
+  if (isUndecided) context.warn(`Cannot merge binary files: ${versions.path} (ours vs. theirs)`);
+  return { data, clean };
 }
 
 /** A submodule that is checked out, for merges. */
