@@ -88,18 +88,26 @@ export function currentTime(environment?: Environment): number {
     : Math.floor(callerClock.now() / 1000);
 }
 
+const TIME_STAMP = /^(?<at>@)?(?<seconds>\d+)(?: (?<zone>[+-]\d{4}))?$/;
+/** The end of the year 2099. */
+const LAST_SECOND = 4_102_444_799;
+/** An offset from UTC, also in JavaScript's form `GMT+0100 (Central European Standard Time)`. */
+const OFFSET =
+  /(?:^|\s)(?:gmt|utc)?(?<sign>[+-])(?<hours>\d\d)(?::?(?<minutes>\d\d))?(?=$|[\s(])(?:\s*\([^()]*\))?/i;
+
 /**
  * Parses a date exactly: `@seconds zone`, `seconds zone`, ISO 8601, RFC 2822 and their kin.
  * `undefined` when it is none of these.
  */
 export function parseDate(text: ByteString, now: number = currentTime()): GitTime | undefined {
-  const raw = /^@?(\d+) ([+-]\d{4})$/.exec(text.trim());
-  if (raw !== null && (text.trim().startsWith("@") || raw[1]!.length >= 5)) {
-    return { time: Number(raw[1]), zone: raw[2]! };
+  const stamp = TIME_STAMP.exec(text.trim())?.groups;
+  if (stamp !== undefined && (stamp.at || stamp.seconds!.length >= (stamp.zone ? 5 : 9))) {
+    // Only the exact form may lie far ahead. Any other such number is milliseconds or a calendar date.
+    const time = Number(stamp.seconds);
+    const limit = stamp.at && stamp.zone ? Number.MAX_SAFE_INTEGER : LAST_SECOND;
+    return time <= limit ? { time, zone: stamp.zone ?? localZone(time) } : undefined;
   }
-  const at = /^@(\d+)$/.exec(text.trim());
-  if (at !== null) return { time: Number(at[1]), zone: localZone(Number(at[1])) };
-  if (/^\d{9,}$/.test(text.trim())) return { time: Number(text), zone: localZone(Number(text)) };
+
   let year = -1, month = -1, day = -1, hour = -1, minute = -1, second = -1;
   let zone: number | undefined;
   let rest = text;
@@ -138,10 +146,9 @@ export function parseDate(text: ByteString, now: number = currentTime()): GitTim
     [hour, minute, second] = [Number(match[2]), Number(match[3]), Number(match[4] ?? 0)];
     if (match[5] !== undefined) hour = (hour % 12) + (match[5].toLowerCase() === "pm" ? 12 : 0);
   }
-  if ((match = take(/(?:^|\s)([+-])(\d{2}):?(\d{2})(?=$|[\s(])/)) !== undefined) {
-    zone = (match[1] === "-" ? -1 : 1) * (Number(match[2]) * 60 + Number(match[3]));
-  } else if ((match = take(/(?:^|\s)([+-])(\d{2})(?=$|\s)/)) !== undefined) {
-    zone = (match[1] === "-" ? -1 : 1) * Number(match[2]) * 60;
+  const { sign, hours, minutes = "0" } = take(OFFSET)?.groups ?? {};
+  if (Number(hours) < 24 && Number(minutes) < 60) {
+    zone = (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes));
   }
 
   const words = rest.toLowerCase().match(/[^\s,()]+/g) ?? [];
@@ -218,6 +225,9 @@ const NUMBERS = [
 
 /** Parses a date as a person would write it; what makes no sense reads as now. */
 export function approximateDate(text: ByteString, now: number = currentTime()): number {
+  // As a limit, a number of seconds may lie any distance ahead.
+  const seconds = /^\s*@?(\d{9,})(?: [+-]\d{4})?\s*$/.exec(text)?.[1];
+  if (seconds !== undefined) return Number(seconds);
   return parseDate(text, now)?.time ?? timeOf(describeDate(text), now);
 }
 
@@ -243,7 +253,8 @@ const UNIT = `${Object.keys(UNITS).join("|")}|month|year|yesterday|${abbreviatio
 const PHRASES = [
   String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d))?(?: ?(?<half>[ap]m))?`,
   String.raw`(?<hour>\d\d?)[ .]?(?<half>[ap]m)`,
-  String.raw`(?<year>\d{4})-(?<month>\d\d?)-(?<day>\d\d?)`,
+  String.raw`(?<year>\d{4})[-./](?<day>1[3-9]|2\d|3[01])[-./](?<month>0?\d|1[0-2])`,
+  String.raw`(?<year>\d{4})[-./](?<month>\d\d?)[-./](?<day>\d\d?)`,
   String.raw`(?<day>\d\d?)\.(?<month>0?\d|1[0-2])\.(?<year>\d{4})`,
   String.raw`(?<month>0?\d|1[0-2])[./](?<day>\d\d?)[./](?<year>\d{4})`,
   String.raw`(?<day>\d\d?)/(?<month>\d\d?)/(?<year>\d{4})`,
@@ -468,6 +479,29 @@ function utcFields(date: Date): [number, number, number, number, number, number,
   return [...day, date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds(), date.getUTCDay()];
 }
 
+/** The days since the first of January. */
+function dayOfYear(date: Date): number {
+  return Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0, 1)) / 86400_000);
+}
+
+/** A conversion of strftime(3). `E` and `O` ask for a locale's other forms, and C has none. */
+const CONVERSION = /%(?<flags>[-_0^#]*)(?<width>\d{1,3})?[EO]?(?<letter>.)/g;
+
+/** Pads a converted field and changes its case, as the flags and the width of strftime(3) say. */
+function restyle(text: string, flags: string, width: number): string {
+  const isNumber = /^ *\d+$/.test(text);
+  const natural = isNumber && !text.startsWith(" ") ? "0" : "_";
+  const padding = /[-_0](?=[\^#]*$)/.exec(flags)?.[0] ?? natural;
+  const bare = isNumber ? String(Number(text)) : text;
+  const padded = bare.padStart(
+    Math.max(width, padding === "-" ? 0 : text.length),
+    padding === "0" ? "0" : " ",
+  );
+
+  if (flags.includes("#") && !/[a-z]/.test(padded)) return padded.toLowerCase();
+  return /[\^#]/.test(flags) ? padded.toUpperCase() : padded;
+}
+
 function strftime(
   pattern: ByteString,
   date: Date,
@@ -476,11 +510,12 @@ function strftime(
   local: boolean,
 ): ByteString {
   const [y, mo, d, h, mi, s, w] = utcFields(date);
-  const start = Date.UTC(y, 0, 1);
-  const yearDay = Math.floor((date.getTime() - start) / 86400_000);
+  const yearDay = dayOfYear(date);
+  // An ISO 8601 week belongs to the year of its Thursday.
+  const thursday = new Date(Date.UTC(y, mo, d + 3 - (w + 6) % 7));
   const twelve = h % 12 === 0 ? 12 : h % 12;
   const title = (text: string): string => text[0]!.toUpperCase() + text.slice(1);
-  const one = (c: string): string => {
+  const convert = (c: string): string | undefined => {
     switch (c) {
       case "Y":
         return String(y);
@@ -531,6 +566,12 @@ function strftime(
         return pad(Math.floor((yearDay + 7 - w) / 7));
       case "W":
         return pad(Math.floor((yearDay + 7 - ((w + 6) % 7)) / 7));
+      case "G":
+        return String(thursday.getUTCFullYear());
+      case "g":
+        return pad(thursday.getUTCFullYear() % 100);
+      case "V":
+        return pad(Math.floor(dayOfYear(thursday) / 7) + 1);
       case "z":
         return zone;
       case "Z":
@@ -559,10 +600,13 @@ function strftime(
           pad(s)
         } ${y}`;
       default:
-        return `%${c}`;
+        return undefined;
     }
   };
-  return pattern.replace(/%(.)/g, (_, c: string) => one(c));
+  return pattern.replace(CONVERSION, (all, flags: string, width = "0", letter: string) => {
+    const text = convert(letter);
+    return text === undefined ? all : restyle(text, flags, Number(width));
+  });
 }
 
 /**

@@ -123,6 +123,11 @@ function timestamp(date: ByteString | undefined, now: number): ByteString {
   return `${moment.time} ${moment.zone}`;
 }
 
+/** A program's `Name <mail> seconds zone` as bytes. Without the last two, it is dated now. */
+export function datedIdentity(text: string): ByteString {
+  return encodeText(text.endsWith(">") ? `${text} ${timestamp(undefined, currentTime())}` : text);
+}
+
 /** `Name <mail> seconds zone` for the author or committer. Throws `GitError` ("invalid"). */
 export function identity(
   role: "author" | "committer",

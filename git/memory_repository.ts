@@ -9,17 +9,13 @@ import { GitError } from "./errors.ts";
 import { type HashAlgorithm, type ObjectId, SHA1 } from "./objects/hash_algorithm.ts";
 import { log, type LogEntry } from "./log.ts";
 import { commitLinks } from "./merge_base.ts";
-import {
-  formatCommit,
-  formatTree,
-  MODE_FILE,
-  MODE_TREE,
-  type TreeEntry,
-} from "./objects/objects.ts";
+import { formatTree, MODE_FILE, MODE_TREE, type TreeEntry } from "./objects/objects.ts";
 import { flattenTree, MemoryObjectStore, peelTo } from "./objects/object_store.ts";
 import { isRefName } from "./refs/ref_name.ts";
 import type { RevListOptions } from "./rev_list.ts";
 import { ensureSafePath } from "./safe_path.ts";
+import { datedIdentity } from "./ident.ts";
+import { writeCommit } from "./objects/write_commit.ts";
 
 /** Symbolic refs are followed this deep. */
 const MAX_DEPTH = 5;
@@ -274,18 +270,14 @@ export class MemoryRepository {
    */
   commit(options: MemoryCommitOptions): ObjectId {
     const head = this.head();
-    const author = encodeText(options.author);
-    const id = this.objects.write(
-      "commit",
-      formatCommit({
-        tree: this.writeTree(),
-        parents: [...(head === undefined ? [] : [head]), ...(options.merges ?? [])],
-        author,
-        committer: options.committer === undefined ? author : encodeText(options.committer),
-        extra: [],
-        message: encodeText(options.message),
-      }),
-    );
+    const id = writeCommit(this.objects, {
+      tree: this.writeTree(),
+      parents: [...(head === undefined ? [] : [head]), ...(options.merges ?? [])],
+      author: datedIdentity(options.author),
+      committer: datedIdentity(options.committer ?? options.author),
+      extra: [],
+      message: encodeText(options.message),
+    });
     this.refs.update("HEAD", id, head ?? this.algorithm.zero);
     return id;
   }

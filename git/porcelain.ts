@@ -13,7 +13,7 @@ import { StatThread } from "./_stat_thread.ts";
 import type { MergeConflict } from "./diff/merge_trees.ts";
 import type { DiffPair } from "./diff/tree_diff.ts";
 import { GitError } from "./errors.ts";
-import { identity } from "./ident.ts";
+import { datedIdentity, identity } from "./ident.ts";
 import { commitLinks } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Commit } from "./objects/objects.ts";
@@ -135,10 +135,10 @@ function peopleOf(
   { author, committer = author }: Pick<CommitOptions, "author" | "committer">,
 ): Pick<Commit, "author" | "committer"> {
   return {
-    author: author === undefined ? identity("author", config, environment) : encodeText(author),
+    author: author === undefined ? identity("author", config, environment) : datedIdentity(author),
     committer: committer === undefined
       ? identity("committer", config, environment)
-      : encodeText(committer),
+      : datedIdentity(committer),
   };
 }
 

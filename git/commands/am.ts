@@ -23,7 +23,7 @@ import { headTree } from "../verbs/head_tree.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { forgetMerge, writeStateFiles } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
-import { encodingHeader, recordCommit, setOrigHead } from "../verbs/record_commit.ts";
+import { recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
@@ -38,6 +38,7 @@ import {
 import { applyText, treesOfPatch } from "./apply.ts";
 import { readMailboxes } from "./mailsplit.ts";
 import { MailQueue } from "./patching/mail_queue.ts";
+import { encodingHeader } from "../verbs/commit_encoding.ts";
 
 const USAGE =
   "git am [options] [MAILBOX...]\n       git am (--continue | --skip | --abort | --quit)";

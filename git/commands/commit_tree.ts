@@ -5,7 +5,6 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { encodingHeader } from "../verbs/record_commit.ts";
 import { storeCommit } from "../verbs/signing.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
@@ -16,6 +15,7 @@ import {
   signingOption,
   usageError,
 } from "./_options.ts";
+import { encodingHeader } from "../verbs/commit_encoding.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["F"], kind: "list", negatable: false },

@@ -18,12 +18,20 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { ObjectBatch } from "../objects/object_batch.ts";
 import { peelTo, readTree } from "../objects/object_store.ts";
-import { formatCommit, formatTag, formatTree, isTreeMode, MODE_TREE } from "../objects/objects.ts";
+import {
+  type Commit,
+  formatCommit,
+  formatTag,
+  formatTree,
+  isTreeMode,
+  MODE_TREE,
+} from "../objects/objects.ts";
 import { quotePath, unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { writeCommit } from "../objects/write_commit.ts";
 
 /** A tree that is being changed; parts that are not touched stay ids. */
 interface Node {
@@ -483,17 +491,18 @@ class Importer {
     const stranger = parents.find((id) => this.#store.describe(id)?.type !== "commit");
     if (stranger !== undefined) die(`The parent ${stranger} is not a commit`);
 
-    const tip = this.#store.write(
-      "commit",
-      formatCommit({
-        author: people[0]!,
-        committer: people.at(-1)!,
-        extra: encoding.map((value) => ["encoding", value]),
-        message: toByteString(command.data),
-        parents,
-        tree: this.#editedTree(base),
-      }),
-    );
+    const commit: Commit = {
+      author: people[0]!,
+      committer: people.at(-1)!,
+      extra: encoding.map((value) => ["encoding", value]),
+      message: toByteString(command.data),
+      parents,
+      tree: this.#editedTree(base),
+    };
+    // This format exists to carry over the faults of an old history.
+    const tip = this.dateFormat === "raw-permissive"
+      ? this.#store.write("commit", formatCommit(commit))
+      : writeCommit(this.#store, commit);
     this.#setBranch(name, { tip, root: base.root });
     this.#setMark(command, tip);
   }

@@ -13,6 +13,7 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { chosenNotesRef } from "./_commit_printer.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { commentCharacter } from "../verbs/message.ts";
 
 const USAGE =
   "git notes [--ref REF] (add | append | edit | show | remove | list) [options] [OBJECT]\n" +
@@ -246,14 +247,16 @@ export function run(cli: Cli, args: ByteString[]): number {
 /** Lets the user edit a note, and returns it without comments. */
 function editNote(cli: Cli, target: ObjectId, text: ByteString): ByteString {
   const path = cli.gitPath("NOTES_EDITMSG");
+  const comment = commentCharacter(cli);
+  const help = `\n#\n# The text above becomes the note for this object:\n#\n# ${target}\n`;
   writeFile(
     path,
-    `${text}\n#\n# The text above becomes the note for this object:\n#\n# ${target}\n`,
+    text + help.replace(/^#/gm, () => comment),
   );
   cli.edit(path);
   const result = toByteString(readFileIfAny(path) ?? new Uint8Array(0)).split("\n").filter((
     line,
-  ) => !line.startsWith("#")).join("\n");
+  ) => !line.startsWith(comment)).join("\n");
   Deno.removeSync(nativePath(path));
   return clean(result);
 }

@@ -23,6 +23,7 @@ import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import { encodingHeader, readForReuse } from "../verbs/commit_encoding.ts";
 
 const USAGE =
   "git subtree (add | merge | pull | split | push) --prefix=FOLDER [options] [REPOSITORY] " +
@@ -54,7 +55,7 @@ function newCommit(cli: Cli, tree: ObjectId, parents: ObjectId[], message: ByteS
     parents,
     author: cli.ident("author"),
     committer: cli.ident("committer"),
-    extra: [],
+    extra: encodingHeader(cli),
     message,
   }, false);
 }
@@ -168,9 +169,9 @@ interface Snapshot {
   readonly pins: readonly (readonly [ObjectId, ObjectId])[];
 }
 
-function snapshotOf({ repo }: Cli, id: ObjectId, directory: ByteString): Snapshot {
-  const commit = readCommit(repo.objects, id);
-  const entry = findInTree(repo, commit.tree, directory);
+function snapshotOf(cli: Cli, id: ObjectId, directory: ByteString): Snapshot {
+  const commit = readForReuse(cli, id);
+  const entry = findInTree(cli.repo, commit.tree, directory);
   const { split, mainline } = markOf(commit.message, directory) ?? {};
   return {
     id,
@@ -200,7 +201,7 @@ function graphToCopy(
   return new Map(
     holders.filter(({ id }) => !pinned.has(id)).map((
       { id, commit, folder },
-    ) => [id, { ...commit, tree: folder!, parents: relatedParents(commit), extra: [] }]),
+    ) => [id, { ...commit, tree: folder!, parents: relatedParents(commit) }]),
   );
 }
 

@@ -157,13 +157,13 @@ function extendedNames(headers: Headers, strip: number): Names {
   return { isNew, isDelete, oldName, newName: isDelete ? undefined : nameOf("to", "+++") };
 }
 
-/** Both labels of `diff -u` mean one file. The shorter is the one without `.orig` or the like. */
+/** Both labels of `diff -u` mean one file: the second, unless that is the first with a suffix. */
 function unifiedNames(headers: Headers, strip: number): Names {
   const labels = ["---", "+++"].map((keyword) => headers.get(keyword)!.value);
   const absent = labels.findIndex((label) => ABSENT.test(label));
-  const name = labels.filter((_, side) => side !== absent)
-    .flatMap((label) => labelPath(label.replace(TIME_STAMP, ""), strip) ?? [])
-    .sort((a, b) => b.length - a.length).at(-1);
+  const paths = labels.filter((_, side) => side !== absent)
+    .flatMap((label) => labelPath(label.replace(TIME_STAMP, ""), strip) ?? []);
+  const name = paths.find((path) => paths.at(-1)!.startsWith(path));
 
   const [oldName, newName] = labels.map((_, side) => side === absent ? undefined : name);
   return { oldName, newName, isNew: absent === 0, isDelete: absent === 1 };

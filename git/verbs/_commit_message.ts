@@ -8,7 +8,7 @@ import { exists, readTextIfAny } from "../_files.ts";
 import { formatDate } from "../date.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, subjectOf } from "../pretty.ts";
 import type { MakeCommitOptions } from "./commit.ts";
@@ -19,6 +19,7 @@ import { addSignoff, cleanupMessage } from "./message.ts";
 import { longStatus, type StatusInfo } from "./status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
 import { interpretTrailers } from "./add_trailers.ts";
+import { readForReuse } from "./commit_encoding.ts";
 
 /** How a message is cleaned, once the default is settled. */
 export type Cleanup = "strip" | "whitespace" | "scissors" | "verbatim";
@@ -69,7 +70,7 @@ export function commitNamed(context: Context, name: ByteString): ObjectId {
 }
 
 function messageOf(context: Context, name: ByteString): ByteString {
-  return readCommit(context.repo.objects, commitNamed(context, name)).message;
+  return readForReuse(context, commitNamed(context, name)).message;
 }
 
 /** The text that the options supply, if they supply any. */

@@ -11,7 +11,7 @@ import { reportNewCommit } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
 import { forgetOperations, removeSequence } from "./merging/merge_state.ts";
-import { addSignoff, cleanupMessage, conflictNote } from "./message.ts";
+import { addSignoff, cleanupMessage, commentCharacter, conflictNote } from "./message.ts";
 import { prepareMessage, recordCommit } from "./record_commit.ts";
 import { rerere } from "./merging/rerere.ts";
 import { resetTo } from "./reset.ts";
@@ -22,7 +22,7 @@ import { mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
 import type { GitIndex } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { firstLineOf, subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
@@ -32,6 +32,7 @@ import { SwitchError } from "../worktree.ts";
 import { parseRevs } from "./revisions.ts";
 import { makeCommit } from "./commit.ts";
 import { finishAutostash } from "./merging/autostash.ts";
+import { encodingHeader, readForReuse } from "./commit_encoding.ts";
 
 /** The direction in which commits are applied. */
 export type PickAction = "cherry-pick" | "revert";
@@ -277,9 +278,7 @@ class Picker {
     const { context } = this;
     const verb = this.action === "revert" ? "revert" : "pick";
     const line = (id: ObjectId): ByteString =>
-      `${verb} ${context.abbrev(id)} ${
-        firstLineOf(readCommit(context.repo.objects, id).message)
-      }\n`;
+      `${verb} ${context.abbrev(id)} ${firstLineOf(readForReuse(context, id).message)}\n`;
     const lines = commits.map(line);
     for (let i = 0; i < commits.length; i++) {
       this.#write("sequencer/todo", lines.slice(i).join(""));
@@ -292,7 +291,7 @@ class Picker {
 
   #changeOf(id: ObjectId): Change {
     const { context, settings: { mainline } } = this;
-    const { parents, tree, message } = readCommit(context.repo.objects, id);
+    const { parents, tree, message } = readForReuse(context, id);
     const allowed = parents.length > 1 ? parents.map((_, at) => at + 1) : [0, 1];
     if (!allowed.includes(mainline)) {
       this.fail(
@@ -315,13 +314,13 @@ class Picker {
 
   #message(id: ObjectId, parent: ObjectId | undefined): ByteString {
     const { settings } = this;
-    const picked = readCommit(this.context.repo.objects, id);
+    const picked = readForReuse(this.context, id);
     if (this.action === "revert") {
       const merge = picked.parents.length > 1
         ? `, reversing\nchanges made to ${this.#refer(parent!)}`
         : "";
       const title = settings.reference
-        ? "# Replace this line by the reason for the revert"
+        ? `${commentCharacter(this.context)} Replace this line by the reason for the revert`
         : `Revert "${firstLineOf(picked.message)}"`;
       return `${title}\n\nThis reverts commit ${this.#refer(id)}${merge}.\n`;
     }
@@ -337,7 +336,7 @@ class Picker {
   /** A commit as a message names it. */
   #refer(id: ObjectId): ByteString {
     if (!this.settings.reference) return id;
-    const commit = readCommit(this.context.repo.objects, id);
+    const commit = readForReuse(this.context, id);
     const { time, zone } = parseSignature(commit.author);
     const date = formatDate(time, zone, { type: "short" });
     return `${this.context.abbrev(id)} (${subjectOf(commit.message)}, ${date})`;
@@ -429,7 +428,7 @@ class Picker {
       return halt === "empty" ? makeCommit(context, { edit: false, noVerify: true }) : 0;
     }
 
-    const subject = firstLineOf(readCommit(context.repo.objects, id).message);
+    const subject = firstLineOf(readForReuse(context, id).message);
     const verb = action === "revert" ? "revert" : "apply";
     const hints = (help?.split("\n") ?? conflictHelp(action, halt)).map((line) =>
       `hint: ${line}`.trimEnd()
@@ -504,17 +503,17 @@ class Picker {
   #commit(id: ObjectId, draft: ByteString, tree: ObjectId, head: ObjectId | undefined): number {
     const { context, settings, action } = this;
     const { author, extra } = action === "revert"
-      ? { author: context.ident("author"), extra: [] }
-      : readCommit(context.repo.objects, id);
+      ? { author: context.ident("author"), extra: encodingHeader(context) }
+      : readForReuse(context, id);
     const { cleanup = context.config.get("commit.cleanup") ?? "default" } = settings;
     const copy = {
       author,
       committer: context.ident("committer"),
-      extra: extra.filter(([key]) => key === "encoding"),
+      extra,
       message: cleanupMessage(
         prepareMessage(context, draft),
         cleanup === "default" ? "verbatim" : cleanup,
-        "#",
+        commentCharacter(context),
       ),
       parents: head === undefined ? [] : [head],
       tree,

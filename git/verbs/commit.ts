@@ -20,7 +20,7 @@ import { type Context, die } from "./context.ts";
 import { headTree, parentTree } from "./head_tree.ts";
 import { finishAutostash } from "./merging/autostash.ts";
 import { commentCharacter } from "./message.ts";
-import { encodingHeader, nextParents, recordCommit } from "./record_commit.ts";
+import { nextParents, recordCommit } from "./record_commit.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
@@ -38,6 +38,7 @@ import {
 import { type CommitOrigin, originOf } from "./merging/merge_state.ts";
 import { reviewMessage } from "./merging/review.ts";
 import type { GitIndex } from "../index_file.ts";
+import { encodingHeader, readForReuse } from "./commit_encoding.ts";
 
 /** The options of git-commit, by their long names. One that is left out follows the settings. */
 export interface MakeCommitOptions {
@@ -412,10 +413,15 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
 }
 
 /** The headers of the new commit: an amended one keeps those that still hold. */
-function extraHeaders(context: Context, { amend, head }: CommitRequest): Commit["extra"] {
+function extraHeaders(context: Context, request: CommitRequest): Commit["extra"] {
+  const { amend, head, reuse, options } = request;
   const old = amend ? readCommit(context.repo.objects, head!).extra : [];
+  const keepsMessage = reuse !== undefined && !options.message?.length &&
+    options.file === undefined;
   return [
-    ...encodingHeader(context),
+    ...keepsMessage
+      ? readForReuse(context, commitNamed(context, reuse)).extra
+      : encodingHeader(context),
     ...mergeTagHeaders(context),
     ...old.filter(([key]) => !/^(gpgsig|encoding$)/.test(key)),
   ];
@@ -455,7 +461,7 @@ function authorOf(context: Context, { options, authorFrom, head }: CommitRequest
   const { author, date } = options;
   const reused = authorFrom === undefined
     ? undefined
-    : parseSignature(readCommit(context.repo.objects, authorFrom).author);
+    : parseSignature(readForReuse(context, authorFrom).author);
   const moment = date === undefined ? reused : parseDate(date) ?? vagueMoment(date);
   const person = author === undefined || /<.*>/.test(author)
     ? author
@@ -473,7 +479,7 @@ function authorLike(context: Context, text: ByteString, head: ObjectId | undefin
   for (
     const { id } of walkCommits(context.repo.objects, { include: head === undefined ? [] : [head] })
   ) {
-    const who = readCommit(context.repo.objects, id).author.replace(/ \d+ [+-]\d+$/, "");
+    const who = readForReuse(context, id).author.replace(/ \d+ [+-]\d+$/, "");
     if (who.toLowerCase().includes(wanted)) return who;
   }
   die(`No earlier author matches '${text}'; give --author as 'Name <address>'`);

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { lstat } from "../_files.ts";
+import { directoriesAbove, lstat } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import {
   formatIndex,
@@ -65,10 +65,13 @@ const SELECTORS: Record<Selection, Selector> = {
     const onDisk = new Set(inView.filter((path) => lstat(repo.worktreePath(path))));
     record(context, index, inView.filter((path) => !onDisk.has(path)), onDisk);
 
+    // A file of `HEAD` gives way to the folder of a named one.
+    const chosen = [...named].flatMap((path) => index.get(path) ?? []);
+    const folders = new Set(chosen.flatMap(({ path }) => directoriesAbove(path)));
     const committed = new GitIndex(repo.algorithm);
     committed.replaceAll([
-      ...base.filter(({ path }) => !named.has(path)),
-      ...[...named].flatMap((path) => index.get(path) ?? []),
+      ...base.filter(({ path }) => !named.has(path) && !folders.has(path)),
+      ...chosen,
     ].map((entry) => ({ ...entry })));
     return committed;
   },

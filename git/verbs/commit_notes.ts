@@ -7,9 +7,10 @@ import { type ByteString, fromByteString, joinLines, toByteString } from "../_by
 import { listNotes, writeNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
-import { formatCommit } from "../objects/objects.ts";
 import { matchesGlob } from "../glob.ts";
 import type { Context } from "./context.ts";
+import { encodingHeader } from "./commit_encoding.ts";
+import { writeCommit } from "../objects/write_commit.ts";
 
 /** Makes one note of the one that a commit has and the one that it gets. */
 type Combine = (existing: ByteString, added: ByteString) => ByteString;
@@ -41,17 +42,17 @@ export function saveNotes(
   author: ByteString = context.ident("author"),
 ): void {
   const { objects, refs, algorithm } = context.repo;
-  const commit = formatCommit({
+  const newId = writeCommit(objects, {
     tree: writeNotes(objects, notes),
     parents: tip === undefined ? [] : [peelTo(objects, tip, "commit")!],
     author,
     committer: context.ident("committer"),
-    extra: [],
+    extra: encodingHeader(context),
     message: `${message}\n`,
   });
   refs.update({
     name: ref,
-    newId: objects.write("commit", commit),
+    newId,
     oldId: tip ?? algorithm.zero,
     message: `notes: ${message}`,
   });

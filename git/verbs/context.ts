@@ -51,6 +51,7 @@ import type { HttpTransportOptions } from "../transport/http_transport.ts";
 import type { CommandRunner } from "./nested.ts";
 import { commandPromisor } from "./promisor.ts";
 import { chooseWorkTree, namedRepository } from "./refs/layout.ts";
+import { parseSignature } from "../objects/objects.ts";
 
 /** Colons in braces belong to the revision. `:/`, `:!`, `:^` and `:(` begin a search or a pathspec. */
 const PATH_IN_REVISION =
@@ -153,6 +154,8 @@ export class Context {
     currentProcess().beforeLazyFetch;
   /** The cause of a failure that a verb reports by its exit code. */
   failureReason: GitErrorReason | undefined;
+  /** The people that a verb acts for. The environment could not hold a name that is not UTF-8. */
+  standIns: Partial<Record<"author" | "committer", ByteString>> = {};
   /** A program's own signal and credentials for HTTP requests. */
   readonly http: Pick<HttpTransportOptions, "credentials" | "signal"> = {
     ...currentProcess().http,
@@ -475,8 +478,10 @@ export class Context {
 
   /** `Name <mail> seconds zone`. */
   ident(role: "author" | "committer", options: IdentityOptions = {}): ByteString {
+    const standIn = this.standIns[role];
+    const { name, email } = standIn === undefined ? {} : parseSignature(standIn);
     try {
-      return identity(role, this.config, this.env, options);
+      return identity(role, this.config, this.env, { name, email, ...options });
     } catch (error) {
       if (error instanceof UnknownIdentityError) die(error.message);
       throw error;

@@ -170,7 +170,11 @@ function accompanyingTags(
     const commit = id && objects.hasLocally(id) && peelTo(objects, id, "commit");
     return commit ? [commit] : [];
   };
-  const tips = pushed.flatMap(({ source }) => commitsOf(source?.id));
+  // A tag follows all that the remote has after the push, not only what is sent.
+  const replaced = new Set(pushed.map(({ target }) => target));
+  const staying = [...remote].flatMap(([name, id]) => replaced.has(name) ? [] : id);
+  const tips = [...new Set([...pushed.map(({ source }) => source?.id), ...staying])]
+    .flatMap(commitsOf);
   const arrives = (commit: ObjectId) => tips.some((tip) => isAncestor(objects, commit, tip));
 
   return local

@@ -14,12 +14,6 @@ import { forgetOperations } from "./merging/merge_state.ts";
 import { recordResolutions, rerereEnabled, writeOpenConflicts } from "./merging/rerere.ts";
 import { type Signing, storeCommit } from "./signing.ts";
 
-/** The header that names `i18n.commitEncoding`, where that is not UTF-8. */
-export function encodingHeader(context: Context): [ByteString, ByteString][] {
-  const encoding = context.config.get("i18n.commitencoding");
-  return encoding === undefined || /^utf-?8$/i.test(encoding) ? [] : [["encoding", encoding]];
-}
-
 /** The parents of the next commit: `HEAD` and what is being merged. */
 export function nextParents(context: Context, head: ObjectId | undefined): ObjectId[] {
   if (head === undefined) return [];

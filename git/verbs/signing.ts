@@ -12,6 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { mustRead } from "../objects/object_store.ts";
 import { type Commit, formatCommit, type GitObject, parseSignature } from "../objects/objects.ts";
 import { type Context, die, Exit } from "./context.ts";
+import { writeCommit } from "../objects/write_commit.ts";
 
 const FORMATS = {
   openpgp: { program: "gpg", armor: /^-----BEGIN PGP (SIGNATURE|MESSAGE)-----/ },
@@ -116,19 +117,17 @@ function signatureHeader(context: Context): string {
 
 /** Stores a commit, signed if that is asked for. */
 export function storeCommit(context: Context, commit: Commit, signing: Signing): ObjectId {
-  let data = formatCommit(commit);
-  if ((signing ?? context.config.bool("commit.gpgsign", false)) !== false) {
-    const signature = signText(
-      context,
-      toByteString(data),
-      typeof signing === "string" ? signing : undefined,
-    );
-    data = formatCommit({
-      ...commit,
-      extra: [...commit.extra, [signatureHeader(context), signature.trimEnd()]],
-    });
+  const { objects } = context.repo;
+  if ((signing ?? context.config.bool("commit.gpgsign", false)) === false) {
+    return writeCommit(objects, commit);
   }
-  return context.repo.objects.write("commit", data);
+
+  const key = typeof signing === "string" ? signing : undefined;
+  const signature = signText(context, toByteString(formatCommit(commit)), key).trimEnd();
+  return writeCommit(objects, {
+    ...commit,
+    extra: [...commit.extra, [signatureHeader(context), signature]],
+  });
 }
 
 /** The result of checking a signature. */

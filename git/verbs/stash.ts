@@ -53,17 +53,21 @@ export interface NamedStash {
 /** A place in the list: `2`, `stash@{2}`, or `stash` for the top. */
 const POSITION = /^(?:(?<bare>\d+)|(?:refs\/)?stash(?:@\{(?<braced>\d+)\})?)$/;
 
+/** The stashes, newest first. The ref still has the newest when its reflog has expired. */
+function stashIds({ repo: { refs } }: Context): ObjectId[] {
+  const logged = (refs.readLog(STASH_REF) ?? []).map(({ newId }) => newId).reverse();
+  return logged.length > 0 ? logged : [refs.id(STASH_REF) ?? []].flat();
+}
+
 /** The stash that a name or number means; by default the newest. */
 export function findStash(context: Context, text: ByteString | undefined): NamedStash {
-  const { refs, objects } = context.repo;
+  const { objects } = context.repo;
   const position = POSITION.exec(text ?? "0")?.groups;
   const index = position && Number(position.bare ?? position.braced ?? 0);
   const name = position?.bare === undefined ? text! : `${STASH_REF}@{${index}}`;
 
   // A name chooses from the list, or else from the one object that it may stand for.
-  const choices = position
-    ? (refs.readLog(STASH_REF) ?? []).map(({ newId }) => newId).reverse()
-    : [context.tryRevision(name) ?? []].flat();
+  const choices = position ? stashIds(context) : [context.tryRevision(name) ?? []].flat();
   const chosen = choices[index ?? 0];
   const id = chosen && peelTo(objects, chosen, "commit");
   if (id && readCommit(objects, id).parents.length > 1) return { id, name, index };

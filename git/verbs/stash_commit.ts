@@ -10,7 +10,7 @@ import { GitError } from "../errors.ts";
 import { GitIndex, makeEntry, unmergedPaths } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { formatCommit, MODE_GITLINK } from "../objects/objects.ts";
+import { MODE_GITLINK } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
 import {
@@ -31,6 +31,8 @@ import { idAndSubject, switchMessage } from "./switch_messages.ts";
 import { type Context, Exit } from "./context.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { directoriesAbove, exists } from "../_files.ts";
+import { encodingHeader } from "./commit_encoding.ts";
+import { writeCommit } from "../objects/write_commit.ts";
 
 /** A stash: the commit, its parents and what it says. */
 export interface MadeStash {
@@ -137,7 +139,13 @@ function commitTrees(
 
   const people = { author: context.ident("author"), committer: context.ident("committer") };
   const write = (tree: ObjectId, parents: ObjectId[], message: ByteString) =>
-    repo.objects.write("commit", formatCommit({ ...people, tree, parents, extra: [], message }));
+    writeCommit(repo.objects, {
+      ...people,
+      tree,
+      parents,
+      extra: encodingHeader(context),
+      message,
+    });
 
   const id = write(trees.worktree, [
     head,

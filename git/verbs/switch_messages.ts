@@ -5,10 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import type { SwitchError } from "../worktree.ts";
 import type { Context } from "./context.ts";
+import { readForReuse } from "./commit_encoding.ts";
 
 /** Describes the files that block a switch. */
 export function switchMessage(error: SwitchError, verb: string): ByteString {
@@ -35,5 +35,5 @@ export function switchMessage(error: SwitchError, verb: string): ByteString {
 
 /** The short id and subject of a commit. */
 export function idAndSubject(context: Context, id: ObjectId): ByteString {
-  return `${context.abbrev(id)} ${subjectOf(readCommit(context.repo.objects, id).message)}`;
+  return `${context.abbrev(id)} ${subjectOf(readForReuse(context, id).message)}`;
 }

@@ -23,12 +23,13 @@ import { beginAutostash, finishAutostash } from "./autostash.ts";
 import { type MergeHead, mergeTagHeaders, squashedLog } from "./merge_message.ts";
 import { mergeSettings } from "./merge_settings.ts";
 import { forgetMerge, originOf, type StateFiles, writeStateFiles } from "./merge_state.ts";
-import { cleanupMessage, conflictNote, SCISSORS } from "../message.ts";
-import { encodingHeader, nextParents, setOrigHead } from "../record_commit.ts";
+import { cleanupMessage, commentCharacter, conflictNote, SCISSORS } from "../message.ts";
+import { nextParents, setOrigHead } from "../record_commit.ts";
 import { rerere } from "./rerere.ts";
 import { type Signing, storeCommit } from "../signing.ts";
 import { switchMessage } from "../switch_messages.ts";
 import { reviewMessage } from "./review.ts";
+import { encodingHeader } from "../commit_encoding.ts";
 
 /** Whether a merge may, must not or must be a fast-forward. */
 export type FastForward = "preferred" | "never" | "only";
@@ -242,6 +243,7 @@ function handoverFiles(context: Context, request: MergeRequest, { draft }: Stage
 /** Returns the help below the message, and the cleanup mode that goes with it. */
 function editorHelp(
   { edit, cleanup = "default" }: MergeRequest,
+  comment: string,
 ): { help: ByteString; mode: string } {
   if (!edit) {
     return { help: "", mode: /^(default|scissors)$/.test(cleanup) ? "whitespace" : cleanup };
@@ -251,9 +253,9 @@ function editorHelp(
   const help =
     `\n${mode === "scissors" ? SCISSORS : ""}# Say above what this merge brings in, and why.\n` +
     `# ${
-      mode === "strip" ? "Lines that begin with '#' are left out. " : ""
+      mode === "strip" ? `Lines that begin with '${comment}' are left out. ` : ""
     }To cancel, leave the message empty.\n`;
-  return { help, mode };
+  return { help: help.replace(/^#/gm, () => comment), mode };
 }
 
 /** Makes the commit of a draft. If a hook or the user objects, the merge stays staged. */
@@ -264,7 +266,8 @@ function commitDraft(
   { result, people }: NonNullable<Staged["draft"]>,
 ): ObjectId {
   const { edit, noVerify } = request;
-  const { help, mode } = editorHelp(request);
+  const comment = commentCharacter(context);
+  const { help, mode } = editorHelp(request, comment);
   const submission = {
     file: "MERGE_MSG",
     text: request.message + help,
@@ -275,7 +278,7 @@ function commitDraft(
   const isAllowed = noVerify || context.runHook("pre-merge-commit") === 0;
   const reviewed = isAllowed ? reviewMessage(context, submission) : undefined;
 
-  const message = cleanupMessage(reviewed ?? "", mode, "#");
+  const message = cleanupMessage(reviewed ?? "", mode, comment);
   if (message === "") {
     writeStateFiles(context, { MERGE_MSG: request.message });
     const reason = reviewed === undefined ? "" : "error: The message is empty\n";

@@ -7,7 +7,7 @@ import { type ByteString, joinLines, toByteString } from "../../_bytes.ts";
 import { readFileIfAny, readTextIfAny } from "../../_files.ts";
 import { isPermitted } from "../../_process.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { mustRead, peelTo, readCommit, readTag } from "../../objects/object_store.ts";
+import { mustRead, peelTo, readTag } from "../../objects/object_store.ts";
 import { formatMessage, subjectOf } from "../../pretty.ts";
 import { walkCommits } from "../../rev_list.ts";
 import { refsCalled } from "../../revision.ts";
@@ -15,6 +15,8 @@ import { verifyObject } from "../signing.ts";
 import type { MergeRevisionsOptions } from "../merge.ts";
 import { matchesGlob } from "../../glob.ts";
 import { type Context, die } from "../context.ts";
+import { readForReuse } from "../commit_encoding.ts";
+import { commentCharacter } from "../message.ts";
 
 /** Commits that a summary lists for each branch. */
 const DEFAULT_LOG_LENGTH = 20;
@@ -173,7 +175,7 @@ export function mergeLog(context: Context, heads: readonly MergeHead[], limit: n
     ? heads.map((head) => ({ ...head, ids: incoming(context, [head], 1) }))
     : [];
   const entry = (id: ObjectId, at: number) =>
-    `  ${at === limit ? "..." : subjectOf(readCommit(context.repo.objects, id).message) || id}`;
+    `  ${at === limit ? "..." : subjectOf(readForReuse(context, id).message) || id}`;
 
   return lists.map(({ ids, origin, kind, source }) => {
     const total = ids.length > limit ? ` (${ids.length} commits)` : "";
@@ -186,7 +188,7 @@ export function mergeLog(context: Context, heads: readonly MergeHead[], limit: n
 export function squashedLog(context: Context, heads: readonly MergeHead[]): ByteString {
   const format = { style: "medium", abbrev: (id: ObjectId) => context.abbrev(id) } as const;
   const entries = incoming(context, heads).map((id) =>
-    `commit ${id}\n${formatMessage(id, readCommit(context.repo.objects, id), format)}`
+    `commit ${id}\n${formatMessage(id, readForReuse(context, id), format)}`
   );
   return ["Squashed commit of the following:\n", ...entries].join("\n");
 }
@@ -240,7 +242,11 @@ function branchDescription({ config }: Context, branch: ByteString): ByteString 
 export function tagMessages(context: Context, heads: readonly MergeHead[]): ByteString {
   const tagged = heads.filter(({ tag }) => tag !== undefined);
   const commented = (text: ByteString) =>
-    joinLines(text.replace(/\n$/, "").split("\n").map((line) => line === "" ? "#" : `# ${line}`));
+    joinLines(
+      text.replace(/\n$/, "").split("\n").map((line) =>
+        commentCharacter(context) + (line && ` ${line}`)
+      ),
+    );
   const parts = tagged.map(({ tag, origin }) => {
     const { message } = readTag(context.repo.objects, tag!);
     const body = message.replace(SIGNATURE, "");

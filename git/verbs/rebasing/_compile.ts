@@ -9,7 +9,6 @@ import { mergeCommits, mergeTrees, type MergeTreesResult } from "../../diff/merg
 import { GitError } from "../../errors.ts";
 import { commitLinks, isAncestor } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import type { Commit } from "../../objects/objects.ts";
 import { firstLineOf } from "../../pretty.ts";
 import { diffTreeIndex } from "../../status.ts";
@@ -23,6 +22,7 @@ import { foldTexts, NO_FOLD, readFold } from "./_fold.ts";
 import { LABELS, type RebaseFolder } from "./folder.ts";
 import { writeRootPlaceholder } from "./plan.ts";
 import { folds, startsWithFold, type Step } from "./todo.ts";
+import { readForReuse } from "../commit_encoding.ts";
 
 const NEW_ROOT = "[new root]";
 const MERGE_OPERANDS = /^(?<labels>.*?)(?:[ \t]+#(?:[ \t]+(?<subject>.*))?)?$/s;
@@ -119,7 +119,7 @@ function jobOf(folder: RebaseFolder, turn: Turn): Job {
   const isRoot = head === folder.setting("placeholder");
   const parents = [...isRoot ? [] : [head], ...labels.map((name) => labelled(folder, name))];
 
-  const original = step.id === undefined ? undefined : readCommit(context.repo.objects, step.id);
+  const original = step.id === undefined ? undefined : readForReuse(context, step.id);
   const text = original?.message ?? operands?.subject ??
     `Merge ${labels.length > 1 ? "branches" : "branch"} '${labels.join(" ")}'`;
   const message = !operands && folder.setting("signsOff") ? addSignoff(context, text) : text;
@@ -201,7 +201,8 @@ function stack(job: Job, { result, fate }: Trial): Effect[] {
   switch (fate) {
     case "changes":
     case "keep": {
-      const commit = { tree: result.tree, parents, author: job.original!.author, message };
+      const { author, extra } = job.original!;
+      const commit = { tree: result.tree, parents, author, extra, message };
       return [{ kind: "store", commit, action }];
     }
     case "drop":
@@ -240,13 +241,13 @@ function absorb(job: Job, { result: { tree }, fate }: Trial): Effect[] {
   if (fate === "conflicts") return within({ kind: "halt", halt });
   if (fate === "drop") return within(...leaveOut(job));
 
-  const { parents, author } = readCommit(context.repo.objects, head);
+  const { parents, author, extra } = readForReuse(context, head);
   const allowEmpty = fate === "keep";
   const cancelsOut = !allowEmpty && parents.length < 2 && tree === context.treeOf(parents[0]);
   if (message !== undefined && !cancelsOut) {
     return within({
       kind: "store",
-      commit: { tree, parents, author, message },
+      commit: { tree, parents, author, extra, message },
       action,
       replaces: head,
     });

@@ -56,7 +56,7 @@ export type Effect =
   | { kind: "stage"; result: MergeTreesResult }
   | {
     kind: "store";
-    commit: Omit<Commit, "committer" | "extra">;
+    commit: Omit<Commit, "committer">;
     action: ByteString;
     replaces?: ObjectId;
   }
@@ -158,7 +158,7 @@ export class Performer {
   #store({ commit, action, replaces }: Effect & { kind: "store" }): void {
     const context = this.#context;
     const message = prepareMessage(context, commit.message);
-    const complete = { ...commit, ...this.#people(commit.author), extra: [], message };
+    const complete = { ...commit, ...this.#people(commit.author), message };
     const newId = storeCommit(context, complete, this.#folder.setting("signing"));
 
     const [subject] = message.split("\n", 1);
@@ -191,11 +191,7 @@ export class Performer {
     return this.#delegate({ GIT_REFLOG_ACTION: action }, () => makeCommit(this.#context, all));
   }
 
-  #identityVariables(): [string, ByteString][] {
-    const script = this.#folder.read("author-script");
-    if (!script) return [];
-
-    const people = this.#people(parseAuthorScript(this.#context, script));
+  #identityVariables(people: Context["standIns"]): [string, ByteString][] {
     return Object.entries(people).flatMap(([role, who]): [string, ByteString][] => {
       const { name, email, time, zone } = parseSignature(who);
       const prefix = `GIT_${role.toUpperCase()}`;
@@ -209,8 +205,17 @@ export class Performer {
   /** Runs another verb on behalf of the author in `author-script`; returns whether it worked. */
   #delegate(variables: Record<string, ByteString>, verb: () => number): boolean {
     const { env } = currentProcess();
+    const context = this.#context;
+    const script = this.#folder.read("author-script");
+    const people = script ? this.#people(parseAuthorScript(context, script)) : {};
+
     using restore = new DisposableStack();
-    for (const [name, value] of [...Object.entries(variables), ...this.#identityVariables()]) {
+    context.standIns = people;
+    restore.defer(() => context.standIns = {});
+    // Hooks learn of the people through the environment.
+    for (
+      const [name, value] of [...Object.entries(variables), ...this.#identityVariables(people)]
+    ) {
       const old = env.get(name);
       restore.defer(() => old === undefined ? env.delete(name) : env.set(name, old));
       env.set(name, decodeText(value));

@@ -7,12 +7,12 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import type { StateFiles } from "../merging/merge_state.ts";
 import { addSignoff, commentCharacter } from "../message.ts";
 import type { RebaseFolder } from "./folder.ts";
 import type { Step } from "./todo.ts";
 import { readTextIfAny } from "../../_files.ts";
+import { readForReuse } from "../commit_encoding.ts";
 
 /** The message of the first commit, and the steps that are folded into it. */
 export interface Fold {
@@ -52,7 +52,7 @@ export function readFold(folder: RebaseFolder): Fold {
     return { verb: verb === "squash" ? verb : "fixup", id, flag: flags.get(id), text: "" };
   });
 
-  const { message } = readCommit(folder.context.repo.objects, folder.head);
+  const { message } = readForReuse(folder.context, folder.head);
   if (members.length === 0) return { members, opening: message };
 
   // Plain fixups leave an exact copy, which no text that looks like a heading can confuse.
@@ -76,7 +76,7 @@ function sectionsOf(folder: RebaseFolder, { opening, members }: Fold): Section[]
   const firstSquash = members.findIndex(({ verb }) => verb === "squash");
 
   const later = members.map(({ verb, id, flag }, at): Section => {
-    const { message } = readCommit(context.repo.objects, id!);
+    const { message } = readForReuse(context, id!);
     if (verb === "fixup" && flag === undefined) return { address: "", body: message, role: "none" };
 
     // After a squash, the user gets to choose among the messages.

@@ -6,10 +6,10 @@
 import type { ByteString } from "../../_bytes.ts";
 import { commitLinks } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import { subjectOf } from "../../pretty.ts";
 import type { Context } from "../context.ts";
 import type { Step } from "./todo.ts";
+import { readForReuse } from "../commit_encoding.ts";
 
 /** The branches that move to the new base. The others keep their starting points. */
 export interface Moving {
@@ -106,7 +106,7 @@ export function arrangeBranches(
   moving: Moving,
 ): Step[] {
   const { objects } = context.repo;
-  const subject = (id: ObjectId) => subjectOf(readCommit(objects, id).message);
+  const subject = (id: ObjectId) => subjectOf(readForReuse(context, id).message);
   const graph: Graph = new Map(range.map((id) => [id, commitLinks(objects, id).parents]));
   const runs = splitAtJumps(graph, replayOrder(graph, range.at(-1)));
 

@@ -4,11 +4,11 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import type { MakeCommitOptions } from "../commit.ts";
 import { type Effect, NO_PICK } from "./_effects.ts";
 import { foldTexts, NO_FOLD, openingOf, readFold } from "./_fold.ts";
 import type { RebaseFolder } from "./folder.ts";
+import { readForReuse } from "../commit_encoding.ts";
 
 /**
  * The place that the halt has left for the user's changes.
@@ -78,7 +78,7 @@ function shrinkFold(folder: RebaseFolder, foldGoesOn: boolean): Effect[] {
   const members = readFold(folder).members.slice(0, -1);
   if (members.length === 0) return [{ kind: "files", rebase: NO_FOLD }];
 
-  const opening = openingOf(readCommit(folder.context.repo.objects, folder.head).message);
+  const opening = openingOf(readForReuse(folder.context, folder.head).message);
   const { settled, files } = foldTexts(folder, { opening, members });
   return foldGoesOn
     ? [{ kind: "files", rebase: files }]

@@ -5,12 +5,12 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import { subjectOf } from "../../pretty.ts";
 import { checkedOutAt, listWorktrees } from "../../worktree_list.ts";
 import type { Context } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";
 import type { Step } from "./todo.ts";
+import { readForReuse } from "../commit_encoding.ts";
 
 interface Item {
   readonly step: Step;
@@ -44,7 +44,7 @@ function addressee(context: Context, target: ByteString, items: readonly Item[])
 
 /** Numbers a pick, under the earlier one that its subject addresses. */
 function placePick(context: Context, step: Step, earlier: readonly Item[]): Item {
-  const subject = subjectOf(readCommit(context.repo.objects, step.id!).message);
+  const subject = subjectOf(readForReuse(context, step.id!).message);
   const address = ADDRESS.exec(subject)?.groups;
   const above = address && addressee(context, address.target!, earlier);
   return {

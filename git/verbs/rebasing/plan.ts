@@ -7,7 +7,6 @@ import type { ByteString } from "../../_bytes.ts";
 import { patchId } from "../../diff/patch_id.ts";
 import { commitLinks, mergeBases } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import { subjectOf } from "../../pretty.ts";
 import { walkCommits } from "../../rev_list.ts";
 import { forkPoint } from "../merging/fork_point.ts";
@@ -17,7 +16,8 @@ import { type Context, decline, die, Exit } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";
 import { refuseTaken } from "../switch.ts";
 import { currentBranch, refsCalled, spellOutBranch, trackingRef } from "../../revision.ts";
-import { formatCommit } from "../../objects/objects.ts";
+import { readForReuse } from "../commit_encoding.ts";
+import { writeCommit } from "../../objects/write_commit.ts";
 
 function noUpstream(context: Context): never {
   const branch = context.repo.headBranch()?.replace(/^refs\/heads\//, "");
@@ -42,7 +42,7 @@ export function writeRootPlaceholder(context: Context): ObjectId {
   const people = { author: context.ident("author"), committer: context.ident("committer") };
   const tree = objects.write("tree", new Uint8Array(0));
   const commit = { tree, parents: [], ...people, extra: [], message: "" };
-  return objects.write("commit", formatCommit(commit));
+  return writeCommit(objects, commit);
 }
 
 /** A commit, and what the user, hooks and reflogs call it. */
@@ -215,8 +215,8 @@ function reportDuplicates(context: Context, candidates: readonly Candidate[]): v
   );
 }
 
-function stepOf({ repo }: Context, { id, kind }: Candidate): Step {
-  const text = subjectOf(readCommit(repo.objects, id).message) +
+function stepOf(context: Context, { id, kind }: Candidate): Step {
+  const text = subjectOf(readForReuse(context, id).message) +
     (kind === "empty" ? " # empty" : "");
   return kind === "merge" ? { verb: "merge", flag: "-C", id, text } : { verb: "pick", id, text };
 }

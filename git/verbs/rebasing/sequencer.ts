@@ -9,7 +9,6 @@ import { readTextIfAny } from "../../_files.ts";
 import { GitError } from "../../errors.ts";
 import { unmergedPaths } from "../../index_file.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { readCommit } from "../../objects/object_store.ts";
 import type { RefUpdate } from "../../refs/ref_store.ts";
 import { writeIndexTree } from "../../status.ts";
 import { SwitchError } from "../../worktree.ts";
@@ -27,6 +26,7 @@ import { foldTexts, readFold } from "./_fold.ts";
 import { compileResumption } from "./_resume.ts";
 import { AUTOSTASH, type RebaseFolder, TODO } from "./folder.ts";
 import { formatStep, formatSteps, parseSteps, startsWithFold, type Step } from "./todo.ts";
+import { readForReuse } from "../commit_encoding.ts";
 
 /** Parses a list for this rebase. Throws a `GitError` if it cannot be run. */
 export function checkedSteps(folder: RebaseFolder, list: ByteString): Step[] {
@@ -44,7 +44,7 @@ function haltFiles(
 ): StateFiles {
   return {
     amend: amends ? `${folder.head}\n` : undefined,
-    message: message ?? (commit && readCommit(folder.context.repo.objects, commit).message),
+    message: message ?? (commit && readForReuse(folder.context, commit).message),
     "stopped-sha": commit && `${commit}\n`,
   };
 }
