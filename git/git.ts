@@ -18,7 +18,6 @@ import { inRealProcess, type ProcessOptions, withProcess } from "./_process.ts";
 import { environmentWith } from "./_program.ts";
 import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
-import { localZone } from "./date.ts";
 import { GitError, type GitErrorReason } from "./errors.ts";
 import { unmergedPaths } from "./index_file.ts";
 import {
@@ -28,7 +27,7 @@ import {
   type LoggedCommit,
   summaryOf,
 } from "./methods/history.ts";
-import { idOf, literal, nameOf } from "./methods/names.ts";
+import { dateOf, idOf, literal, nameOf } from "./methods/names.ts";
 import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
 import { storeSetting, textEntries } from "./methods/settings.ts";
 import { checkCall, type ConfigValue, misuse } from "./methods/signatures.ts";
@@ -68,6 +67,15 @@ import { restore } from "./verbs/restore.ts";
 import { findStash, popStash, pushStash } from "./verbs/stash.ts";
 import { switchBranch, switchTarget } from "./verbs/switch.ts";
 import { deleteTags, makeTag } from "./verbs/tag.ts";
+import { commitFiles, type CommitFilesOptions } from "./methods/commit_files.ts";
+import {
+  type ChangedFile,
+  changedFiles,
+  type ChangedFilesOptions,
+  type ListedEntry,
+  listTree,
+  type ListTreeOptions,
+} from "./methods/trees.ts";
 
 /**
  * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
@@ -175,12 +183,6 @@ function outputOf(outcome: Outcome): ByteString {
 
 /** The commands that read files' contents and change nothing, so that they are safe to repeat. */
 const READERS = new Set(["archive", "blame", "cat-file", "diff", "grep", "log", "show"]);
-
-/** A moment in the form of a signature, in the local time zone. */
-function dateOf(date: Date): ByteString {
-  const seconds = Math.floor(date.getTime() / 1000);
-  return `@${seconds} ${localZone(seconds)}`;
-}
 
 /**
  * A repository, with text for names, paths and messages. Each method calls the same verb as the
@@ -676,6 +678,97 @@ export class Git {
   }
 
   /**
+   * Commits files to a branch without a working tree, as in a bare repository, and returns the
+   * commit's id. `files` has the content of each path, or `null` to delete the file. Contents are
+   * stored as they are given: no filter and no hook of `commit` runs.
+   *
+   * Other writers, also in other processes, lose nothing: if the branch has moved, the commit is
+   * made on top of theirs. The later version of a file wins, unless you pass `base`.
+   *
+   * @throws {GitError} With the code `conflict` if a file has changed since `base`, or has the name
+   * of a folder; `unsafe` for a path such as `../a`; `usage` for a branch that is checked out;
+   * `locked` if the branch stays locked; or with the reason `nothing_to_commit`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * const base = await git.commitFiles("Start", { "pages/home.md": "Hello", "old.md": "" });
+   *
+   * await git.commitFiles("Edit", { "pages/home.md": "Welcome", "old.md": null }, { base });
+   * assertEquals(await git.readTextFile("HEAD", "pages/home.md"), "Welcome");
+   * ```
+   */
+  async commitFiles(
+    message: string,
+    files: Readonly<Record<string, string | Uint8Array | null>>,
+    options: CommitFilesOptions = {},
+  ): Promise<ObjectId> {
+    const request = checkCall("commitFiles", arguments, options);
+    return await this.#call((context) => {
+      checkSettings(context, "commit");
+      return commitFiles(context, message, files, request);
+    });
+  }
+
+  /**
+   * Lists a folder of a revision, in Git's order; nothing for `HEAD` before the first commit.
+   *
+   * @throws {GitError} With the code `not_found` for an unknown revision or folder.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * await git.commitFiles("Start", { "pages/home.md": "Hello" });
+   *
+   * const [entry] = await git.listTree("HEAD");
+   * assertEquals([entry?.path, entry?.type], ["pages", "folder"]);
+   * assertEquals((await git.listTree("HEAD", { recursive: true }))[0]?.path, "pages/home.md");
+   * ```
+   */
+  async listTree(revision?: string, options: ListTreeOptions = {}): Promise<ListedEntry[]> {
+    const request = checkCall("listTree", arguments, options);
+    return await this.#call(
+      repeatable((context) => listTree(context, revision ?? "HEAD", request)),
+    );
+  }
+
+  /**
+   * Lists the files that a commit changes, or that differ between `from` and it. All files of a
+   * first commit are added, and a merge is compared with its first parent.
+   *
+   * @throws {GitError} With the code `not_found` for an unknown revision.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * const first = await git.commitFiles("Start", { "a.txt": "one" });
+   * await git.commitFiles("Edit", { "a.txt": "two" });
+   *
+   * assertEquals(await git.changedFiles(first), [{ path: "a.txt", change: "added" }]);
+   * const changes = await git.changedFiles("HEAD", { from: first });
+   * assertEquals(changes, [{ path: "a.txt", change: "modified" }]);
+   * ```
+   */
+  async changedFiles(revision?: string, options: ChangedFilesOptions = {}): Promise<ChangedFile[]> {
+    const request = checkCall("changedFiles", arguments, options);
+    return await this.#call(
+      repeatable((context) => changedFiles(context, revision ?? "HEAD", request)),
+    );
+  }
+
+  /**
    * The commits of a revision or range, newest first; none for `HEAD` before the first commit.
    *
    * @example
@@ -707,8 +800,8 @@ export class Git {
 
   /**
    * The changes as a patch that `git apply` takes: from the index to the working tree, unless `from` and
-   * `to` name revisions in their place. With `staged`, from `HEAD` or `from` to the index. A file whose
-   * lines are not UTF-8 gets a binary patch.
+   * `to` name revisions in their place. With `staged`, from `HEAD` or `from` to the index. With `commit`,
+   * the changes of that commit. A file whose lines are not UTF-8 gets a binary patch.
    *
    * @throws {GitError} With the code `usage` for `to` without `from`, or with `staged`.
    *
@@ -729,20 +822,22 @@ export class Git {
    */
   async diff(options: GitDiffOptions = {}): Promise<string> {
     const request = checkCall("diff", arguments, options);
-    const args = diffArguments(request);
     return await this.#call(
-      repeatable((context) =>
-        textPatch(async (flags) =>
-          outputOf(await this.#command(["diff", ...flags, ...args], new Uint8Array(), context))
-        )
-      ),
+      repeatable((context) => textPatch((flags) => this.#patch(context, request, flags))),
     );
+  }
+
+  async #patch(context: Context, request: GitDiffOptions, flags: string[]): Promise<ByteString> {
+    const args = ["diff", ...flags, ...diffArguments(context, request)];
+    return outputOf(await this.#command(args, new Uint8Array(), context));
   }
 
   /** Returns the patch of {@linkcode Git.diff} as bytes, with a file's lines in its own encoding. */
   async diffBytes(options: GitDiffOptions = {}): Promise<Uint8Array> {
     const request = checkCall("diffBytes", arguments, options);
-    return await this.runBytes(["diff", ...diffArguments(request)]);
+    return fromByteString(
+      await this.#call(repeatable((context) => this.#patch(context, request, []))),
+    );
   }
 
   /** The bytes of a file as a revision stores them. */
@@ -756,7 +851,8 @@ export class Git {
   }
 
   /**
-   * Reads a file of a revision as UTF-8 text.
+   * Reads a file of a revision as UTF-8 text. As in `Response.text()`, a byte order mark is dropped,
+   * unless you pass `keepByteOrderMark`.
    *
    * @example
    * ```ts
@@ -772,9 +868,14 @@ export class Git {
    * assertEquals(await git.readTextFile("main", "a.txt"), "one");
    * ```
    */
-  async readTextFile(revision: string, path: string): Promise<string> {
-    checkCall("readTextFile", arguments);
-    return new TextDecoder().decode(await this.readFile(revision, path));
+  async readTextFile(
+    revision: string,
+    path: string,
+    options: { keepByteOrderMark?: boolean } = {},
+  ): Promise<string> {
+    const { keepByteOrderMark = false } = checkCall("readTextFile", arguments, options);
+    const decoder = new TextDecoder("utf-8", { ignoreBOM: keepByteOrderMark });
+    return decoder.decode(await this.readFile(revision, path));
   }
 
   /**

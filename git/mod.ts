@@ -36,10 +36,17 @@
  */
 export { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 export { Git, type GitOptions, type Integration } from "./git.ts";
+export type { CommitFilesOptions } from "./methods/commit_files.ts";
 export type { CommitSummary, GitLogOptions, LoggedCommit } from "./methods/history.ts";
 export type { GitDiffOptions } from "./methods/patch.ts";
 export type { ConfigValue } from "./methods/signatures.ts";
 export type { GitTransferOptions } from "./methods/transfer.ts";
+export type {
+  ChangedFile,
+  ChangedFilesOptions,
+  ListedEntry,
+  ListTreeOptions,
+} from "./methods/trees.ts";
 export { GitError, type GitErrorCode, type GitErrorReason } from "./errors.ts";
 export {
   type HashAlgorithm,

@@ -77,6 +77,8 @@ async function checkDiff(method, { git }) {
   assertEquals(await changes({ staged: true }), "-two +staged");
   assertEquals(await changes({ from: "HEAD~" }), "-one +edited");
   assertEquals(await changes({ from: "main", to: "side", paths: ["c"] }), "+side");
+  assertEquals(await changes({ commit: "main" }), "-one +two");
+  assertEquals(await changes({ commit: "main~" }), "+one");
 
   write(git, "a", latin1("caf\xe9\n"));
   write(git, "b", "");
@@ -98,8 +100,8 @@ const CASES = {
   "fetch signal onProgress onAuth": (place) => checkTransfer("fetch", place),
   "pull signal onProgress onAuth": (place) => checkTransfer("pull", place),
   "push signal onProgress onAuth": (place) => checkTransfer("push", place),
-  "diff from to staged paths": (place) => checkDiff("diff", place),
-  "diffBytes from to staged paths": (place) => checkDiff("diffBytes", place),
+  "diff from to commit staged paths": (place) => checkDiff("diff", place),
+  "diffBytes from to commit staged paths": (place) => checkDiff("diffBytes", place),
 
   async "init bare initialBranch"(place) {
     const git = await OPENERS.init(place, { env, bare: true, initialBranch: "trunk" });
@@ -125,6 +127,61 @@ const CASES = {
   },
   async runBytes({ git }) {
     assertEquals(await git.runBytes(["stripspace"], latin1("é ")), latin1("é\n"));
+  },
+  async "commitFiles branch base author date allowEmpty sign"({ git }) {
+    const date = new Date(1e12);
+    const options = { branch: "new", base: "side", author: "Bob <bob@example.com>", date };
+    const id = await git.commitFiles("Edit", { "d/é": latin1("\xe9"), c: null }, options);
+    const { parents, author } = await tip(git, "new");
+    assertEquals(await git.resolve("new"), id);
+    assertEquals(parents, [await git.resolve("side")]);
+    assertEquals(author, { name: "Bob", email: "bob@example.com", date });
+    assertEquals(await git.readFile(id, "d/é"), latin1("\xe9"));
+
+    assert((await refuses(git.commitFiles("Same", {}, { branch: "new" }))).is("nothing_to_commit"));
+    const empty = { branch: "new", allowEmpty: true };
+    await git.setConfig("commit.gpgSign", true);
+    await git.setConfig("gpg.format", "ssh");
+    await refuses(git.commitFiles("Signed", {}, empty), "no key to sign with");
+    await git.commitFiles("Empty", {}, { ...empty, sign: false });
+    assertEquals(await subjects(git, "new"), ["Empty", "Edit", "side", "one"]);
+  },
+  async "listTree path recursive"({ git }) {
+    await git.commitFiles("Nest", { "d/e/f": "", "d/e.x": "", "d/é": "" }, { branch: "side" });
+    const list = async (...args) =>
+      (await git.listTree(...args)).map(({ path, type }) => `${path} ${type}`);
+    assertEquals(await git.listTree(), [{ path: "a", type: "file", id: await git.resolve(":a") }]);
+    assertEquals(await list("side"), ["a file", "c file", "d folder"]);
+    assertEquals(await list("side", { path: "d/" }), ["d/e.x file", "d/e folder", "d/é file"]);
+    assertEquals(await list("side", { path: "d", recursive: true }), [
+      "d/e.x file",
+      "d/e/f file",
+      "d/é file",
+    ]);
+    for (const path of ["a", "no"]) assert((await refuses(list("side", { path }))).is("not_found"));
+  },
+  async "changedFiles from paths renames"({ git }) {
+    const [added, modified] = [{ path: "c", change: "added" }, { path: "a", change: "modified" }];
+    assertEquals(await git.changedFiles(), [modified]);
+    assertEquals(await git.changedFiles("main~"), [{ path: "a", change: "added" }]);
+    assertEquals(await git.changedFiles("side", { from: "v1" }), [modified, added]);
+    assertEquals(await git.changedFiles("side", { from: "v1", paths: ["c"] }), [added]);
+
+    await git.commitFiles("Move", { c: null, "é": "side" }, { branch: "side" });
+    assertEquals(await git.changedFiles("side"), [{ path: "c", change: "deleted" }, {
+      path: "é",
+      change: "added",
+    }]);
+    assertEquals(await git.changedFiles("side", { renames: true }), [{
+      path: "é",
+      change: "renamed",
+      oldPath: "c",
+    }]);
+  },
+  async "readTextFile keepByteOrderMark"({ git }) {
+    await git.commitFiles("Mark", { a: "\ufeffx" }, { branch: "side" });
+    assertEquals(await git.readTextFile("side", "a"), "x");
+    assertEquals(await git.readTextFile("side", "a", { keepByteOrderMark: true }), "\ufeffx");
   },
   async resolve({ git }) {
     assertEquals(await git.resolve("ahead~"), (await tip(git)).id);

@@ -5,8 +5,10 @@
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
+import type { Context } from "../verbs/context.ts";
 import { literal, nameOf } from "./names.ts";
 import { misuse } from "./signatures.ts";
+import { treeBefore } from "./trees.ts";
 
 /**
  * Options of {@linkcode Git.diff}.
@@ -18,6 +20,8 @@ export interface GitDiffOptions {
   from?: string;
   /** The revision on the new side. Default: the working tree. */
   to?: string;
+  /** The commit whose own changes are shown: against its first parent, or nothing if it has none. */
+  commit?: string;
   /** Whether the index is the new side. */
   staged?: boolean;
   /** The files and folders to compare. Default: all. */
@@ -37,7 +41,11 @@ const PLAIN_PATCH = [
 const START_OF_FILE = /(?<=\n)(?=diff --)/;
 
 /** The arguments of the command `diff`. */
-export function diffArguments({ from, to, staged, paths = [] }: GitDiffOptions): string[] {
+export function diffArguments(context: Context, options: GitDiffOptions): string[] {
+  const { commit, staged, paths = [] } = options;
+  const { from, to } = commit === undefined
+    ? options
+    : { from: treeBefore(context, commit), to: commit };
   if (to !== undefined && from === undefined) throw misuse("diff", "it takes to only with from");
 
   const revisions = [from, to].filter((name) => name !== undefined).map(nameOf);

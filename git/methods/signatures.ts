@@ -72,6 +72,14 @@ const VALUES: CustomRule = {
     typeof value === "object" && value !== null && !(Symbol.iterator in value) &&
     Object.values(value).every((item) => item === undefined || isValue(item)),
 };
+const FILES: CustomRule = {
+  expected: "a plain object with a string, a Uint8Array or null for each path",
+  test: (value) =>
+    typeof value === "object" && value !== null && !(Symbol.iterator in value) &&
+    Object.values(value).every((item) =>
+      item === null || typeof item === "string" || item instanceof Uint8Array
+    ),
+};
 const SETTING: CustomRule = {
   expected: "a string, a number, a boolean, an array of those, or undefined",
   test: (value) => value === undefined || [value].flat().every(isValue),
@@ -80,8 +88,8 @@ const SETTING: CustomRule = {
 const INSTANCE = { config: VALUES, env: VALUES, hooks: "boolean" } as const;
 const TRANSFER = { signal: "signal", onProgress: "function", onAuth: "function" } as const;
 const DIFF: Signature = {
-  options: { from: TEXT, to: TEXT, staged: "boolean", paths: PATHS },
-  exclusive: [["to", "staged"]],
+  options: { from: TEXT, to: TEXT, commit: TEXT, staged: "boolean", paths: PATHS },
+  exclusive: [["to", "staged"], ["commit", "from"], ["commit", "to"], ["commit", "staged"]],
 };
 const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: COUNT } };
 const READ: Signature = { parameters: { revision: TEXT, path: TEXT } };
@@ -96,6 +104,10 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     exclusive: [["delete", "start"]],
   },
   branches: {},
+  changedFiles: {
+    parameters: { revision: OPTIONAL_NAME },
+    options: { from: TEXT, paths: PATHS, renames: "boolean" },
+  },
   checkout: { parameters: { revision: NAME }, options: { create: truthy, force: truthy } },
   cherryPick: PICK,
   clone: {
@@ -122,6 +134,17 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
       sign: truthy,
     },
   },
+  commitFiles: {
+    parameters: { message: TEXT, files: FILES },
+    options: {
+      branch: TEXT,
+      base: TEXT,
+      author: TEXT,
+      date: DATE,
+      allowEmpty: "boolean",
+      sign: "boolean",
+    },
+  },
   continue: {},
   currentBranch: {},
   diff: DIFF,
@@ -135,6 +158,10 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   init: {
     parameters: { directory: TEXT },
     options: { bare: truthy, initialBranch: TEXT, ...INSTANCE },
+  },
+  listTree: {
+    parameters: { revision: OPTIONAL_NAME },
+    options: { path: TEXT, recursive: "boolean" },
   },
   log: {
     parameters: { revision: OPTIONAL_NAME },
@@ -155,7 +182,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     options: { force: truthy, tags: truthy, setUpstream: truthy, ...TRANSFER },
   },
   readFile: READ,
-  readTextFile: READ,
+  readTextFile: { ...READ, options: { keepByteOrderMark: "boolean" } },
   rebase: { parameters: { upstream: NAME }, options: { onto: TEXT, autostash: truthy } },
   remove: { parameters: { paths: PATHS }, options: { cached: truthy, force: truthy } },
   reset: {

@@ -40,6 +40,7 @@ Deno.test("`Git` rejects any wrong type with a GitError", async () => {
     args: ["version"],
     bad: "main",
     directory: `${place.root}/${folders++}`,
+    files: { a: "text" },
     good: "main~",
     isGood: () => true,
     key: "a.b",

@@ -23,8 +23,8 @@ export interface RefChange {
 }
 
 /** The error for a ref that is not as a transaction needs it. */
-export function cannotLock(name: ByteString, why: ByteString): GitError {
-  return new GitError("conflict", `cannot lock ref '${name}': ${why}`);
+export function cannotLock(name: ByteString, why: ByteString, cause?: unknown): GitError {
+  return new GitError("conflict", `cannot lock ref '${name}': ${why}`, { cause });
 }
 
 function changeOf(store: FileRefStore, update: RefUpdate, head: ByteString | undefined): RefChange {

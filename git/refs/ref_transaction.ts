@@ -111,7 +111,7 @@ export class RefTransaction {
     try {
       this.#locks.set(name, this.#cleanup.use(store.lockRef(name)));
     } catch (error) {
-      throw cannotLock(name, reason(error));
+      throw cannotLock(name, reason(error), error);
     }
     this.#locks.get(name)!.prepare(id === undefined ? undefined : { kind: "id", id });
 

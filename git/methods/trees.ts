@@ -1,0 +1,146 @@
+/**
+ * The entries of `Git.listTree()` and the files of `Git.changedFiles()`.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { detectRenames } from "../diff/rename.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { flattenTree, peelTo, readTree } from "../objects/object_store.ts";
+import { isGitlinkMode, isLinkMode, isTreeMode, MODE_EXECUTABLE } from "../objects/objects.ts";
+import { findInTree } from "../revision.ts";
+import { type Context, refuse } from "../verbs/context.ts";
+import { makePathspec } from "../verbs/revisions.ts";
+import { idOf, literal } from "./names.ts";
+
+/**
+ * An entry of {@linkcode Git.listTree}.
+ *
+ * @category The class Git
+ */
+export interface ListedEntry {
+  /** Its path from the top of the repository. */
+  path: string;
+  /** Its kind. */
+  type: "file" | "executable" | "symlink" | "folder" | "submodule";
+  /** The id of its blob or tree, or of the submodule's commit. */
+  id: ObjectId;
+}
+
+/**
+ * Options of {@linkcode Git.listTree}.
+ *
+ * @category The class Git
+ */
+export interface ListTreeOptions {
+  /** The folder to list. Default: the top. */
+  path?: string;
+  /** Whether the files of all subfolders are listed, in place of the subfolders. Default false. */
+  recursive?: boolean;
+}
+
+/**
+ * A file of {@linkcode Git.changedFiles}.
+ *
+ * @category The class Git
+ */
+export interface ChangedFile {
+  /** Its path from the top of the repository. */
+  path: string;
+  /** What happened to it. */
+  change: "added" | "modified" | "deleted" | "type changed" | "renamed";
+  /** The earlier path of a renamed file. */
+  oldPath?: string;
+}
+
+/**
+ * Options of {@linkcode Git.changedFiles}.
+ *
+ * @category The class Git
+ */
+export interface ChangedFilesOptions {
+  /** The revision on the old side. Default: the first parent, or nothing for a first commit. */
+  from?: string;
+  /** The files and folders to compare. Default: all. */
+  paths?: readonly string[];
+  /** Whether a deleted and an added file that are similar count as a rename. Default false. */
+  renames?: boolean;
+}
+
+/** The changes, by the letters of `git diff --name-status`. */
+const CHANGES: Readonly<Record<string, ChangedFile["change"]>> = {
+  A: "added",
+  D: "deleted",
+  M: "modified",
+  R: "renamed",
+  T: "type changed",
+};
+
+function typeOf(mode: number): ListedEntry["type"] {
+  if (isTreeMode(mode)) return "folder";
+  if (isGitlinkMode(mode)) return "submodule";
+  if (isLinkMode(mode)) return "symlink";
+  return mode === MODE_EXECUTABLE ? "executable" : "file";
+}
+
+/** The commit or the tree that a revision leads to. */
+export function peeledId(context: Context, revision: string, type: "commit" | "tree"): ObjectId {
+  return peelTo(context.repo.objects, idOf(context, revision), type) ??
+    refuse("invalid", `'${encodeText(revision)}' does not lead to a ${type}`);
+}
+
+/** The tree that a commit changes: that of its first parent, or the empty one. */
+export function treeBefore(context: Context, revision: string): ObjectId {
+  const { parents } = commitLinks(context.repo.objects, peeledId(context, revision, "commit"));
+  return context.treeOf(parents[0]);
+}
+
+/** Lists a folder of a revision, in Git's order. */
+export function listTree(
+  context: Context,
+  revision: string,
+  { path = "", recursive }: ListTreeOptions,
+): ListedEntry[] {
+  const { repo } = context;
+  const names = encodeText(path).split("/").filter((name) => name !== "" && name !== ".");
+  const base: ByteString = names.map((name) => `${name}/`).join("");
+  const isUnborn = revision === "HEAD" && repo.head() === undefined;
+  if (isUnborn && base === "") return [];
+
+  const folder = findInTree(repo, peeledId(context, revision, "tree"), base);
+  if (folder === undefined || !isTreeMode(folder.mode)) {
+    refuse("not_found", encodeText(`'${revision}' has no folder '${path}'`));
+  }
+
+  const entries = recursive
+    ? Array.from(flattenTree(repo.objects, folder.id), ([name, file]) => ({ name, ...file }))
+      .sort((a, b) => a.name < b.name ? -1 : 1)
+    : readTree(repo.objects, folder.id);
+  return entries.map(({ name, mode, id }) => ({
+    path: decodeText(base + name),
+    type: typeOf(mode),
+    id,
+  }));
+}
+
+/** Lists the files that differ between two revisions, in Git's order. */
+export function changedFiles(
+  context: Context,
+  revision: string,
+  { from, paths, renames }: ChangedFilesOptions,
+): ChangedFile[] {
+  const { objects } = context.repo;
+  const before = from === undefined
+    ? treeBefore(context, revision)
+    : peeledId(context, from, "tree");
+  const pathspec = paths && makePathspec(context, literal(paths));
+  const pairs = diffTrees(objects, before, peeledId(context, revision, "tree"), { pathspec });
+
+  return (renames ? detectRenames(objects, pairs) : pairs).map((pair) => ({
+    path: decodeText(pair.new.path),
+    change: CHANGES[pair.status]!,
+    ...pair.status === "R" && { oldPath: decodeText(pair.old.path) },
+  }));
+}
