@@ -6,7 +6,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
+import type { FileRefStore } from "../refs/ref_store.ts";
 import { namespacePrefix } from "./namespace.ts";
+import { isRefName } from "../refs/ref_name.ts";
+import { unlessFailing } from "../errors.ts";
 
 const PATTERN = /^(?<shows>!)?(?<isFull>\^)?(?<path>.*?)\/*$/s;
 
@@ -39,4 +42,24 @@ export function hiddenRefs(
   const innermostFirst = [...folders].sort(([a], [b]) => b.length - a.length);
   return (name) =>
     innermostFirst.find(([folder]) => `${prefix}${name}/`.startsWith(folder))?.[1] ?? false;
+}
+
+/** Whether a ref is hidden, or is a symbolic ref whose chain has a hidden one. */
+export function leadsToHidden(
+  refs: Pick<FileRefStore, "read">,
+  name: ByteString,
+  hideRef: ((name: ByteString) => boolean) | undefined,
+): boolean {
+  if (hideRef === undefined) return false;
+
+  // The set grows while it is iterated, and stops growing when the refs form a circle.
+  const chain = new Set([name]);
+  for (const link of chain) {
+    if (hideRef(link)) return true;
+    const value = isRefName(link, { oneLevel: true })
+      ? unlessFailing(() => refs.read(link))
+      : undefined;
+    if (value?.kind === "symbolic") chain.add(value.target);
+  }
+  return false;
 }

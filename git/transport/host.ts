@@ -68,7 +68,8 @@ export interface GitHostOptions {
   /** Make a bare repository when somebody pushes to one that is not there. Default false. */
   readonly create?: boolean;
   /**
-   * Refs that clients neither see nor change, nor get what only such refs reach. The settings
+   * Refs that clients neither see nor change, nor get what only such refs reach. A symbolic ref,
+   * such as `HEAD`, is hidden while it leads to a hidden ref. The settings
    * `transfer.hideRefs`, `uploadpack.hideRefs` and `receive.hideRefs` of a repository hide refs too;
    * as in Git, a version 2 client that knows an id gets what they lead to.
    */

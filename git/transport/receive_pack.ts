@@ -25,12 +25,13 @@ import type { RefUpdate } from "../refs/ref_store.ts";
 import type { Repository } from "../repository.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { findUnconnected } from "./connectivity.ts";
-import { namespacePrefix } from "./namespace.ts";
+import { inNamespace, namespacePrefix } from "./namespace.ts";
 import { PackReceiver } from "./pack_receiver.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { packet } from "./pkt_line.ts";
 import { addShallowRoots, lacksParents } from "./shallow_roots.ts";
 import { IncomingPush } from "./_incoming_push.ts";
+import { leadsToHidden } from "./hidden_refs.ts";
 
 /** One ref that a push wants to change. */
 export interface PushCommand {
@@ -81,7 +82,7 @@ export interface ReceivePackOptions {
   maxCommands?: number;
   /** Packs with fewer objects become loose objects. Default 0: never. */
   unpackLimit?: number;
-  /** Refs that may not be changed. */
+  /** Refs that may not be changed, even through a symbolic ref. */
   hideRef?: (name: ByteString) => boolean;
   /** Changes the refs of this namespace (gitnamespaces). Callbacks see names without its prefix. */
   namespace?: ByteString;
@@ -283,8 +284,9 @@ function byFinalRef({ repository, push, storedName }: Reception): Map<ByteString
 
 /** Refuses what the names alone rule out, so that no hook is asked about it. */
 function screenNames(reception: Reception): void {
-  const { push, options } = reception;
-  for (const update of push.standing.filter(({ name }) => options.hideRef?.(name))) {
+  const { repository, push, options: { hideRef, namespace } } = reception;
+  const { refs } = inNamespace(repository, namespace);
+  for (const update of push.standing.filter(({ name }) => leadsToHidden(refs, name, hideRef))) {
     push.refuse(
       [update],
       `deny ${/^0+$/.test(update.newId) ? "deleting" : "updating"} a hidden ref`,

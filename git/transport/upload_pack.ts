@@ -21,6 +21,7 @@ import { cloneObjects, listObjects } from "./_clone_cache.ts";
 import { inNamespace } from "./namespace.ts";
 import { DELIMITER, FLUSH, packet, PacketReader, type PacketSource, sideBand } from "./pkt_line.ts";
 import { thinBases } from "./thin_bases.ts";
+import { leadsToHidden } from "./hidden_refs.ts";
 
 /** The repository that a fetch is served from. */
 export interface UploadPackSource {
@@ -32,7 +33,7 @@ export interface UploadPackSource {
 
 /** Options of the serving side. */
 export interface UploadPackOptions {
-  /** Refs that are not shown and cannot be fetched. */
+  /** Refs that are not shown and cannot be fetched, even through a symbolic ref. */
   hideRef?: (name: ByteString) => boolean;
   /** Serves only the refs of this namespace (gitnamespaces). */
   namespace?: ByteString;
@@ -81,6 +82,24 @@ interface RefSelection {
   peel?: boolean;
 }
 
+/** Whether a listed ref is hidden. Only a symbolic one is read again, since there may be millions. */
+function isHidden(
+  { refs }: UploadPackSource,
+  { name, symbolic }: { name: ByteString; symbolic?: ByteString | undefined },
+  { hideRef }: UploadPackOptions,
+): boolean {
+  return symbolic === undefined ? Boolean(hideRef?.(name)) : leadsToHidden(refs, name, hideRef);
+}
+
+/** The id of a ref that a client names, unless the ref is hidden. */
+function shownId(
+  { refs }: UploadPackSource,
+  name: ByteString,
+  { hideRef }: UploadPackOptions,
+): ObjectId | undefined {
+  return leadsToHidden(refs, name, hideRef) ? undefined : refs.id(name);
+}
+
 /** Refs as a client sees them, `HEAD` first. */
 export function advertisedRefs(
   source: UploadPackSource,
@@ -90,7 +109,7 @@ export function advertisedRefs(
   const out: Advertised[] = [];
   const { matches = (): boolean => true } = selection;
   const head = matches("HEAD") ? source.refs.id("HEAD") : undefined;
-  if (head !== undefined && !options.hideRef?.("HEAD")) {
+  if (head !== undefined && !leadsToHidden(source.refs, "HEAD", options.hideRef)) {
     const value = source.refs.read("HEAD");
     out.push({
       name: "HEAD",
@@ -100,7 +119,7 @@ export function advertisedRefs(
     });
   }
   for (const ref of source.refs.list()) {
-    if (ref.broken || !matches(ref.name) || options.hideRef?.(ref.name)) continue;
+    if (ref.broken || !matches(ref.name) || isHidden(source, ref, options)) continue;
     const peeled = selection.peel === false
       ? undefined
       : ref.peeled ?? peelTo(source.objects, ref.id, "any");
@@ -317,7 +336,11 @@ interface Boundary {
 }
 
 /** Where a history of some depth ends; `undefined` when nothing about it changes. */
-function shallowBoundary(source: UploadPackSource, request: FetchRequest): Boundary | undefined {
+function shallowBoundary(
+  source: UploadPackSource,
+  request: FetchRequest,
+  options: UploadPackOptions,
+): Boundary | undefined {
   const store = source.objects;
   const own = shallowCommits(store);
   let limit = request.depth > 0 ? request.depth : Infinity;
@@ -326,8 +349,8 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
   if (!asked && own.size === 0) return undefined;
   const excluded = new Set<ObjectId>();
   for (const name of request.deepenNot) {
-    const id = source.refs.id(name) ?? source.refs.id(`refs/heads/${name}`) ??
-      source.refs.id(`refs/tags/${name}`);
+    const id = shownId(source, name, options) ?? shownId(source, `refs/heads/${name}`, options) ??
+      shownId(source, `refs/tags/${name}`, options);
     if (id === undefined) {
       throw new GitError("protocol", `There is no ref '${name}' for 'deepen-not'`);
     }
@@ -448,7 +471,7 @@ function* answerPack(
     }
     if (request.capabilities.has("include-tag")) {
       for (const ref of source.refs.list("refs/tags/")) {
-        if (ref.broken || isSent(ref.id) || options.hideRef?.(ref.name)) continue;
+        if (ref.broken || isSent(ref.id) || isHidden(source, ref, options)) continue;
         const peeled = ref.peeled ?? peelTo(store, ref.id, "any");
         if (peeled !== undefined && peeled !== ref.id && isSent(peeled)) {
           list.push({ id: ref.id, path: "" });
@@ -628,7 +651,7 @@ function listingArguments(lines: Iterable<ByteString>): Set<ByteString> {
 function unbornRows({ refs }: UploadPackSource, options: UploadPackOptions): Advertised[] {
   const head = refs.read("HEAD");
   const isShown = head?.kind === "symbolic" && options.unborn !== false &&
-    refs.id("HEAD") === undefined && !options.hideRef?.(head.target);
+    refs.id("HEAD") === undefined && !leadsToHidden(refs, "HEAD", options.hideRef);
   return isShown ? [{ id: "unborn", name: "HEAD", symbolic: head.target, peeled: undefined }] : [];
 }
 
@@ -664,7 +687,7 @@ function* answerFetch(
   for (const line of lines) {
     if (options.refInWant && line.startsWith("want-ref ")) {
       const name = line.slice(9);
-      const id = options.hideRef?.(name) ? undefined : source.refs.id(name);
+      const id = shownId(source, name, options);
       if (id === undefined) throw new GitError("protocol", `There is no ref '${name}'`);
       takeLine(request, `want ${id}`, hex, options);
       request.wantedRefs.push({ name, id });
@@ -679,7 +702,7 @@ function* answerFetch(
   const negotiates = !request.done && haves.length + wants.length > 0;
   const sendsPack = !negotiates ||
     (!capabilities.has("wait-for-done") && enoughInCommon(source.objects, wants, common));
-  const boundary = sendsPack ? shallowBoundary(source, request) : undefined;
+  const boundary = sendsPack ? shallowBoundary(source, request, options) : undefined;
   const acknowledged = common.length === 0 ? ["NAK"] : common.map((id) => `ACK ${id}`);
 
   yield* formatSections({
@@ -812,7 +835,7 @@ export function* serveV0(
   yield* authorise(source, request, options, 0);
   const asked = request.depth > 0 || request.deepenSince !== undefined ||
     request.deepenNot.length > 0;
-  const boundary = asked ? shallowBoundary(source, request) : undefined;
+  const boundary = asked ? shallowBoundary(source, request, options) : undefined;
   if (boundary !== undefined) {
     yield* [...boundaryLines(boundary).map((line) => packet(line)), FLUSH];
   }
