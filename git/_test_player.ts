@@ -14,11 +14,12 @@ import { existsSync, readFileSync } from "node:fs";
 import process from "node:process";
 import { parseCaseFile } from "../_internal/testing/case_file.ts";
 import type { Session } from "../_internal/testing/recorded_cases.ts";
-import { encodeText } from "./_bytes.ts";
+import { decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { answerOf, type Result } from "./_test_answer.ts";
 import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { Sandbox, type Snapshot } from "./_test_sandbox.ts";
-import { type GitCall, Shell } from "./_test_shell.ts";
+import { executeInShell, type GitCall, Shell } from "./_test_shell.ts";
+import { runCommand } from "./commands/main.ts";
 import type { Outcome } from "./verbs/nested.ts";
 
 export const CASES: URL = new URL("./testdata/cases/", import.meta.url);
@@ -53,6 +54,33 @@ const STEP = /^(?:(?<keyword>from|given) )?(?<rest>.*)$/s;
 /** Commands after which the folder is not scanned, since that costs as much as they do. */
 const READER =
   /^(annotate|blame|cat-file|check-.*|cherry|diff.*|for-each-ref|grep|log|ls-.*|merge-base|name-rev|range-diff|rev-.*|shortlog|show.*|var|whatchanged)$/;
+
+/** Undoing the steps is quicker there. It may forbid programs, so the real Git cannot run hooks in it. */
+export const IN_MEMORY = "/dev/shm";
+
+/** Runs our command inside this process. */
+export function ourCall({ args, cwd, env, input }: GitCall): Promise<Outcome> {
+  return runCommand(args, { cwd, env, input: fromByteString(input), execute: executeInShell });
+}
+
+/** Runs the `git` in `PATH`. */
+export async function realCall({ args, cwd, env, input }: GitCall): Promise<Outcome> {
+  const child = new Deno.Command("git", {
+    args: args.map(decodeText),
+    cwd,
+    clearEnv: true,
+    env: { PATH: Deno.env.get("PATH")!, ...env },
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  // Git may end without reading its input.
+  const fed = new Blob([new Uint8Array(fromByteString(input))]).stream().pipeTo(child.stdin)
+    .catch(() => {});
+  const { code, stdout, stderr } = await child.output();
+  await fed;
+  return { code, out: toByteString(stdout), err: toByteString(stderr) };
+}
 
 /** All that a step starts from. */
 interface State {

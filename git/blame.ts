@@ -64,6 +64,8 @@ export interface BlameResult {
 export interface BlameOptions {
   /** Content of the file that is not committed yet. */
   content?: Uint8Array | undefined;
+  /** Turns a version of a file into the text that is compared and shown, or leaves it alone. */
+  textconv?: ((path: ByteString, data: Uint8Array) => Uint8Array | undefined) | undefined;
   /** Commits at which the search ends. */
   stop?: readonly ObjectId[];
   /** Only these lines: start and end, 0-based, end excluded. Called with the lines of the file. */
@@ -281,8 +283,9 @@ class FileHistory {
     return this.#options.firstParent ? parents.slice(0, 1) : parents;
   }
 
-  linesOf({ blob }: Version): Lines {
-    return new Lines(this.#isStored(blob) ? readBlob(this.#store, blob) : this.#options.content!);
+  linesOf({ blob, path }: Version): Lines {
+    const data = this.#isStored(blob) ? readBlob(this.#store, blob) : this.#options.content!;
+    return new Lines(this.#options.textconv?.(path, data) ?? data);
   }
 
   find(commit: ObjectId, path: ByteString): Version | undefined {

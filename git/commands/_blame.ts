@@ -11,7 +11,7 @@ import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { type Commit, parseSignature } from "../objects/objects.ts";
+import { type Commit, isLinkMode, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { quotePath } from "../quote.ts";
@@ -19,6 +19,7 @@ import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Options } from "./_options.ts";
 import type { Cli } from "./cli.ts";
+import { diffDrivers } from "../verbs/diff_drivers.ts";
 
 /** The width of the date column, for the styles whose dates can differ in length. */
 const DATE_COLUMNS: Readonly<Record<string, number>> = {
@@ -54,10 +55,17 @@ export function blameFile(
   }
   const score = (name: string) => Number(flags.every(name).findLast((value) => value !== true));
   const effort = flags.every("C").length;
+  const driverOf = diffDrivers(cli, { external: false });
+  const textconv = (path: ByteString, data: Uint8Array) =>
+    driverOf(path)?.textconv?.(
+      { path, mode: MODE_FILE, id: store.algorithm.zero, idKnown: false },
+      data,
+    );
   return blame(store, start, path, {
     moveScore: effort > 0 || flags.flag("M") ? score("M") || 20 : undefined,
     copies: effort > 0 ? { effort, score: score("C") || 40 } : undefined,
     content: worktree,
+    textconv: flags.negated("textconv") || isLinkMode(found?.mode ?? 0) ? undefined : textconv,
     stop,
     ranges: (lines) => selectLines(lines, flags.list("L").map(parseRange)),
     firstParent: flags.flag("first-parent"),

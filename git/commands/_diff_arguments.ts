@@ -264,6 +264,8 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
     }
     d.submodule = text;
   },
+  "--skip-to --rotate-to": (d, { name, value }) =>
+    d.start = { path: value(), rotates: name === "--rotate-to" },
   "-O": (d, { value }) => d.orderFile = value(),
   "--rename-empty --no-rename-empty": (d, { name }) => d.renameEmpty = name === "--rename-empty",
   "--ita-invisible-in-index": () => {},
@@ -369,4 +371,17 @@ export function parseDiffOptions(
   }
   diff.normalise();
   return { diff, rest };
+}
+
+/** Warns of the options that {@linkcode parseDiffOptions} has left, and that are not the command's. */
+export function warnOfLeftovers(
+  cli: Cli,
+  rest: readonly ByteString[],
+  own: readonly string[],
+): void {
+  const end = rest.includes("--") ? rest.indexOf("--") : rest.length;
+  for (const word of rest.slice(0, end)) {
+    const isIgnored = /^-./.test(word) && !own.includes(word);
+    if (isIgnored) cli.warn(`${word} is not supported by this command and is ignored`);
+  }
 }

@@ -10,7 +10,7 @@ import { Lines } from "../diff/lines.ts";
 import { detectRenames } from "../diff/rename.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readBlob, readCommit } from "../objects/object_store.ts";
+import { readBlob } from "../objects/object_store.ts";
 import { isFileMode } from "../objects/objects.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
@@ -19,10 +19,11 @@ import type { DiffOutput } from "../verbs/diff_output.ts";
 import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { commitFilter, type LogSettings } from "./_log_options.ts";
+import type { LogSettings } from "./_log_options.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
 import { compilePattern } from "./_pattern.ts";
-import { excludedCommits, startingCommits } from "./_walk.ts";
+import { excludedCommits, singleCommitFilter, startingCommits } from "./_walk.ts";
+import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 /** Lines of a file, counted from 0, without `end`. */
 interface LineRange {
@@ -156,7 +157,8 @@ export function showLineLog(
     include[0]!,
     settings.lineRanges.map((text) => parseLineRange(cli, include[0]!, text)),
   ]]);
-  const keep = commitFilter(settings);
+  warnOfIgnored(cli, "log -L", settings);
+  const keep = singleCommitFilter(cli, settings);
   const found: [WalkedCommit, ByteString][] = [];
   for (
     const commit of walkCommits(objects, {
@@ -180,7 +182,7 @@ export function showLineLog(
       );
     }
     const changed = sides.length > 1 ? [] : sides[0]!.traces.filter(({ hunk }) => hunk);
-    if (!same && keep?.(readCommit(objects, commit.id)) !== false) {
+    if (!same && keep(commit.id)) {
       found.push([
         commit,
         changed.map(({ header, hunk }, i) =>

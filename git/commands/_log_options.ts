@@ -8,7 +8,7 @@ import { parseBool } from "../config.ts";
 import { shallowCommits } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
-import type { Commit } from "../objects/objects.ts";
+import { type Commit, parseSignature } from "../objects/objects.ts";
 import type { RevListOptions } from "../rev_list.ts";
 import type { LogColors } from "../verbs/colors.ts";
 import { die } from "../verbs/context.ts";
@@ -38,6 +38,8 @@ export interface LogSettings {
   authors: ByteString[];
   committers: ByteString[];
   greps: ByteString[];
+  /** The earliest commit date that is shown. Unlike `--since`, it does not end the walk. */
+  sinceAsFilter: number | undefined;
   invertGrep: boolean;
   allMatch: boolean;
   ignoreCase: boolean;
@@ -68,7 +70,8 @@ export interface LogSettings {
   noNames: boolean;
   quiet: boolean;
   noCommitHeader: boolean;
-  diskUsage: boolean;
+  diskUsage: false | "bytes" | "human";
+  objectsEdge: boolean;
   source: boolean;
   follow: boolean | undefined;
   showNotes: boolean | undefined;
@@ -115,6 +118,7 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--date": (s, { value }) => s.date = value(),
   "--relative-date": (s) => s.date = "relative",
   "--since --after": (s, { cli, value }) => s.walk.since = timeArgument(cli, value()),
+  "--since-as-filter": (s, { cli, value }) => s.sinceAsFilter = timeArgument(cli, value()),
   "--until --before": (s, { cli, value }) => s.walk.until = timeArgument(cli, value()),
   "--max-age": (s, { value }) => s.walk.since = integer(value()),
   "--min-age": (s, { value }) => s.walk.until = integer(value()),
@@ -163,17 +167,21 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--no-decorate": (s) => s.decorate = "no",
   "--header": (s) => s.header = true,
   "--objects": (s) => s.objects = true,
-  "--objects-edge --objects-edge-aggressive": (s) => s.objects = true,
+  "--objects-edge --objects-edge-aggressive": (s) => s.objects = s.objectsEdge = true,
   "--count": (s) => s.count = true,
   "--filter": (s, { value }) => s.filter = value(),
   "--no-filter": (s) => s.filter = undefined,
   "--timestamp": (s) => s.timestamp = true,
   "--no-object-names": (s) => s.noNames = true,
-  "--object-names": () => {
-  },
+  "--object-names": (s) => s.noNames = false,
   "--no-commit-header": (s) => s.noCommitHeader = true,
   "--commit-header": (s) => s.noCommitHeader = false,
-  "--disk-usage": (s) => s.diskUsage = true,
+  "--disk-usage": (s, { inline }) => {
+    if (inline !== undefined && inline !== "human") {
+      die(`--disk-usage takes only human, not '${inline}'`);
+    }
+    s.diskUsage = inline ?? "bytes";
+  },
   "--source": (s) => s.source = true,
   "--follow": (s) => s.follow = true,
   "--no-follow": (s) => s.follow = false,
@@ -222,6 +230,7 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--show-signature": (s) => s.showSignature = true,
   "--no-show-signature": (s) => s.showSignature = false,
   "--full-diff": (s) => s.fullDiff = true,
+  "--show-pulls": (_, { name }) => die(`${name} is not supported by this Git`),
   "--dense --use-bitmap-index --progress --always": () => {},
   "--sparse --in-commit-order --remove-empty --missing --exclude-promisor-objects --unpacked": (
     _,
@@ -249,6 +258,7 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     authors: [],
     committers: [],
     greps: [],
+    sinceAsFilter: undefined,
     invertGrep: false,
     allMatch: false,
     ignoreCase: false,
@@ -276,6 +286,7 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     quiet: false,
     noCommitHeader: false,
     diskUsage: false,
+    objectsEdge: false,
     source: false,
     follow: undefined,
     showNotes: undefined,
@@ -488,12 +499,13 @@ function matcher(sources: ByteString[], settings: LogSettings): (text: ByteStrin
   return (text) => patterns[settings.allMatch ? "every" : "some"]((pattern) => pattern.test(text));
 }
 
-/** Whether a commit has what `--author`, `--committer` and `--grep` look for. */
+/** Whether a commit has what `--author`, `--grep` and their kin look for. */
 export function commitFilter(
   settings: LogSettings,
   mailmap?: () => Mailmap,
 ): ((commit: Commit) => boolean) | undefined {
-  if (settings.authors.length + settings.committers.length + settings.greps.length === 0) {
+  const { authors, committers, greps, sinceAsFilter } = settings;
+  if (authors.length + committers.length + greps.length === 0 && sinceAsFilter === undefined) {
     return undefined;
   }
   const people = mailmap?.();
@@ -510,6 +522,7 @@ export function commitFilter(
     : undefined;
   const byMessage = settings.greps.length > 0 ? matcher(settings.greps, settings) : undefined;
   return (commit) => {
+    if (sinceAsFilter && parseSignature(commit.committer).time < sinceAsFilter) return false;
     if (byAuthor !== undefined && !byAuthor(ident(commit.author))) return false;
     if (byCommitter !== undefined && !byCommitter(ident(commit.committer))) return false;
     if (byMessage !== undefined && byMessage(commit.message) === settings.invertGrep) return false;

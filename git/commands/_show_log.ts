@@ -19,7 +19,8 @@ import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, type LogSettings, parseLogOptions, reflogFilter } from "./_log_options.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
-import { boundaryCommits, leftSide, walkHistory } from "./_walk.ts";
+import { boundaryCommits, childrenOf, leftSide, singleCommitFilter, walkHistory } from "./_walk.ts";
+import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 /** Draws commits with the history beside them. */
 export function showGraph(
@@ -92,7 +93,7 @@ export function logSettings(
     settings.follow = revs.paths.length === 1 && cli.config.bool("log.follow", false);
   }
   settings.mailmap ??= cli.config.bool("log.mailmap", true);
-  diff.convertsText = true;
+  diff.convertsText = diff.mayLackStart = true;
   diff.pickaxeIgnoresCase = settings.ignoreCase;
   diff.applyConfig(cli);
   return { revs, settings, diff };
@@ -143,6 +144,7 @@ export function printHistory(
     mergesOnly,
     showRoot: settings.showRoot ?? true,
     mark,
+    ...settings.children && { children: childrenOf(cli, revs, settings, pathspec) },
     ...(source === undefined ? {} : { source }),
     ...(follow ? { follow: pathspec?.selectors[0]?.rooted ?? "" } : {}),
   });
@@ -154,6 +156,7 @@ export function printHistory(
         : commit,
     );
   if (settings.walkReflogs) {
+    warnOfIgnored(cli, "log --walk-reflogs", settings);
     showReflogs(cli, revs, settings, tree);
     return 0;
   }
@@ -195,7 +198,7 @@ function showReflogs(
 ): void {
   let count = 0;
   const keepsEntry = reflogFilter(settings);
-  const keepsCommit = commitFilter(settings);
+  const keepsCommit = singleCommitFilter(cli, settings);
   let { skip } = settings;
   for (const { name } of revs.include) {
     const plain = name.replace(/@\{.*\}$/, "") || "HEAD";
@@ -212,7 +215,7 @@ function showReflogs(
       const entry = entries[i]!;
       if (cli.repo.objects.describe(entry.newId)?.type !== "commit") continue;
       if (!keepsEntry(entry.message)) continue;
-      if (keepsCommit?.(readCommit(cli.repo.objects, entry.newId)) === false) continue;
+      if (!keepsCommit(entry.newId)) continue;
       if (skip > 0) {
         skip--;
         continue;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { simplifyMerges } from "../history_simplification.ts";
@@ -15,7 +16,7 @@ import { boundaryOf, passesFilters, walkCommits, type WalkedCommit } from "../re
 import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { Decorations, type LogSettings } from "./_log_options.ts";
+import { commitFilter, Decorations, type LogSettings } from "./_log_options.ts";
 
 /** Commits that a command starts from. */
 export function startingCommits(cli: Cli, revs: RevArguments): ObjectId[] {
@@ -192,5 +193,39 @@ function sources(cli: Cli, revs: RevArguments): (id: ObjectId) => string | undef
       }
     }
     return names.get(wanted);
+  };
+}
+
+/** The children of every commit in the walk. */
+export function childrenOf(
+  cli: Cli,
+  revs: RevArguments,
+  settings: LogSettings,
+  pathspec: Pathspec | undefined,
+): Map<ObjectId, ObjectId[]> {
+  const out = new Map<ObjectId, ObjectId[]>();
+  const walk = walkCommits(cli.repo.objects, {
+    include: startingCommits(cli, revs),
+    exclude: excludedCommits(cli, revs),
+    pathspec,
+    ...settings.walk,
+  });
+  for (const { id, parents } of walk) {
+    for (const parent of parents) {
+      getOrInsert(out, parent, () => []).push(id);
+    }
+  }
+  return out;
+}
+
+/** The test of `--since`, `--merges`, `--author` and their kin, for commits that no walk has chosen. */
+export function singleCommitFilter(cli: Cli, settings: LogSettings): (id: ObjectId) => boolean {
+  const store = cli.repo.objects;
+  const keep = commitFilter(settings);
+  return (id) => {
+    const { parents, time } = commitLinks(store, id);
+    return time >= (settings.walk.since ?? -Infinity) &&
+      passesFilters(store, { id, parents }, settings.walk) &&
+      (keep?.(readCommit(store, id)) ?? true);
   };
 }

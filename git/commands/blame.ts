@@ -42,6 +42,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["n", "show-number"] },
   { names: ["after", "since"], kind: "value", unread: "ignored" },
   { names: ["t"] },
+  { names: ["textconv"] },
   { names: ["w"] },
 ];
 

@@ -9,12 +9,14 @@ import { unlessFailing } from "../errors.ts";
 import { diffIndexWorktree } from "../status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
-import { parseDiffOptions } from "./_diff_arguments.ts";
+import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { usageError } from "./_options.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 const USAGE = "git diff-files [options] [PATH...]";
+/** The options that `diff` does not share. `-q` asks for silence about missing files, as always. */
+const FLAGS = ["-0", "-1", "-2", "-3", "--base", "--ours", "--theirs", "-q"];
 
 /** Every word but the options is a path, also that of a deleted file. Fails for a revision. */
 function splitArguments(
@@ -43,6 +45,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   cli.demandWorkTree();
   const { options, paths } = splitArguments(cli, args);
   const { diff: d, rest } = parseDiffOptions(cli, options);
+  warnOfLeftovers(cli, rest, FLAGS);
   const base = rest.includes("-1") || rest.includes("--base")
     ? 1
     : rest.includes("-3") || rest.includes("--theirs")
@@ -50,7 +53,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     : rest.includes("-0")
     ? 0
     : 2;
-  if (!d.given) d.raw = true;
+  if (!d.given) d[d.combined === "" ? "raw" : "patch"] = true;
   const index = cli.repo.readIndex();
   const pathspec = paths.length > 0 ? makePathspec(cli, paths) : undefined;
   let pairs = diffIndexWorktree(cli.repo, index, pathspec, { refresh: false, statOnly: true });

@@ -24,10 +24,12 @@ import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.t
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type LogSettings, parseLogOptions } from "./_log_options.ts";
+import { commitFilter, type LogSettings, parseLogOptions } from "./_log_options.ts";
 import { CommitPrinter, envelope, type MailSettings } from "./_commit_printer.ts";
 import { optionTable } from "./_option_table.ts";
 import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { walkHistory } from "./_walk.ts";
+import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 /** Columns of statistics in mails. */
 const MAIL_WIDTH = 72;
@@ -239,6 +241,7 @@ function parseRequest(cli: Cli, args: ByteString[]): Request {
     [o.keepSubject && o.numbered, "Cannot combine -n with -k"],
   ] as const).find(([applies]) => applies) ?? [];
   if (refusal !== undefined) die(refusal);
+  warnOfIgnored(cli, "format-patch", given);
 
   const { showNotes = false, notesRefs, defaultNotes } = given.showNotes === undefined
     ? parseLogOptions(cli, notesOptions(cli))
@@ -255,6 +258,7 @@ function parseRequest(cli: Cli, args: ByteString[]): Request {
 
 function suitedToMail(cli: Cli, diff: DiffOutput, { binary, noStat }: PatchOptions): DiffOutput {
   diff.color ??= "never";
+  diff.mayLackStart = true;
   diff.output.binary = binary;
   diff.output.statWidth ??= MAIL_WIDTH;
 
@@ -287,19 +291,23 @@ function rangeOf(
 
 /** The commits to send, oldest first. */
 function seriesOf(cli: Cli, request: Request): WalkedCommit[] {
-  const { o, settings, pathspec } = request;
+  const { o, revs, settings, pathspec } = request;
   const store = cli.repo.objects;
   const { include, exclude } = rangeOf(cli, request);
-  const candidates = [
-    ...walkCommits(store, { include, exclude, pathspec, ...settings.walk, maxParents: 1 }),
-  ];
+  const range = { ...revs, include: include.map((id) => ({ id, name: id })), exclude };
+  const walk = { ...settings.walk, maxParents: 1 };
+  const keep = commitFilter(settings);
+  const candidates = [...walkHistory(cli, range, { ...settings, walk }, pathspec).commits]
+    .filter(({ id }) => keep?.(readCommit(store, id)) ?? true);
 
   const upstream = o.ignoreIfInUpstream
     ? [...walkCommits(store, { include: exclude, exclude: include })]
     : [];
   const known = new Set(upstream.flatMap(({ id }) => patchId(store, id) ?? []));
-  return candidates.filter(({ id }) => known.size === 0 || !known.has(patchId(store, id) ?? ""))
-    .slice(0, settings.maxCount < 0 ? undefined : settings.maxCount).reverse();
+  const page = candidates.slice(Math.max(0, settings.skip))
+    .filter(({ id }) => known.size === 0 || !known.has(patchId(store, id) ?? ""))
+    .slice(0, settings.maxCount < 0 ? undefined : settings.maxCount);
+  return settings.reverse ? page : page.reverse();
 }
 
 function fileNameOf(o: PatchOptions, number: number, subject: ByteString): ByteString {
@@ -364,7 +372,14 @@ function sharedSettings(
 
 /** The mail of a commit, without its ending. It is empty for a commit that changes nothing. */
 function patchMail(cli: Cli, { o, settings, diff, pathspec }: Request, mail: Letter): Uint8Array {
-  const options = { pathspec, mail, always: o.always, verbose: true, diff: true, showRoot: true };
+  const options = {
+    pathspec: settings.fullDiff ? undefined : pathspec,
+    mail,
+    always: o.always,
+    verbose: true,
+    diff: true,
+    showRoot: true,
+  };
   const parts: Uint8Array[] = [];
   const previous = cli.capture;
 

@@ -227,7 +227,7 @@ class Grep {
       if (s.showFunction) {
         let up = from - 1;
         while (up >= 0 && !isFunction(lines[up]!)) up--;
-        if (up > shownFunction && up > previous && !isFunction(lines[from]!)) {
+        if (up > shownFunction && up > previous && !lines.slice(from, at).some(isFunction)) {
           put(up, "=");
           shownFunction = up;
         }
@@ -236,7 +236,7 @@ class Grep {
       if (next !== undefined) to = Math.min(to, next - 1);
       for (let i = from; i <= to; i++) {
         if (i <= previous) continue;
-        const heads = s.functionContext && i < at && isFunction(lines[i]!);
+        const heads = (s.functionContext || s.showFunction) && i < at && isFunction(lines[i]!);
         put(i, marked.has(i) ? ":" : heads ? "=" : "-");
       }
       previous = Math.max(previous, to);

@@ -36,6 +36,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git mailsplit [options] -oFOLDER [MAILBOX...]";
   const o = parseOptions(cli, args, OPTIONS, usage);
   if (!o.given("o")) throw usageError("", usage);
+  if (!isDirectory(cli.fileArgument(o.text("o")!))) {
+    throw new Exit(1, `error: Cannot write the mails: '${o.text("o")}' is not a folder\n`);
+  }
   const mails = readMailboxes(cli, o.rest).flatMap((text) =>
     splitMailbox(text, { keepCr: o.flag("keep-cr"), mboxrd: o.flag("mboxrd") })
   );

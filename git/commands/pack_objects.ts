@@ -171,9 +171,7 @@ function encodingOf(cli: Cli, o: Options, { bases }: Contents): PackWriterOption
     window: Math.max(0, Number(o.text("window") ?? cli.config.int("pack.window", 10))),
     depth: Math.max(0, Number(o.text("depth") ?? cli.config.int("pack.depth", 50))),
     offsetDeltas: o.flag("delta-base-offset"),
-    compression: o.given("compression")
-      ? Number(o.text("compression"))
-      : cli.config.int("pack.compression") ?? cli.config.int("core.compression") ?? -1,
+    compression: compressionOf(cli, o),
     reuseDeltas: !o.flag("no-reuse-delta") && !o.flag("no-reuse-object"),
     reuseObjects: !o.flag("no-reuse-object"),
     ...o.flag("thin") && bases.length > 0 && { boundary: [...bases] },
@@ -220,6 +218,14 @@ function toFiles(cli: Cli, o: Options): Destination {
 
 function totalsOf({ count, deltas, reused, reusedDeltas }: PackSummary): string {
   return `Total ${count} (delta ${deltas}), reused ${reused} (delta ${reusedDeltas}), pack-reused 0\n`;
+}
+
+function compressionOf({ config }: Cli, o: Options): number {
+  const text = o.text("compression");
+  if (text === undefined) {
+    return config.int("pack.compression") ?? config.int("core.compression") ?? -1;
+  }
+  return /^(-1|\d)$/.test(text) ? Number(text) : die(`--compression takes -1 to 9, not '${text}'`);
 }
 
 /** `git pack-objects` */

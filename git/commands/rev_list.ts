@@ -3,14 +3,13 @@
  *
  * @module
  */
-import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { formatMessage } from "../pretty.ts";
-import { ObjectWalk, parseFilter, walkCommits, type WalkedCommit } from "../rev_list.ts";
+import { ObjectWalk, parseFilter, type WalkedCommit } from "../rev_list.ts";
 import { LogColors } from "../verbs/colors.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { bisectionOf, estimateSteps } from "../verbs/bisection.ts";
@@ -18,20 +17,18 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, Decorations, type LogSettings, parseLogOptions } from "./_log_options.ts";
-import { CommitPrinter } from "./_commit_printer.ts";
+import { CommitPrinter, outputEncoding } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { showGraph } from "./_show_log.ts";
-import {
-  boundaryCommits,
-  excludedCommits,
-  leftSide,
-  startingCommits,
-  walkHistory,
-} from "./_walk.ts";
+import { boundaryCommits, childrenOf, leftSide, walkHistory } from "./_walk.ts";
+import { reencodeCommit } from "../encoding.ts";
+import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 const USAGE = "git rev-list [options] REVISION... [-- PATH...]";
 /** The options that `log` does not share. */
 const OWN_OPTION = /^(?:--abbrev(?:=\d+)?|--bisect(?:-all|-vars)?|--no-abbrev|--quiet|-q)$/;
+
+const SIZE_UNITS = ["bytes", "KiB", "MiB", "GiB"];
 
 /** A command line of `rev-list`. */
 interface Query {
@@ -116,17 +113,38 @@ function countLine({ commits, mark }: Listing, { leftRight, cherryMark }: LogSet
   }\n`;
 }
 
+function diskSizeOf({ repo }: Cli, id: ObjectId): number {
+  return repo.objects.locate(id)?.diskSize ?? 0;
+}
+
+/** The line of `--disk-usage`. */
+function usageLine(sizeBytes: number, { diskUsage }: LogSettings): ByteString {
+  if (diskUsage !== "human") return `${sizeBytes}\n`;
+
+  const power = SIZE_UNITS.findLastIndex((_, power) => sizeBytes > 1024 ** power);
+  return power <= 0
+    ? `${sizeBytes} bytes\n`
+    : `${(sizeBytes / 1024 ** power).toFixed(2)} ${SIZE_UNITS[power]}\n`;
+}
+
 /** One part of a commit's text. */
 type Cell = (commit: WalkedCommit) => ByteString;
 
 function messageCell(cli: Cli, { settings, abbreviate }: Query, { mark }: Listing): Cell {
   const plain = new LogColors(cli, false);
   const decorations = new Decorations(cli, settings);
+  const encoding = outputEncoding(cli, settings.encoding);
   const ending = settings.header ? "\0" : "\n";
   const dropsEmpty = settings.pretty === "format" && settings.noCommitHeader;
 
   return ({ id }) => {
-    const text = formatMessage(id, readCommit(cli.repo.objects, id), {
+    const commit = reencodeCommit(
+      readCommit(cli.repo.objects, id),
+      encoding,
+      settings.pretty === "raw",
+    );
+    const text = formatMessage(id, commit, {
+      ...settings.expandTabs !== undefined && { expandTabs: settings.expandTabs },
       style: settings.pretty,
       format: settings.format,
       abbrev: abbreviate,
@@ -196,13 +214,18 @@ export function run(cli: Cli, args: ByteString[]): number {
   const query = readQuery(cli, args);
   const { revs, settings, pathspec } = query;
   if (settings.rest.some((word) => word.startsWith("--bisect"))) {
+    warnOfIgnored(cli, "rev-list --bisect", settings);
     const { commits } = walkHistory(cli, revs, settings, pathspec);
     return showBisection(cli, [...commits].reverse(), settings, settings.rest);
   }
+  warnOfIgnored(cli, settings.objects ? "rev-list --objects" : "rev-list", settings);
   if (settings.objects) return listObjects(cli, query);
 
   const listing = listingOf(cli, query);
-  if (settings.count) cli.out(countLine(listing, settings));
+  if (settings.diskUsage) {
+    const sizes = Array.from(listing.commits, ({ id }) => diskSizeOf(cli, id));
+    cli.out(usageLine(sizes.reduce((sum, size) => sum + size, 0), settings));
+  } else if (settings.count) cli.out(countLine(listing, settings));
   else if (settings.graph && !settings.quiet) drawGraph(cli, query, listing);
   else printList(cli, query, listing);
   return 0;
@@ -261,12 +284,17 @@ function listObjects(cli: Cli, { revs, settings, pathspec, name }: Query): numbe
     pathspec,
     filter,
     maxCommits: settings.maxCount < 0 ? undefined : settings.maxCount,
-    commits: { ...settings.walk, pathspec, reverse: settings.reverse },
+    commits: {
+      ...settings.walk,
+      pathspec,
+      reverse: settings.reverse,
+      noWalk: settings.noWalk !== false,
+    },
   });
   let line = new Uint8Array(512);
   while (walk.next()) {
     count++;
-    if (settings.diskUsage) disk += store.locate(walk.id)?.diskSize ?? 0;
+    if (settings.diskUsage) disk += diskSizeOf(cli, walk.id);
     else if (settings.count || settings.quiet) continue;
     else if (walk.type === "commit") cli.out(`${name(walk.id)}\n`);
     else if (!walk.inTree) {
@@ -284,29 +312,7 @@ function listObjects(cli: Cli, { revs, settings, pathspec, name }: Query): numbe
       cli.outBytes(line, at);
     }
   }
-  if (settings.diskUsage) cli.out(`${disk}\n`);
+  if (settings.diskUsage) cli.out(usageLine(disk, settings));
   else if (settings.count) cli.out(`${count}\n`);
   return 0;
-}
-
-/** The children of every commit in the walk. */
-function childrenOf(
-  cli: Cli,
-  revs: RevArguments,
-  settings: LogSettings,
-  pathspec: ReturnType<typeof makePathspec> | undefined,
-): Map<ObjectId, ObjectId[]> {
-  const out = new Map<ObjectId, ObjectId[]>();
-  const walk = walkCommits(cli.repo.objects, {
-    include: startingCommits(cli, revs),
-    exclude: excludedCommits(cli, revs),
-    pathspec,
-    ...settings.walk,
-  });
-  for (const { id, parents } of walk) {
-    for (const parent of parents) {
-      getOrInsert(out, parent, () => []).push(id);
-    }
-  }
-  return out;
 }

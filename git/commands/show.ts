@@ -17,6 +17,8 @@ import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, namesNothing } from "./_revision_arguments.ts";
 import { logSettings, printHistory } from "./_show_log.ts";
 import type { LogSettings } from "./_log_options.ts";
+import { singleCommitFilter } from "./_walk.ts";
+import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 /** An object to show, with the argument that led to it. */
 interface Item {
@@ -66,10 +68,11 @@ function viewers(
 ): Record<Item["type"], (item: Item) => void> {
   const store = cli.repo.objects;
   const seen = new Set<ObjectId>();
+  const keep = singleCommitFilter(cli, settings);
   return {
     blob: ({ id }) => cli.out(readBlob(store, id)),
     commit({ id }) {
-      if (!seen.has(id)) printer.show({ id, parents: commitLinks(store, id).parents });
+      if (!seen.has(id) && keep(id)) printer.show({ id, parents: commitLinks(store, id).parents });
       seen.add(id);
     },
     tag({ id }) {
@@ -113,9 +116,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const isRange = settings.maxCount >= 0 || revs.names.some(({ negative }) => negative);
   if (isRange) return printHistory(cli, revs, settings, diff, true);
 
+  warnOfIgnored(cli, "show", settings);
   const items = revs.names.flatMap(({ name, id }) => itemsOf(cli, name, id));
   const printer = new CommitPrinter(cli, settings, diff, {
-    pathspec: revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined,
+    pathspec: revs.paths.length > 0 && !settings.fullDiff
+      ? makePathspec(cli, revs.paths)
+      : undefined,
     verbose: true,
     always: diff.pickaxe === undefined && diff.filter === undefined,
     diff: true,

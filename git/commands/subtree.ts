@@ -265,6 +265,11 @@ const OPTIONS: OptionSpecs = [
 function extracted(job: Job, revision: ByteString = job.operands[0] ?? "HEAD"): ObjectId {
   const { cli, o, directory } = job;
   refuseTogether(o, "rejoin", "squash");
+  for (
+    const name of o.flag("rejoin") ? [] : ["message", "squash"].filter((name) => o.given(name))
+  ) {
+    cli.warn(`--${name} is not supported without a merge and is ignored`);
+  }
   const commit = split(cli, o, directory, revision);
   const branch = o.text("branch");
   const updates = branch === undefined ? [] : [fastForward(cli, branch, commit)];

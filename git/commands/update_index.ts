@@ -46,9 +46,12 @@ const MARKS: Readonly<Record<string, Partial<IndexEntry>>> = {
   "--no-assume-unchanged": { assumeValid: false },
   "--skip-worktree": { skipWorktree: true },
   "--no-skip-worktree": { skipWorktree: false },
+  // We keep no such mark, but the paths after these options are still not to be staged.
+  "--fsmonitor-valid": {},
+  "--no-fsmonitor-valid": {},
 };
 /** Options for caches that only make Git faster. */
-const CACHES = /^--(no-|test-|force-)?(split-index|untracked-cache|fsmonitor|fsmonitor-valid)$/;
+const CACHES = /^--(no-|force-)?(split-index|untracked-cache|fsmonitor)$/;
 
 /** A change to the entry of one path, from whichever option or input. */
 interface Edit {
@@ -126,7 +129,7 @@ class IndexUpdate {
   readonly #cli: Cli;
   readonly #index: GitIndex;
   readonly #on = new Set<string>();
-  #marks: Partial<IndexEntry> = {};
+  #marks: Partial<IndexEntry> | undefined;
   #chmod: string | undefined;
   code = 0;
 
@@ -220,7 +223,7 @@ class IndexUpdate {
     const index = this.#index;
     const indexOnly: [isAsked: boolean, Edit][] = [
       [this.#on.has("--force-remove"), { path, verb: "remove", apply: () => index.remove(path) }],
-      [Object.keys(this.#marks).length > 0, this.#amendment(path, this.#marks)],
+      [this.#marks !== undefined, this.#amendment(path, this.#marks ?? {})],
       [this.#on.has("--unresolve"), {
         path,
         apply: () => unresolve(index, (other) => other === path),
@@ -270,7 +273,7 @@ class IndexUpdate {
   option(name: ByteString, args: ByteString[]): void {
     const cli = this.#cli, index = this.#index;
     if (SWITCHES.includes(name)) this.#on.add(name);
-    else if (name in MARKS) Object.assign(this.#marks, MARKS[name]);
+    else if (name in MARKS) this.#marks = { ...this.#marks, ...MARKS[name] };
     else if (/^--chmod=[+-]x$/.test(name)) this.#chmod = name.slice(-2);
     else if (name === "--refresh" || name === "--really-refresh") {
       this.#refresh(name !== "--refresh");
@@ -297,6 +300,8 @@ class IndexUpdate {
       }
       if (name === "--clear-resolve-undo") index.resolveUndo.clear();
       index.changed = true;
+    } else if (name === "--test-untracked-cache") {
+      cli.warn(`${name} is not supported by this Git and is ignored`);
     } else if (!CACHES.test(name)) {
       throw usageError(
         `error: Unknown option ${name}`,

@@ -119,6 +119,10 @@ export class DiffOutput {
   textconv: boolean | undefined;
   submodule: "short" | "log" | "diff" | undefined;
   orderFile: ByteString | undefined;
+  /** The file that comes first. Those before it are left out, or with `rotates` come last. */
+  start: { path: ByteString; rotates: boolean } | undefined;
+  /** Whether the next file will do if that one is unchanged, as in most commits of a log. */
+  mayLackStart = false;
   ignoreLines: ByteString[] = [];
   renameEmpty = true;
   /** The commits that get a patch because of the option for merges; `undefined` without one. */
@@ -334,6 +338,7 @@ export class DiffOutput {
         );
       out.sort((a, b) => rank(a) - rank(b));
     }
+    if (this.start !== undefined && out.length > 0) out = this.#fromStart(out);
     if (this.filter !== undefined) {
       const wanted = this.filter;
       const upper = wanted.replace(/[^A-Z]/g, ""),
@@ -345,6 +350,18 @@ export class DiffOutput {
         );}
     }
     return out;
+  }
+
+  /** Applies `--skip-to` or `--rotate-to`. */
+  #fromStart(pairs: DiffPair[]): DiffPair[] {
+    const { path, rotates } = this.start!;
+    const at = pairs.findIndex((pair) =>
+      this.mayLackStart ? pair.new.path >= path : pair.new.path === path
+    );
+    if (at < 0) {
+      return this.mayLackStart ? pairs : die(`Cannot start at '${path}': it has no changes`);
+    }
+    return [...pairs.slice(at), ...rotates ? pairs.slice(0, at) : []];
   }
 
   /** Keeps the pairs of `-S` or `-G`. */

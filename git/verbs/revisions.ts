@@ -134,7 +134,9 @@ function evaluate(context: Context, clauses: readonly Clause[]): RevArguments["n
     const pattern = clause.option === "--all" ? undefined : clause.value;
     return clause.selection?.names ?? [
       ...prefix ? matchingRefs(context.repo, prefix, pattern, excludes.get(clause)!) : [],
-      ...OBJECT_GROUPS[clause.option]?.(context) ?? [],
+      ...(OBJECT_GROUPS[clause.option]?.(context) ?? []).filter(({ name }) =>
+        !excludes.get(clause)?.some((glob) => prefix && matchesGlob(glob, name))
+      ),
     ];
   };
 
