@@ -212,7 +212,7 @@ export function childrenOf(
   });
   for (const { id, parents } of walk) {
     for (const parent of parents) {
-      getOrInsert(out, parent, () => []).push(id);
+      getOrInsert(out, parent, () => []).unshift(id);
     }
   }
   return out;

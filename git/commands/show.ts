@@ -8,8 +8,10 @@ import { currentTime, formatDate } from "../date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readBlob, readTag, readTree } from "../objects/object_store.ts";
-import { isTreeMode, parseSignature } from "../objects/objects.ts";
+import { isTreeMode, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { quotePath } from "../quote.ts";
+import { diffDrivers } from "../verbs/diff_drivers.ts";
+import type { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
@@ -61,16 +63,25 @@ function taggerLines(cli: Cli, tagger: ByteString, settings: LogSettings): ByteS
   }[settings.pretty || "medium"] ?? `Tagger: ${person}\n`;
 }
 
+/** The content of a blob. With `--textconv`, one that is named by its path is converted. */
+function blobText(cli: Cli, { id, name }: Item, { textconv }: DiffOutput): Uint8Array {
+  const data = readBlob(cli.repo.objects, id);
+  const path = /^[^:]*:(?:[0-3]:)?(.+)$/s.exec(name)?.[1];
+  const driver = textconv && path ? diffDrivers(cli, { external: false })(path) : undefined;
+  return driver?.textconv?.({ path: path!, mode: MODE_FILE, id, idKnown: true }, data) ?? data;
+}
+
 function viewers(
   cli: Cli,
   printer: CommitPrinter,
   settings: LogSettings,
+  diff: DiffOutput,
 ): Record<Item["type"], (item: Item) => void> {
   const store = cli.repo.objects;
   const seen = new Set<ObjectId>();
   const keep = singleCommitFilter(cli, settings);
   return {
-    blob: ({ id }) => cli.out(readBlob(store, id)),
+    blob: (item) => cli.out(blobText(cli, item, diff)),
     commit({ id }) {
       if (!seen.has(id) && keep(id)) printer.show({ id, parents: commitLinks(store, id).parents });
       seen.add(id);
@@ -128,7 +139,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     showRoot: settings.showRoot ?? true,
   });
 
-  const view = viewers(cli, printer, settings);
+  const view = viewers(cli, printer, settings, diff);
   for (const item of items) view[item.type](item);
   return diff.check && diff.problems ? 2 : 0;
 }
