@@ -39,6 +39,8 @@ const CONFINEMENT = {
 
 /** The differences that `judge()` takes for an ignored option, each with its reason. */
 const KNOWN = {
+  "ignored in: git filter-branch -d 'a' --msg-filter 'tr a-z A-Z' v1..main >/dev/null":
+    "we always work in a temporary folder, and Git refuses one that exists",
   "ignored in: git update-index --split-index a": "only the speed of writing the index differs",
   "ignored in: git rebase --apply side":
     "we make the same commits, with the other backend's reflog",

@@ -46,7 +46,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["keep-empty"] },
   { names: ["m", "merge"], unread: "harmless" },
   { names: ["no-ff"] },
-  { names: ["n", "no-stat"], unread: "harmless" },
+  { names: ["n", "no-stat"], negatable: false, unread: "harmless" },
   { names: ["no-verify"] },
   { names: ["onto"], kind: "value" },
   { names: ["q", "quiet"] },
