@@ -5,6 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { sleep } from "../../_internal/time.ts";
 import { IN_MEMORY, ourCall, Player, realCall } from "../_test_player.ts";
 import type { GitCall } from "../_test_shell.ts";
 import { HAVE_GIT } from "../_test_support.ts";
@@ -175,4 +176,19 @@ Deno.test({
       "ignored in: git rm --cached d/c",
     );
   },
+});
+
+Deno.test("each line gives one answer, so that only an option can change it (soak)", async () => {
+  const ours = new Program(ourCall, IN_MEMORY);
+  const places = Object.keys(COMMANDS).flatMap(placesOf);
+  for (const [scene, line] of places) await ours.plainRun(scene, line);
+  // A time in an answer counts whole seconds.
+  await sleep(1000);
+
+  const unsteady: string[] = [];
+  for (const [scene, line] of places) {
+    const [first, second] = [await ours.plainRun(scene, line), await ours.run(scene, line, "")];
+    if (first.answer !== second.answer) unsteady.push(line);
+  }
+  assertEquals(unsteady, []);
 });
