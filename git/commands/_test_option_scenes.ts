@@ -160,7 +160,7 @@ export const SCENES: readonly Scene[] = [
       "git read-tree {} side",
       "git write-tree {}",
       "git hash-object {} u; git count-objects",
-      "git difftool -y -x 'echo $BASE; true' {}",
+      "git difftool -y -x 'echo $BASE && true' {}",
       "git mergetool {}",
       "git merge-file {} a b d/c",
       "git merge-index {} true -a",
