@@ -20,7 +20,7 @@ import {
 import { currentProcess } from "./_process.ts";
 import { GitError } from "./errors.ts";
 import { LockFile } from "./lock_file.ts";
-import { matchesGlob } from "./glob.ts";
+import { escapeGlob, matchesGlob } from "./glob.ts";
 
 /**
  * Where a value came from.
@@ -276,7 +276,8 @@ function conditionHolds(
 /** Completes a glob of folders. A leading dot is the folder of `file`, and none is any folder. */
 function fromRoot(glob: ByteString, file: ByteString): ByteString {
   if (isAbsolute(glob)) return glob;
-  return glob.replace(/^(?:\.\/)?/, (dot) => `${dot ? directoryName(realPath(file)) : "**"}/`);
+  if (!glob.startsWith("./")) return `**/${glob}`;
+  return escapeGlob(directoryName(realPath(file))) + glob.slice(1);
 }
 
 /** Where text of a configuration comes from. */

@@ -228,6 +228,11 @@ export function literalStart(pattern: ByteString): ByteString {
   return /^[^*?[\\]*/.exec(pattern)![0];
 }
 
+/** The pattern that matches only a name. */
+export function escapeGlob(name: ByteString): ByteString {
+  return name.replace(/[*?[\\]/g, "\\$&");
+}
+
 /** Whether a pattern has any wildcard. */
 export function hasWildcard(pattern: ByteString): boolean {
   return /[*?[\\]/.test(pattern);

@@ -26,21 +26,24 @@ function withoutTrailingSpaces(line: ByteString): ByteString {
   return line.slice(0, slashes % 2 === 1 && end < line.length ? end + 1 : end);
 }
 
-/** A comment, or a line without a pattern. */
-const NO_RULE = /^(?:#|!?\/?$)/;
+const NO_PATTERN = /^!?\/?$/;
 
 /** The lines of an ignore file that are rules. */
 export function parseIgnore(content: ByteString, source: ByteString = ""): IgnoreMatch[] {
   return content.replace(/^\xef\xbb\xbf/, "").split(/\r?\n|\r$/)
     .map(withoutTrailingSpaces)
     .map((text, at) => ({ text, negative: text.startsWith("!"), source, line: at + 1 }))
-    .filter(({ text }) => !NO_RULE.test(text));
+    .filter(({ text }) => !text.startsWith("#") && !NO_PATTERN.test(text));
 }
 
 type RuleIndex = PatternIndex<IgnoreMatch>;
 
+function addRule(index: RuleIndex, rule: IgnoreMatch): void {
+  index.add(rule.text.replace(/^!/, ""), rule);
+}
+
 function addRules(index: RuleIndex, content: ByteString, source?: ByteString): RuleIndex {
-  for (const rule of parseIgnore(content, source)) index.add(rule.text.replace(/^!/, ""), rule);
+  for (const rule of parseIgnore(content, source)) addRule(index, rule);
   return index;
 }
 
@@ -70,9 +73,18 @@ export class IgnoreRules {
     addRules(this.#outer, readTextIfAny(path) ?? "", path);
   }
 
-  /** Adds a pattern of the command line, which wins over all files. */
-  addPattern(pattern: ByteString): void {
-    addRules(this.#given, pattern);
+  /** Adds rules in the format of an ignore file, which win over all files. */
+  addLines(content: ByteString): void {
+    addRules(this.#given, content);
+  }
+
+  /**
+   * Adds a pattern of the command line, which wins over all files. Unlike a line, it cannot be a
+   * comment, and keeps its trailing spaces and its line breaks.
+   */
+  addPattern(text: ByteString): void {
+    if (NO_PATTERN.test(text)) return;
+    addRule(this.#given, { text, negative: text.startsWith("!"), source: "", line: 1 });
   }
 
   /** The rule that matches a path itself, whatever is said of its directories. */

@@ -177,7 +177,7 @@ function overlap(a: ByteString, b: ByteString): boolean {
   return a.startsWith(b) || b.startsWith(a);
 }
 
-/** The set for a pattern that starts at the top. `isOn` tells which keywords and settings apply. */
+/** The set for a pattern. `isOn` tells which keywords and settings apply. */
 function pathSet(pattern: ByteString, isOn: (word: keyof PathspecSettings) => boolean): PathSet {
   const fold = isOn("icase");
   const spell = (path: ByteString) => fold ? path.toLowerCase() : path;
@@ -192,6 +192,26 @@ function pathSet(pattern: ByteString, isOn: (word: keyof PathspecSettings) => bo
   };
 }
 
+/** The part of `folder` that a pattern does not leave by `..`. It is a name, and never a pattern. */
+function remainingFolder(pattern: ByteString, folder: ByteString): ByteString {
+  if (isAbsolute(pattern)) return "";
+  const steps = normalisePath(pattern).split("/").filter((part) => part === "..").length;
+  return folder.split("/").slice(0, -1 - steps).map((name) => `${name}/`).join("");
+}
+
+/** Moves a set below a folder, which is empty or ends in a slash. */
+function below(folder: ByteString, inner: PathSet): PathSet {
+  if (folder === "") return inner;
+  return {
+    has: (path, isFolder) =>
+      path.startsWith(folder) && inner.has(path.slice(folder.length), isFolder),
+    reaches: (other) =>
+      other.startsWith(folder)
+        ? inner.reaches(other.slice(folder.length))
+        : folder.startsWith(`${other}/`),
+  };
+}
+
 function compile(
   typed: ByteString,
   prefix: ByteString,
@@ -201,8 +221,13 @@ function compile(
   const { words, pattern }: ReturnType<typeof splitMagic> = settings.literal
     ? { words: [], pattern: typed }
     : splitMagic(typed);
-  const rooted = fromTop(pattern, words.includes("top") ? "" : prefix, top);
-  const paths = pathSet(rooted, (word) => Boolean(settings[word]) || words.includes(word));
+  const start = words.includes("top") ? "" : prefix;
+  const rooted = fromTop(pattern, start, top);
+  const folder = remainingFolder(pattern, start);
+  const isOn = (word: keyof PathspecSettings) => Boolean(settings[word]) || words.includes(word);
+  const paths = folder !== "" && rooted.length <= folder.length
+    ? subtree(rooted, (path) => path)
+    : below(folder, pathSet(rooted.slice(folder.length), isOn));
   const selector = { ...paths, typed, rooted, subtracts: words.includes("exclude") };
 
   const required = words.find((word) => word.startsWith("attr:"))?.slice("attr:".length);

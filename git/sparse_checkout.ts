@@ -19,7 +19,7 @@ export type SparseFilter = (path: ByteString) => boolean;
 /** The filter for the text of a `sparse-checkout` file: the nearest rule decides. */
 export function sparseFilter(patterns: ByteString, fold: boolean): SparseFilter {
   const rules = new IgnoreRules(() => undefined, fold, "");
-  rules.addPattern(patterns);
+  rules.addLines(patterns);
   const directories = new Map([[".", false]]);
   const includes = (path: ByteString, directory: boolean): boolean => {
     const rule = rules.decide(path, directory);

@@ -92,10 +92,10 @@ export function readWorktreeFile(
   return cleanWorktreeContent(repository, path, data, options);
 }
 
-/** The id that the file of an index entry would have now. */
-function hashWorktreeFile(
+/** The id that a file would have if it were staged now. */
+export function hashWorktreeFile(
   repository: Repository,
-  { path, mode }: IndexEntry,
+  { path, mode }: Pick<IndexEntry, "path" | "mode">,
   info: Deno.FileInfo,
 ): ObjectId {
   return isBigFile(repository, path, info)

@@ -20,7 +20,6 @@ import {
   readTextIfAny,
   relativePath,
   removeFile,
-  removeTree,
   writeFile,
 } from "./_files.ts";
 import { holdsRepository } from "./_git_directory.ts";
@@ -32,19 +31,14 @@ import { Repository } from "./repository.ts";
 import { ensureSafePath } from "./safe_path.ts";
 import { diffIndexWorktree, diffTreeIndex, WorktreeComparer } from "./status.ts";
 import { defaultRemoteName } from "./transport/remote.ts";
-import {
-  linkAbove,
-  stageFile,
-  type SubmoduleMover,
-  type SwitchOptions,
-  switchTree,
-} from "./worktree.ts";
+import { stageFile, type SubmoduleMover, type SwitchOptions, switchTree } from "./worktree.ts";
 import { stagedContent } from "./worktree_content.ts";
 import { commitLinks } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { findInTree } from "./revision.ts";
 import { readBlob } from "./objects/object_store.ts";
 import { isFileMode } from "./objects/objects.ts";
+import { FORCE, linkAbove, WorktreeGate } from "./worktree_gate.ts";
 
 /** A section of `.gitmodules`. */
 export interface Submodule {
@@ -322,7 +316,7 @@ export function removeSubmodule(repository: Repository, index: GitIndex, path: B
   if (isDirectory(`${workTree}/.git`)) {
     throw new GitError("not_found", `The submodule '${path}' is not listed in .gitmodules`);
   }
-  removeTree(workTree);
+  new WorktreeGate(repository, FORCE.named, index).removeAll(path);
   if (module === undefined || !exists(repository.worktreePath(".gitmodules"))) return;
   removeSubmoduleSection(repository.worktreePath(".gitmodules"), module.name);
   stageFile(repository, index, ".gitmodules");

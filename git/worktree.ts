@@ -7,21 +7,14 @@
 import { type ByteString, decodeText, toByteString } from "./_bytes.ts";
 import {
   directoriesAbove,
-  directoryName,
-  listDirectory,
   lstat,
   makeDirectories,
   nativePath,
   readPieces,
-  removeEmptyDirectory,
-  removeFile,
-  removeTree,
-  stat,
   writeAll,
 } from "./_files.ts";
 import { isRawName, onRawName } from "./_raw_names.ts";
 import { GitError } from "./errors.ts";
-import { IgnoreRules } from "./ignore.ts";
 import {
   type GitIndex,
   type IndexEntry,
@@ -35,11 +28,10 @@ import { storeBigFile } from "./objects/big_file.ts";
 import { type ObjectStore, readBlob } from "./objects/object_store.ts";
 import { isGitlinkMode, isLinkMode, MODE_GITLINK, MODE_SYMLINK } from "./objects/objects.ts";
 import type { Repository } from "./repository.ts";
-import { ensureSafePath, isSafePath } from "./safe_path.ts";
+import { ensureSafePath } from "./safe_path.ts";
 import { type SparseFilter, sparseFilterOf } from "./sparse_checkout.ts";
 import {
   flattenTree,
-  ignoreRulesOf,
   readWorktreeFile,
   submoduleHead,
   WorktreeComparer,
@@ -54,34 +46,7 @@ import {
   smudgeContent,
 } from "./worktree_content.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-
-/** Makes the directories above a path; a file or link in the way is removed when `force`. */
-function prepareParents(repository: Repository, path: ByteString, force: boolean): void {
-  for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
-    const full = repository.worktreePath(path.slice(0, slash));
-    const info = lstat(full);
-    if (info === undefined) {
-      makeDirectories(full);
-      continue;
-    }
-    if (info.isDirectory) continue;
-    // Never write through a symbolic link: it may lead out of the worktree.
-    if (!force) {
-      throw new GitError("unsafe", `'${path.slice(0, slash)}' is in the way of '${path}'`);
-    }
-    removeFile(full);
-    makeDirectories(full);
-  }
-}
-
-/** The symbolic link that a path would lead through, or `undefined`: what is behind it is not ours. */
-export function linkAbove(repository: Repository, path: ByteString): ByteString | undefined {
-  for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
-    const above = path.slice(0, slash);
-    if (lstat(repository.worktreePath(above))?.isSymlink) return above;
-  }
-  return undefined;
-}
+import { FORCE, type Force, linkAbove, WorktreeGate } from "./worktree_gate.ts";
 
 /**
  * Puts a file of the worktree into an index: its content is stored as a blob. Throws `GitError`:
@@ -135,27 +100,20 @@ function modeToStage(
 }
 
 /** Writes one file of the worktree and records its stat data. Returns the index entry. */
-export function checkoutFile(
-  repository: Repository,
-  path: ByteString,
-  mode: number,
-  id: string,
-  options: { force?: boolean } = {},
-): IndexEntry {
+export function checkoutFile(gate: WorktreeGate, { path, mode, id }: TreeFile): IndexEntry {
+  const { repository } = gate;
   ensureSafePath(path, mode);
-  const force = options.force ?? true;
-  prepareParents(repository, path, force);
   const full = repository.worktreePath(path);
   const entry = makeEntry(path, mode, id);
+  const makeRoom = () => gate.makeRoom(path, mode);
   if (isGitlinkMode(mode)) {
-    const info = lstat(full);
-    if (info !== undefined && !info.isDirectory) removeFile(full);
+    makeRoom();
     makeDirectories(full);
     const now = lstat(full);
     if (now !== undefined) entry.stat = statDataOf(now);
     return entry;
   }
-  if (writeBlobTo(repository, entry, full)) entry.stat = statDataOf(lstat(full)!);
+  if (writeBlobTo(repository, entry, full, makeRoom)) entry.stat = statDataOf(lstat(full)!);
   else {
     repository.onWarning?.(`'${path}' is left out: this system cannot hold a file of that name`);
     entry.skipWorktree = true;
@@ -163,14 +121,27 @@ export function checkoutFile(
   return entry;
 }
 
+/** Like {@linkcode checkoutFile}, but refuses to replace a file by a folder. */
+export function checkoutBelowFolders(gate: WorktreeGate, file: TreeFile): IndexEntry {
+  const above = gate.fileAbove(file.path);
+  if (above !== undefined) {
+    throw new GitError("unsafe", `'${above}' is in the way of '${file.path}'`);
+  }
+  return checkoutFile(gate, file);
+}
+
 // deno-lint-ignore no-control-regex
 const NOT_ON_WINDOWS = /[<>:"|?*\\\0-\x1f]|[ .](\/|$)|(^|\/)(con|prn|aux|nul|com\d|lpt\d)([./]|$)/i;
 
-/** Replaces what is at `full` by a blob as the worktree has it; `false` for an impossible name. */
+/**
+ * Creates `full` with a blob as the worktree has it; `false` for an impossible name. `makeRoom`
+ * removes what is there.
+ */
 export function writeBlobTo(
   repository: Repository,
   { path, mode, id }: TreeFile,
   full: ByteString,
+  makeRoom?: () => void,
 ): boolean {
   if (Deno.build.os === "windows" && NOT_ON_WINDOWS.test(path)) return false;
   // The content comes first: if a filter fails, the old file stays.
@@ -183,7 +154,7 @@ export function writeBlobTo(
     ? readPieces(lfsObjectPath(commonDir, pointer.oid))
     : big ?? [isLinkMode(mode) ? data : smudgeContent(repository, path, data)];
   const link = isLinkMode(mode) && repository.config.bool("core.symlinks", true);
-  removeTree(full);
+  makeRoom?.();
   if (isRawName(full)) {
     const script = link
       ? 'ln -s -- "$(cat)" "$p"'
@@ -216,14 +187,13 @@ export function applySparsity(
   includes: SparseFilter,
 ): void {
   const comparer = new WorktreeComparer(repository, index);
+  const gate = new WorktreeGate(repository, FORCE.none, index);
   const fateOf = (entry: IndexEntry) => {
     const { path, mode, skipWorktree } = entry;
     if (skipWorktree) {
-      return comparer.info(path) || blockingFile(repository, path) ? "occupied" : "arriving";
+      return comparer.info(path) || gate.fileAbove(path) ? "occupied" : "arriving";
     }
-    return !isGitlinkMode(mode) && hasLocalEdits(repository, comparer, entry)
-      ? "edited"
-      : "leaving";
+    return !isGitlinkMode(mode) && gate.hasEdits(entry) ? "edited" : "leaving";
   };
   const { arriving = [], edited = [], leaving = [], occupied = [] } = Object.groupBy(
     index.entries.filter(({ path, stage, skipWorktree }) =>
@@ -241,32 +211,13 @@ export function applySparsity(
   if (edited.length > 0) warn(edited, "have changes, so they stay");
   if (occupied.length > 0) warn(occupied, "exist already, so they are not written");
 
-  for (const { path } of leaving) removeWorktreeFile(repository, path);
+  for (const { path } of leaving) gate.remove(path);
   for (const entry of [...arriving, ...leaving, ...occupied]) {
     entry.skipWorktree = !entry.skipWorktree;
   }
   prepareCheckout(repository, arriving);
   for (const entry of arriving) {
-    Object.assign(entry, checkoutFile(repository, entry.path, entry.mode, entry.id));
-  }
-}
-
-/** Removes a file of the worktree and the directories it leaves empty. */
-export function removeWorktreeFile(
-  repository: Repository,
-  path: ByteString,
-  keep?: ByteString,
-): void {
-  if (!isSafePath(path) || linkAbove(repository, path) !== undefined) return;
-  const full = repository.worktreePath(path);
-  const info = lstat(full);
-  if (info?.isDirectory) {
-    if (!removeEmptyDirectory(full)) return;
-  } else if (info !== undefined) removeFile(full);
-  let at = directoryName(path);
-  while (at !== "." && at !== "" && `${at}/` !== keep) {
-    if (!removeEmptyDirectory(repository.worktreePath(at))) return;
-    at = directoryName(at);
+    Object.assign(entry, checkoutFile(gate, entry));
   }
 }
 
@@ -337,8 +288,8 @@ export interface SwitchOptions {
   /** Discards staged changes and conflicts, but not changes that are only in the worktree. */
   discardIndex?: boolean;
   /**
-   * With `force`, treats edits of files that are marked as unchanged (`--assume-unchanged`) as Git
-   * does: discards them where the entry stays the same, and refuses where it would change.
+   * With `force`, also discards edits of files that are marked with `--assume-unchanged`, where the
+   * entry stays the same. Where the entry of a marked file would change, no force is enough.
    */
   discardAssumed?: boolean | undefined;
   /** Refuses to pass over a changed file even where the worktree is not updated. */
@@ -363,24 +314,30 @@ function sameFile(a: Omit<TreeFile, "path"> | undefined, b: typeof a): boolean {
   return a?.mode === b?.mode && a?.id === b?.id;
 }
 
+function forceOf({ force, overwriteIgnored, discardAssumed }: SwitchOptions): Force {
+  const base: Force = force === true ? FORCE.hard : force ? FORCE.tracked : FORCE.checkout;
+  const sparesIgnored = overwriteIgnored === false && force !== true;
+  return base.filter((work) => work !== "ignored" || !sparesIgnored)
+    .concat(force && discardAssumed ? ["assumed"] : []);
+}
+
 /** Decides on each path by the rules of "Two Tree Merge" in git-read-tree(1). */
 function planSwitch(
-  repository: Repository,
+  gate: WorktreeGate,
   index: GitIndex,
   from: string | undefined,
   to: string | undefined,
   options: SwitchOptions,
   includes: SparseFilter | undefined,
 ): WorktreePlan {
+  const { repository } = gate;
   const { force = false, updateWorktree: update = true, submodules } = options;
   const discards = force !== false || options.discardIndex === true;
   const before = flattenTree(repository, discards ? undefined : from);
   const after = flattenTree(repository, to);
   for (const [path, { mode }] of after) ensureSafePath(path, mode);
   const comparer = new WorktreeComparer(repository, index);
-  const guard = update && force !== true
-    ? untrackedGuard(repository, index, options.overwriteIgnored)
-    : () => false;
+  const guard = (path: ByteString, mode: number) => update && gate.losesUntracked(path, mode);
   const conflicts: SwitchConflicts = { changed: [], untracked: [], removed: [] };
   const plan: WorktreePlan = { write: [], remove: [], keep: [] };
   const paths = new Set<ByteString>([...before.keys(), ...after.keys()]);
@@ -411,11 +368,11 @@ function planSwitch(
       continue;
     }
     const staged = !discards && !sameFile(old, unmerged ? next : entry);
-    const forced = force && !(options.discardAssumed && entry?.assumeValid);
+    const forced = force && !entry?.assumeValid && !entry?.skipWorktree;
     const edited = (update || options.checkWorktree) && !forced && entry !== undefined &&
       (isGitlinkMode(entry.mode)
         ? submodules?.canMove(path, entry.id, next?.id) === false
-        : hasLocalEdits(repository, comparer, entry));
+        : gate.hasEdits(entry));
     if (staged || edited) conflicts.changed.push(path);
     else if (next === undefined) {
       const { mode } = entry ?? index.stages(path)[0]!;
@@ -444,19 +401,10 @@ function planSwitch(
   if (conflicts.changed.length + conflicts.untracked.length + conflicts.removed.length > 0) {
     throw new SwitchError(conflicts);
   }
+  for (const { path, mode } of update ? plan.write : []) {
+    if (!isGitlinkMode(mode)) gate.spareCurrentFolder(path);
+  }
   return plan;
-}
-
-/** Whether the user has changed an entry's file, or replaced it. A deletion does not count. */
-function hasLocalEdits(
-  repository: Repository,
-  comparer: WorktreeComparer,
-  entry: IndexEntry,
-): boolean {
-  const info = comparer.info(entry.path);
-  if (info !== undefined) return info.isDirectory || comparer.hasChanges(entry);
-  const above = entry.skipWorktree ? undefined : blockingFile(repository, entry.path);
-  return above !== undefined && stat(repository.worktreePath(above))?.isFile === true;
 }
 
 /**
@@ -474,7 +422,8 @@ export function switchTree(
   options.signal?.throwIfAborted();
   const { updateWorktree: update = true, submodules } = options;
   const includes = update && options.sparse !== false ? sparseFilterOf(repository) : undefined;
-  const { write, remove, keep } = planSwitch(repository, index, from, to, options, includes);
+  const gate = new WorktreeGate(repository, forceOf(options), index);
+  const { write, remove, keep } = planSwitch(gate, index, from, to, options, includes);
   if (options.dry) return;
 
   // A file that was in conflict stays in the worktree, even outside a sparse checkout.
@@ -492,21 +441,22 @@ export function switchTree(
     if (skipWorktree && index.hasPath(path)) remove.push(path);
   }
   if (update) {
+    gate.check(remove.filter((path) => !index.get(path)?.skipWorktree));
     prepareCheckout(repository, writes, remove);
     for (const path of submodules ? remove : []) {
       if (index.get(path)?.mode === MODE_GITLINK) submodules!.move(path, undefined);
     }
     for (const path of remove) {
-      if (!index.get(path)?.skipWorktree) removeWorktreeFile(repository, path);
+      if (!index.get(path)?.skipWorktree) gate.remove(path);
     }
     // A file that a sparse checkout left out still takes its empty directory along.
     for (const path of includes && !options.force && !options.discardIndex ? deleted : []) {
-      if (!lstat(repository.worktreePath(path))) removeWorktreeFile(repository, path);
+      if (!lstat(repository.worktreePath(path))) gate.remove(path);
     }
   }
   for (const [done, file] of writes.entries()) {
     options.signal?.throwIfAborted();
-    const entry = checkoutFile(repository, file.path, file.mode, file.id);
+    const entry = checkoutFile(gate, file);
     const known = index.get(file.path);
     if (file === known) entry.assumeValid = known.assumeValid;
     keep.push(entry);
@@ -516,55 +466,6 @@ export function switchTree(
   index.replaceAll(keep);
   index.resolveUndo.clear();
   if (wanted !== undefined) applySparsity(repository, index, wanted);
-}
-
-/** Makes the test of whether writing a path would destroy something that is not tracked. */
-export function untrackedGuard(
-  repository: Repository,
-  index: GitIndex,
-  overwriteIgnored = true,
-): (path: ByteString, mode: number) => boolean {
-  const rules = overwriteIgnored ? ignoreRulesOf(repository) : new IgnoreRules(() => undefined);
-  const comparer = new WorktreeComparer(repository, index);
-  const folded = new Set(
-    repository.config.bool("core.ignorecase", false)
-      ? index.entries.map(({ path }) => path.toLowerCase())
-      : [],
-  );
-  return (path, mode) => {
-    const info = comparer.info(path);
-    if (info?.isDirectory) {
-      return !isGitlinkMode(mode) && !rules.isIgnored(path, true) &&
-        directoryHasUntracked(repository, index, path, rules);
-    }
-    const file = info === undefined ? blockingFile(repository, path) : path;
-    return file !== undefined && !index.hasPath(file) && !folded.has(file.toLowerCase()) &&
-      !rules.isIgnored(file, false);
-  };
-}
-
-function blockingFile(repository: Repository, path: ByteString): ByteString | undefined {
-  for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
-    const above = path.slice(0, slash);
-    const info = lstat(repository.worktreePath(above));
-    if (info !== undefined && !info.isDirectory) return above;
-  }
-  return undefined;
-}
-
-function directoryHasUntracked(
-  repository: Repository,
-  index: GitIndex,
-  path: ByteString,
-  rules: ReturnType<typeof ignoreRulesOf>,
-): boolean {
-  for (const entry of listDirectory(repository.worktreePath(path))) {
-    const inner = `${path}/${entry.name}`;
-    if (entry.isDirectory) {
-      if (directoryHasUntracked(repository, index, inner, rules)) return true;
-    } else if (!index.hasPath(inner) && !rules.isIgnored(inner, false)) return true;
-  }
-  return false;
 }
 
 /** Writes the files and the index of `HEAD` in a new worktree. */

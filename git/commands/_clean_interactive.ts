@@ -93,7 +93,7 @@ function menuScreen(draft: Draft): Question {
 /** The paths that none of the ignore patterns in a reply protects. */
 function unprotected({ cli, paths }: Draft, reply: ByteString): ByteString[] {
   const rules = new IgnoreRules(() => undefined, cli.config.bool("core.ignorecase", false), "");
-  rules.addPattern(reply.replaceAll(" ", "\n"));
+  for (const pattern of reply.split(" ")) rules.addPattern(pattern);
   return paths.filter((path) =>
     !rules.isIgnored(relativeToPrefix(path, cli.prefix).replace(/\/$/, ""), path.endsWith("/"))
   );

@@ -21,6 +21,7 @@ export function switchRequest(
 ): SwitchRequest {
   refuseTogether(o, "detach", "orphan", "track");
   refuseTogether(o, "force", "merge");
+  refuseTogether(o, "discard-changes", "merge");
   if (o.given("track")) {
     create ??= /\/(.+)/.exec(start?.replace(/^(refs\/)?(remotes\/)?/, "") ?? "")?.[1] ??
       die("Cannot derive a name for the new branch; give one with 'switch -c' or 'checkout -b'");
@@ -32,7 +33,7 @@ export function switchRequest(
     create: create && spellOutBranch(cli.repo, create),
     detach: o.flag("detach"),
     orphan: o.text("orphan"),
-    force: o.flag("force"),
+    force: o.flag("force") || (o.flag("discard-changes") && "tracked"),
     merge: o.flag("merge") || o.flag("conflict") ? conflictOption(cli, o) : undefined,
     quiet: o.flag("quiet"),
     ignoreOthers: o.flag("ignore-other-worktrees"),

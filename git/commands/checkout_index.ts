@@ -12,6 +12,7 @@ import {
   lstat,
   makeDirectories,
   removeFile,
+  removeTree,
   temporaryName,
 } from "../_files.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
@@ -20,9 +21,10 @@ import { quotePath, relativeToPrefix } from "../quote.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { WorktreeComparer } from "../status.ts";
 import { die } from "../verbs/context.ts";
-import { checkoutFile, writeBlobTo } from "../worktree.ts";
+import { checkoutBelowFolders, checkoutFile, writeBlobTo } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** Writes stages of a path to files of their own, and prints their names. */
 function writeTemporary(
@@ -68,7 +70,7 @@ function exportEntry({ repo }: Cli, entry: IndexEntry, prefix: ByteString, force
   }
 
   makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
-  if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target);
+  if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target, () => removeTree(target));
 }
 
 /** Writes the entries that the options allow; returns complaints about files that stay different. */
@@ -79,9 +81,10 @@ function writeEntries(cli: Cli, o: Options, index: GitIndex, entries: IndexEntry
 
   const present = new Set(entries.filter(({ path }) => exists(prefix + path)));
   const allowed = entries.filter((entry) => present.has(entry) ? force : !o.flag("no-create"));
+  const gate = new WorktreeGate(cli.repo, force ? FORCE.named : FORCE.none, index);
   for (const entry of allowed) {
     if (prefix !== "") exportEntry(cli, entry, prefix, force);
-    else entry.stat = checkoutFile(cli.repo, entry.path, entry.mode, entry.id, { force }).stat;
+    else entry.stat = (force ? checkoutFile : checkoutBelowFolders)(gate, entry).stat;
   }
 
   const files = new WorktreeComparer(cli.repo, index);

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { directoriesAbove, listDirectory, nativePath, stat } from "../_files.ts";
+import { directoriesAbove, listDirectory, stat } from "../_files.ts";
 import { holdsRepository, readGitFile } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { IgnoreRules } from "../ignore.ts";
@@ -18,6 +18,7 @@ import { confirmRemoval } from "./_clean_interactive.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["d"] },
@@ -88,7 +89,7 @@ function rulesOf({ repo }: Cli, o: Options, index: GitIndex): IgnoreRules {
   const rules = o.flag("x")
     ? new IgnoreRules(() => undefined, repo.config.bool("core.ignorecase", false), "")
     : ignoreRulesOf(repo, index);
-  rules.addPattern(o.list("exclude").join("\n"));
+  for (const pattern of o.list("exclude")) rules.addPattern(pattern);
   return rules;
 }
 
@@ -177,11 +178,12 @@ function planSweep(cli: Cli, roots: ByteString[], isGuarded: (path: ByteString) 
 
 /** Deletes from the bottom up. What cannot be deleted leaves the sweep, and is returned. */
 function carryOut(repo: Repository, sweep: Sweep): { path: ByteString; error: unknown }[] {
+  const gate = new WorktreeGate(repo, FORCE.clean);
   const failures = [];
   for (const path of [...sweep.doomed].reverse()) {
     if (!sweep.doomed.has(path)) continue;
     try {
-      Deno.removeSync(nativePath(repo.worktreePath(path.replace(/\/$/, ""))));
+      gate.removeOne(path.replace(/\/$/, ""));
     } catch (error) {
       failures.push({ path, error });
       spare(sweep, path);

@@ -65,7 +65,8 @@ function track(cli: Cli, o: Options, on: boolean): void {
     );
   }
   for (const given of o.rest) {
-    const pattern = given.replaceAll(" ", "[[:space:]]");
+    // As a line, the pattern must not become a comment or end at a space.
+    const pattern = given.replace(/^#/, "\\#").replaceAll(" ", "[[:space:]]");
     lines = lines.filter((line) => patternOf(line) !== pattern);
     if (on) {
       lines.push(

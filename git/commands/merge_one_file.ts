@@ -10,9 +10,10 @@ import { findInTree } from "../revision.ts";
 import { writeFilesTree } from "../status.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { Exit } from "../verbs/context.ts";
-import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
+import { checkoutFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** `git merge-one-file` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -34,11 +35,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const merged = findInTree(repo, result.tree, path);
   if (args[1] && args[2] && args[1] !== args[2]) cli.out(`Auto-merging ${path}\n`);
   if (!args[0] && !args[1]) cli.out(`Adding ${path}\n`);
-  const entry = merged && checkoutFile(repo, path, merged.mode, merged.id);
+  const gate = new WorktreeGate(repo, FORCE.checkout);
+  const entry = merged && checkoutFile(gate, { ...merged, path });
   if (!result.clean) {
     throw new Exit(1, `ERROR: Cannot merge ${path}: the changes of the two sides conflict\n`);
   }
-  if (entry === undefined && args[1]) removeWorktreeFile(repo, path);
+  if (entry === undefined && args[1]) gate.remove(path);
   repo.updateIndex((index) => entry ? index.add(entry) : index.remove(path));
   return 0;
 }

@@ -4,24 +4,18 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import {
-  baseName,
-  lstat,
-  readTextIfAny,
-  temporaryFile,
-  writeFile,
-  writeFileAtomically,
-} from "../_files.ts";
+import { baseName, lstat, readTextIfAny, temporaryFile } from "../_files.ts";
 import { type GitIndex, type IndexEntry, unmergedPaths } from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
 import { isContentConflict } from "../verbs/merging/rerere.ts";
 import { makePathspec } from "../verbs/revisions.ts";
-import { checkoutFile, removeWorktreeFile, stageFile } from "../worktree.ts";
+import { checkoutFile, stageFile } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { chooseTool, runTool } from "./_tools.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** A path in conflict, with its versions under the names of a tool's variables. */
 interface Conflict {
@@ -116,21 +110,23 @@ function askTool(cli: Cli, o: Options, conflict: Conflict): Decision | undefined
 
 function carryOut(cli: Cli, { path, text }: Conflict, { keep, backsUp }: Decision): void {
   const { repo, config } = cli;
+  const gate = new WorktreeGate(repo, FORCE.named);
   if (keep === "conflict") {
-    writeFile(path, text ?? "");
+    gate.rewrite(path, text ?? "");
     cli.err(`The conflict in ${path} is not resolved\n`);
     return;
   }
 
   if (backsUp && text !== undefined && config.bool("mergetool.keepbackup", true)) {
-    writeFileAtomically(`${path}.orig`, text);
+    gate.remove(`${path}.orig`);
+    gate.rewrite(`${path}.orig`, text);
   }
 
   repo.updateIndex((index) => {
     if (keep === "edited") stageFile(repo, index, path);
-    else if (keep !== undefined) index.add(checkoutFile(repo, path, keep.mode, keep.id));
+    else if (keep !== undefined) index.add(checkoutFile(gate, { ...keep, path }));
     else {
-      removeWorktreeFile(repo, path);
+      gate.remove(path);
       index.remove(path);
     }
   });

@@ -4,19 +4,19 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { directoryName, joinPath, lstat, makeDirectories, nativePath } from "../_files.ts";
+import { directoryName, joinPath, lstat, makeDirectories } from "../_files.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { reason } from "../lock_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { ensureSafePath } from "../safe_path.ts";
-import { WorktreeComparer } from "../status.ts";
 import { recordSubmoduleMove, refuseUnstagedSubmodules } from "../submodules.ts";
 import { reportOutsideSparse, sparseLimit } from "../verbs/stage.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { checkoutFile, linkAbove, removeWorktreeFile } from "../worktree.ts";
+import { checkoutBelowFolders } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import type { SparseFilter } from "../sparse_checkout.ts";
+import { FORCE, linkAbove, WorktreeGate } from "../worktree_gate.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["n", "dry-run"] },
@@ -58,6 +58,7 @@ interface Job {
   readonly o: Options;
   readonly index: GitIndex;
   readonly inCone: SparseFilter;
+  readonly gate: WorktreeGate;
 }
 
 /** Everything that may speak against a move: about its destination, its source, and the two together. */
@@ -72,6 +73,8 @@ const OBJECTIONS: Readonly<Record<string, (move: Move, job: Job) => boolean | un
     from.entries.some(({ stage }) => stage > 0),
   "it is not tracked": ({ from: { info, entries, isEntry } }) =>
     info && (info.isDirectory ? entries.length === 0 : !isEntry),
+  "a folder has taken the place of the tracked file": ({ from: { info, entries, isEntry } }) =>
+    info?.isDirectory && isEntry && !isGitlinkMode(entries[0]!.mode),
   "there is nothing to move": ({ from, isHidden }, { cli }) =>
     from.info === undefined
       ? !isHidden
@@ -205,10 +208,9 @@ function acceptedMoves({ cli, o, index }: Job, verdicts: readonly Verdict[]): Mo
 }
 
 /** Moves a file or folder on disk with one rename, and lets its entries follow. */
-function moveWhole({ cli: { repo }, o, index }: Job, move: Move): void {
-  const [from, to] = [move.from, move.to].map(({ path }) => nativePath(repo.worktreePath(path)));
+function moveWhole({ cli: { repo }, o, index, gate }: Job, move: Move): void {
   try {
-    Deno.renameSync(from!, to!);
+    gate.move(move.from.path, move.to.path);
   } catch (error) {
     if (o.flag("k")) return;
     die(`Cannot move '${move.from.path}': ${reason(error)}`);
@@ -224,14 +226,14 @@ function moveWhole({ cli: { repo }, o, index }: Job, move: Move): void {
 }
 
 function perform(job: Job, move: Move): void {
-  const { cli, o, index, inCone } = job;
+  const { o, index, inCone } = job;
   const hasSubmodule = move.from.entries.some(({ mode }) => isGitlinkMode(mode));
   const crossesCone = o.flag("sparse") && (move.from.isLeftOut || (move.hides && !hasSubmodule));
   if (!crossesCone) return moveWhole(job, move);
 
   for (const entry of entriesAt(index, move.from.path)) {
     const path = movedPath(move, entry);
-    moveAcrossCone(cli, index, entry, path, inCone(path));
+    moveAcrossCone(job, entry, path, inCone(path));
   }
 }
 
@@ -242,7 +244,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.rest.length < 2) throw usageError("", USAGE);
 
   cli.repo.updateIndex((index) => {
-    const job = { cli, o, index, inCone: sparseLimit(cli, index) };
+    const gate = new WorktreeGate(cli.repo, o.flag("force") ? FORCE.named : FORCE.none, index);
+    const job = { cli, o, index, gate, inCone: sparseLimit(cli, index) };
     const moves = acceptedMoves(job, judge(job, requestedMoves(job)));
 
     for (const { from, to, overwrites } of o.flag("verbose") || o.flag("dry-run") ? moves : []) {
@@ -256,15 +259,14 @@ export function run(cli: Cli, args: ByteString[]): number {
 
 /** Moves an entry into, out of or outside the sparse checkout, and writes or removes its file to suit. */
 function moveAcrossCone(
-  cli: Cli,
-  index: GitIndex,
+  { cli, index, gate }: Job,
   entry: IndexEntry,
   path: ByteString,
   isWanted: boolean,
 ): void {
   const { repo } = cli;
   const isPresent = lstat(repo.worktreePath(entry.path)) !== undefined;
-  const isEdited = isPresent && new WorktreeComparer(repo, index).hasChanges(entry);
+  const isEdited = isPresent && gate.hasEdits(entry);
   ensureSafePath(path, entry.mode);
   index.remove(entry.path);
 
@@ -272,7 +274,7 @@ function moveAcrossCone(
     const link = linkAbove(repo, path);
     if (link !== undefined) die(`The path '${path}' leads through a symbolic link`);
     makeDirectories(directoryName(repo.worktreePath(path)));
-    Deno.renameSync(nativePath(repo.worktreePath(entry.path)), nativePath(repo.worktreePath(path)));
+    gate.move(entry.path, path);
     index.add({ ...entry, path, skipWorktree: false });
     if (!isWanted) {
       cli.advise(
@@ -280,7 +282,7 @@ function moveAcrossCone(
         `'${path}' is outside the sparse checkout, and stays because it has changes.`,
       );
     }
-  } else if (isWanted) index.add(checkoutFile(repo, path, entry.mode, entry.id, { force: false }));
+  } else if (isWanted) index.add(checkoutBelowFolders(gate, { ...entry, path }));
   else index.add({ ...entry, path, skipWorktree: true });
-  if (isPresent) removeWorktreeFile(repo, entry.path, cli.prefix);
+  if (isPresent) gate.remove(entry.path);
 }

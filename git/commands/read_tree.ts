@@ -15,18 +15,12 @@ import { flattenTree, WorktreeComparer, writeIndexTree } from "../status.ts";
 import { moverIfAsked } from "../verbs/recurse.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { obstacles } from "../verbs/reset.ts";
-import {
-  checkoutFile,
-  removeWorktreeFile,
-  SwitchError,
-  switchTree,
-  type TreeFile,
-  untrackedGuard,
-} from "../worktree.ts";
+import { checkoutFile, SwitchError, switchTree, type TreeFile } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** A file as trees and the index name it. */
 interface Side {
@@ -67,11 +61,10 @@ function mergedEntries(
 }
 
 /** Refuses to write over files that nobody tracks. */
-function refuseUntracked(repo: Repository, index: GitIndex, writes: readonly TreeFile[]): void {
-  const wouldLose = untrackedGuard(repo, index);
-  const untracked = writes.filter(({ path, mode }) => wouldLose(path, mode)).map(({ path }) =>
-    path
-  );
+function refuseUntracked(gate: WorktreeGate, writes: readonly TreeFile[]): void {
+  const untracked = writes.filter(({ path, mode }) => gate.losesUntracked(path, mode)).map((
+    { path },
+  ) => path);
   if (untracked.length > 0) throw new SwitchError({ changed: [], untracked, removed: [] });
 }
 
@@ -147,12 +140,16 @@ function readTrees(cli: Cli, o: Options, index: GitIndex, trees: ObjectId[]): vo
     const { writes, removes } = prefix === undefined
       ? mergeThree(repo, o, index, trees)
       : bindTree(repo, index, trees[0]!, prefix);
-    if (updateWorktree) refuseUntracked(repo, repo.readIndex(), writes);
-    if (dry || !updateWorktree) return;
+    if (!updateWorktree) return;
+
+    const gate = new WorktreeGate(repo, FORCE.checkout, repo.readIndex());
+    refuseUntracked(gate, writes);
+    if (dry) return;
+    gate.check([...removes, ...writes.map(({ path }) => path)]);
     prepareCheckout(repo, writes);
-    for (const path of removes) removeWorktreeFile(repo, path);
+    for (const path of removes) gate.remove(path);
     for (const { path, mode, id } of writes) {
-      index.add(checkoutFile(repo, path, mode, id), { keepDirectoryConflicts: true });
+      index.add(checkoutFile(gate, { path, mode, id }), { keepDirectoryConflicts: true });
       if (isGitlinkMode(mode)) submodules?.move(path, id);
     }
   } else if (o.flag("m") || o.flag("reset")) {

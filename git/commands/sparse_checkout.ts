@@ -4,19 +4,20 @@
  * @module
  */
 import { type ByteString, joinLines, trimSpace } from "../_bytes.ts";
-import { directoriesAbove, exists, lstat, readTextIfAny, removeTree } from "../_files.ts";
+import { directoriesAbove, exists, lstat, readTextIfAny } from "../_files.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import { parseIgnore } from "../ignore.ts";
 import { LockFile } from "../lock_file.ts";
 import { quotePath } from "../quote.ts";
 import { groupByLeftOutFolder, sparseFilterOf } from "../sparse_checkout.ts";
 import { die } from "../verbs/context.ts";
-import { applySparsity, linkAbove } from "../worktree.ts";
+import { applySparsity } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
 import { Pathspec } from "../pathspec.ts";
 import { listUntracked } from "../status.ts";
+import { linkAbove, WorktreeGate } from "../worktree_gate.ts";
 
 const USAGE = "git sparse-checkout (set | add) [options] PATH...\n" +
   "       git sparse-checkout (init | reapply | list | disable) [options]";
@@ -140,7 +141,8 @@ function conform(cli: Cli, index: GitIndex, isCone: boolean): void {
   const inUse = foldersInUse(cli, index, leftovers);
   const disposable = leftovers.filter((path) => !inUse.has(path));
 
-  for (const path of disposable) removeTree(repo.worktreePath(path));
+  const gate = new WorktreeGate(repo, ["ignored"], index);
+  for (const path of disposable) gate.removeAll(path);
   if (inUse.size > 0) {
     cli.warn(
       `Untracked files remain outside the sparse checkout, in '${[...inUse].join("/', '")}/'`,

@@ -31,7 +31,8 @@ import { run as log } from "./log.ts";
 import { succeeds } from "../verbs/nested.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
+import { checkoutFile } from "../worktree.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 const USAGE = "git stash [push] [options] [-- PATH...]\n" +
   "       git stash (pop | apply) [--index] [STASH]\n" +
@@ -254,9 +255,10 @@ function choosePart(
         ? patch
         : format(staged.filter((pair) => !links.includes(pair)));
       if (files !== "" && applyText(cli, files, ["-R", "--whitespace=nowarn"]) !== 0) return false;
+      const gate = new WorktreeGate(repo, FORCE.none);
       for (const { old: { path, mode, id } } of links) {
-        if (mode === 0) removeWorktreeFile(repo, path);
-        else if (isGitlinkMode(mode)) checkoutFile(repo, path, mode, id);
+        if (mode === 0) gate.remove(path);
+        else if (isGitlinkMode(mode)) checkoutFile(gate, { path, mode, id });
       }
       return true;
     },

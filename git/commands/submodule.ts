@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, shellQuote, trimSpace } from "../_bytes.ts";
-import { exists, isDirectory, listDirectory, makeDirectories, removeTree } from "../_files.ts";
+import { exists, isDirectory, listDirectory, makeDirectories } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { writeSettings } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -54,6 +54,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import { isAncestor } from "../merge_base.ts";
 import { unlessFailing } from "../errors.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 const USAGE = "git submodule [--quiet] add [options] URL [PATH]\n" +
   "       git submodule [--quiet] (status | init | update | deinit | sync) [options] " +
@@ -265,7 +266,8 @@ function vacate(repo: Repository, module: Submodule): void {
   absorbSubmodule(repo, module);
 
   if (exists(settings)) writeSettings(settings, { "core.worktree": undefined });
-  for (const { name } of listDirectory(folder)) removeTree(`${folder}/${name}`);
+  const gate = new WorktreeGate(repo, FORCE.named);
+  for (const { name } of listDirectory(folder)) gate.removeAll(`${module.path}/${name}`);
 }
 
 function deinit(top: Superproject, paths: ByteString[]): void {

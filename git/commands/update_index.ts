@@ -21,9 +21,10 @@ import { diffTreeIndex, submoduleHead, WorktreeComparer } from "../status.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { linkAbove, stageFile } from "../worktree.ts";
+import { stageFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
+import { linkAbove } from "../worktree_gate.ts";
 
 /** Options that hold for the paths after them. */
 const SWITCHES = [

@@ -8,8 +8,9 @@ import { directoriesAbove } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { type GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
-import { linkAbove, stageFile } from "../worktree.ts";
+import { stageFile } from "../worktree.ts";
 import { type Context, die, Exit } from "./context.ts";
+import { linkAbove } from "../worktree_gate.ts";
 
 /** Adds a file of the worktree to an index. */
 export function addPath(context: Context, index: GitIndex, path: ByteString): void {

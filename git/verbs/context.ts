@@ -331,12 +331,14 @@ export class Context {
     if (prefix === undefined || isExcluded) return;
 
     this.prefix = prefix;
+    this.#repository!.currentFolder = prefix;
     if (isDirectory(workTree)) currentProcess().chdir(nativePath(workTree));
   }
 
   /** Connects the repository to standard error, to its remotes and to the hook that sees refs change. */
   #attach(): void {
     commandPromisor(this);
+    this.#repository!.currentFolder = this.prefix;
     this.#repository!.onWarning = (message) => this.warn(message);
     this.#repository!.onMissingLfsObjects = (blobs) =>
       this.missingLfsBlobs = this.missingLfsBlobs.concat(blobs);

@@ -31,7 +31,7 @@ import { isFileMode } from "../objects/objects.ts";
 import { walkObjects } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
 import { sparseFilterOf } from "../sparse_checkout.ts";
-import { flattenTree, WorktreeComparer } from "../status.ts";
+import { flattenTree } from "../status.ts";
 import { defaultRemoteName, parseRemoteAddress, readRemote } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { checkoutFile, type TreeFile } from "../worktree.ts";
@@ -39,6 +39,7 @@ import { attributesFrom, isOwnLfsPath } from "../worktree_content.ts";
 import { connectHttp, sshCommand } from "./connect.ts";
 import { type Context, die, refuse } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 type Operation = "download" | "upload";
 
@@ -208,12 +209,12 @@ export function isPointerFile(path: ByteString): boolean {
 /** Replaces pointer files by the content that is here. */
 export function fillIn({ repo }: Context): void {
   repo.updateIndex((index) => {
-    const comparer = new WorktreeComparer(repo, index);
+    const gate = new WorktreeGate(repo, FORCE.none, index);
     for (const entry of index.entries) {
       if (
         entry.stage === 0 && isOwnLfsPath(repo, entry.path) &&
-        isPointerFile(repo.worktreePath(entry.path)) && !comparer.hasChanges(entry)
-      ) entry.stat = checkoutFile(repo, entry.path, entry.mode, entry.id).stat;
+        isPointerFile(repo.worktreePath(entry.path)) && !gate.hasEdits(entry)
+      ) entry.stat = checkoutFile(gate, entry).stat;
     }
   });
 }

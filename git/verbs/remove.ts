@@ -10,10 +10,10 @@ import { reportOutsideSparse, sparseLimit } from "./stage.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
 import { refuseUnstagedSubmodules, removeSubmodule, submoduleHasChanges } from "../submodules.ts";
-import { removeWorktreeFile } from "../worktree.ts";
 import { makePathspec } from "./revisions.ts";
 import type { Repository } from "../repository.ts";
 import { GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** The options of git-rm, by their long names. One that is left out follows the settings. */
 export interface RemoveOptions {
@@ -199,8 +199,11 @@ export function remove(
     options,
   );
 
+  // Git takes the removal of a conflicted file for its resolution.
+  const gate = new WorktreeGate(repo, options.force ? FORCE.named : ["conflict"], index);
+  gate.check(files);
   for (const path of submodules) removeSubmodule(repo, index, path);
-  for (const path of files) removeWorktreeFile(repo, path, context.prefix);
+  for (const path of files) gate.remove(path);
   for (const path of entries) index.remove(path);
   if (entries.length > 0) repo.writeIndex(index, lock);
 

@@ -20,9 +20,10 @@ import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
-import { checkoutFile, removeWorktreeFile, type TreeFile } from "../worktree.ts";
+import { checkoutFile, type TreeFile } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** Where files go. */
 export interface RestoreRequest {
@@ -155,10 +156,11 @@ function restoreFiles(
 ): IndexEntry[] {
   const { repo } = context;
   const wanted = files.filter(({ mode }) => mode !== 0);
+  const gate = new WorktreeGate(repo, FORCE.named, index);
   prepareCheckout(repo, wanted);
 
   for (const { path, mode } of files) {
-    if (mode === 0) removeWorktreeFile(repo, path, context.prefix);
+    if (mode === 0) gate.remove(path);
   }
   const submodules = moverIfAsked(context, recursion, true);
   for (const { path, mode, id } of wanted) if (isGitlinkMode(mode)) submodules?.move(path, id);
@@ -169,7 +171,7 @@ function restoreFiles(
     return !entry ||
       comparer.state({ ...entry, assumeValid: false, skipWorktree: false }) !== "clean";
   });
-  return outdated.map(({ path, mode, id }) => checkoutFile(repo, path, mode, id));
+  return outdated.map((file) => checkoutFile(gate, file));
 }
 
 /** Restores what matches some pathspecs; returns the exit code. */

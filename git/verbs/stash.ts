@@ -4,13 +4,13 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { directoriesAbove, lstat, removeEmptyDirectories, removeFile } from "../_files.ts";
+import { lstat, removeEmptyDirectories } from "../_files.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { flattenTree, listUntracked, WorktreeComparer } from "../status.ts";
-import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
+import { checkoutFile } from "../worktree.ts";
 import { makePathspec } from "./revisions.ts";
 import {
   applyStash,
@@ -26,6 +26,7 @@ import { showStatus } from "./status.ts";
 import { restore } from "./restore.ts";
 import { headTree } from "./head_tree.ts";
 import { sparseLimit } from "./stage.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** The options of git-stash, by their long names. One that is left out follows the settings. */
 export interface StashOptions {
@@ -163,7 +164,11 @@ function discardAll(context: Context, untracked: readonly ByteString[] | undefin
 
 /** Removes files that were saved, and the untracked directories that are empty then. */
 function removeUntracked({ repo, prefix }: Context, paths: readonly ByteString[]): void {
-  for (const path of paths) if (!path.endsWith("/")) removeFile(repo.worktreePath(path));
+  const files = paths.filter((path) => !path.endsWith("/"));
+  const gate = new WorktreeGate(repo, FORCE.none);
+  gate.check(files);
+  for (const path of files) gate.removeOne(path);
+
   for (const path of listUntracked(repo, repo.readIndex(), { emptyDirectories: true }).untracked) {
     if (!prefix.startsWith(path)) removeEmptyDirectories(repo.worktreePath(path.slice(0, -1)));
   }
@@ -171,24 +176,28 @@ function removeUntracked({ repo, prefix }: Context, paths: readonly ByteString[]
 
 /** Makes the index and the worktree as `HEAD` has them, for some paths. */
 function discardPaths(context: Context, spec: Pathspec, untracked: readonly ByteString[]): void {
-  const { repo, prefix } = context;
+  const { repo } = context;
   const files = flattenTree(repo, headTree(context));
   repo.updateIndex((index) => {
     const added = index.entries.map(({ path }) => path).filter((path) =>
       !files.has(path) && spec.matches(path)
     );
-    for (const path of added.concat(untracked.filter((path) => !path.endsWith("/")))) {
-      index.remove(path);
-      removeWorktreeFile(repo, path, prefix);
-    }
+    const removed = added.concat(untracked.filter((path) => !path.endsWith("/")));
     const comparer = new WorktreeComparer(repo, index), inside = sparseLimit(context, index);
-    for (const [path, { mode, id }] of files) {
-      if (!spec.matches(path)) continue;
-      const entry = index.get(path);
-      const unstaged = entry?.id === id && entry.mode === mode;
-      if (unstaged && (!inside(path) || comparer.state(entry) === "clean")) continue;
-      index.add(checkoutFile(repo, path, mode, id));
+    const written = Array.from(files, ([path, file]) => ({ path, ...file })).filter((file) => {
+      if (!spec.matches(file.path)) return false;
+      const entry = index.get(file.path);
+      const isStaged = entry?.id !== file.id || entry.mode !== file.mode;
+      return isStaged || (inside(file.path) && comparer.state(entry) !== "clean");
+    });
+
+    const gate = new WorktreeGate(repo, FORCE.checkout, index);
+    gate.check([...removed, ...written.map(({ path }) => path)]);
+    for (const path of removed) {
+      gate.remove(path);
+      index.remove(path);
     }
+    for (const file of written) index.add(checkoutFile(gate, file));
   });
 }
 
@@ -221,10 +230,11 @@ export function unstash(
   let outcome = applyStash(context, stash.id, { index, quiet });
   if (outcome === "refused") return outcome;
   const info = (path: ByteString) => lstat(repo.worktreePath(path));
+  const gate = new WorktreeGate(repo, FORCE.none);
   let taken = "";
   for (const [path, { mode, id }] of files) {
-    const above = directoriesAbove(path).find((one) => info(one)?.isDirectory === false);
-    if (above === undefined && info(path) === undefined) checkoutFile(repo, path, mode, id);
+    const above = gate.fileAbove(path);
+    if (above === undefined && info(path) === undefined) checkoutFile(gate, { path, mode, id });
     else taken += `${above ?? path} already exists, no checkout\n`;
     if (above !== undefined) break;
   }

@@ -31,6 +31,7 @@ import { idAndSubject, switchMessage } from "./switch_messages.ts";
 import { type Context, Exit } from "./context.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { directoriesAbove, exists } from "../_files.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** A stash: the commit, its parents and what it says. */
 export interface MadeStash {
@@ -297,10 +298,11 @@ function restage(
   index: GitIndex,
   { merged, wanted, keepsNew }: { merged: ObjectId; wanted: ObjectId; keepsNew: boolean },
 ): void {
+  const gate = new WorktreeGate(repository, FORCE.checkout, index);
   for (const { old, new: { path, mode, id } } of diffTrees(repository.objects, merged, wanted)) {
     // A change that is not staged exists only as a file, even outside a sparse checkout.
     if (index.get(path)?.skipWorktree && !exists(repository.worktreePath(path))) {
-      index.add(checkoutFile(repository, path, old.mode, old.id));
+      index.add(checkoutFile(gate, { ...old, path }));
     }
     if (mode !== 0) index.add(makeEntry(path, mode, id));
     else if (!keepsNew) index.remove(path);

@@ -32,7 +32,8 @@ export interface SwitchRequest {
   orphan?: ByteString | undefined;
   /** Whether that one starts without files. */
   empty?: boolean;
-  force?: boolean;
+  /** Discards local changes. `"tracked"` still refuses to overwrite untracked files. */
+  force?: boolean | "tracked";
   /** Merge local changes that are in the way, with conflicts in this style. */
   merge?: ReturnType<typeof conflictStyle> | undefined;
   quiet?: boolean;

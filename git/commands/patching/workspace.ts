@@ -30,10 +30,10 @@ import type { Repository } from "../../repository.ts";
 import { ensureSafePath } from "../../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer } from "../../status.ts";
 import { die, Exit } from "../../verbs/context.ts";
-import { removeWorktreeFile } from "../../worktree.ts";
 import { smudgeContent } from "../../worktree_content.ts";
 import type { Cli } from "../cli.ts";
 import { type Changes, type Files, type PathState, plannedState, type Version } from "./plan.ts";
+import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
 
 /** The version that an entry of a tree or of the index stands for in a patch. */
 export function storedVersion(
@@ -68,11 +68,15 @@ export function storeVersion(
 export class Disk implements Files {
   readonly #repo: Repository | undefined;
   readonly #root: ByteString;
+  readonly #gate: WorktreeGate | undefined;
 
-  constructor(cli: Cli) {
+  /** With `index`, patches apply to its versions of the files, so that edits would be lost. */
+  constructor(cli: Cli, index?: GitIndex) {
     const workTree = cli.findRepository()?.paths.workTree;
     this.#repo = workTree === undefined ? undefined : cli.repo;
     this.#root = workTree ?? cli.startDirectory;
+    this.#gate = this.#repo &&
+      new WorktreeGate(this.#repo, index ? FORCE.none : FORCE.named, index);
   }
 
   info(path: ByteString): ReturnType<typeof lstat> {
@@ -135,16 +139,24 @@ export class Disk implements Files {
       : readFileIfAny(file)!;
   }
 
+  /** Throws if the changes would destroy work. */
+  check(changes: Changes): void {
+    this.#gate?.check(changes.keys());
+    for (const [path, version] of changes) {
+      if (version && !isGitlinkMode(version.mode)) this.#gate?.spareCurrentFolder(path);
+    }
+  }
+
   remove(path: ByteString): void {
-    if (this.#repo === undefined) removeFile(`${this.#root}/${path}`);
-    else removeWorktreeFile(this.#repo, path);
+    if (this.#gate === undefined) removeFile(`${this.#root}/${path}`);
+    else this.#gate.remove(path);
   }
 
   write(path: ByteString, { data, mode }: Version): void {
     const file = this.#prepare(path, mode);
     if (isGitlinkMode(mode)) return makeDirectories(file);
 
-    if (lstat(file) !== undefined) Deno.removeSync(nativePath(file));
+    this.#makeRoom(path);
     if (mode === MODE_SYMLINK) {
       return Deno.symlinkSync(decodeText(toByteString(data)), nativePath(file));
     }
@@ -162,8 +174,15 @@ export class Disk implements Files {
   /** Writes `PATH.rej`. A link of that name is replaced, not followed. */
   writeRejects(path: ByteString, text: ByteString): void {
     const file = this.#prepare(`${path}.rej`);
-    removeFile(file);
-    writeFile(file, text);
+    this.#makeRoom(`${path}.rej`);
+    writeFile(file, text, { createNew: true });
+  }
+
+  /** Removes the file or the empty folder at a path. */
+  #makeRoom(path: ByteString): void {
+    if (this.info(path) === undefined) return;
+    if (this.#gate === undefined) removeFile(`${this.#root}/${path}`);
+    else this.#gate.removeOne(path);
   }
 
   /** Makes a file's folder. Links are checked again, since a file system may fold two names into one. */
@@ -189,8 +208,8 @@ export class Workspace implements Files, Disposable {
 
   constructor(cli: Cli, uses: { disk: boolean; index: boolean }) {
     this.#cli = cli;
-    this.#disk = uses.disk ? new Disk(cli) : undefined;
     this.#index = uses.index ? cli.repo.readIndex() : undefined;
+    this.#disk = uses.disk ? new Disk(cli, this.#index) : undefined;
   }
 
   isLink(path: ByteString): boolean {
@@ -208,11 +227,11 @@ export class Workspace implements Files, Disposable {
     const { repo } = this.#cli;
     const entry = this.#index.get(path);
     const isCompared = entry !== undefined && onDisk !== undefined && !isGitlinkMode(entry.mode);
+    const files = new WorktreeComparer(repo, this.#index);
     return {
       version: entry && storedVersion(repo, entry),
       takenIn: entry && (onDisk || !entry.intentToAdd) ? "the index" : onDisk?.takenIn,
-      worktreeDiffers: isCompared &&
-        new WorktreeComparer(repo, this.#index).state(entry) !== "clean",
+      worktreeDiffers: isCompared && (files.hasChanges(entry) || files.state(entry) === "deleted"),
     };
   }
 
@@ -241,6 +260,7 @@ export class Workspace implements Files, Disposable {
       const hindrance = this.#disk?.hindrance(path, version, changes) ?? this.#clash(path, changes);
       if (hindrance) throw new Exit(128, `error: Cannot write '${path}': ${hindrance}\n`);
     }
+    this.#disk?.check(changes);
     const entries = this.#index
       ? written.flatMap(({ path, version }) => this.#entries(path, version))
       : [];

@@ -19,6 +19,7 @@ import { type Context, Exit } from "../context.ts";
 import { writeIndexTree } from "../../status.ts";
 import { switchMessage } from "../switch_messages.ts";
 import { GitError } from "../../errors.ts";
+import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
 
 /** The advice for submodules that could not be merged. */
 function submoduleAdvice(submodules: readonly MergeSubmodule[]): ByteString {
@@ -81,8 +82,11 @@ export function applyMerge(
 
   writeFile(`${repo.paths.gitDir}/AUTO_MERGE`, `${result.tree}\n`);
   // A conflict shows in the worktree, even outside a sparse checkout.
-  for (const { path, mode, id, skipWorktree } of marked) {
-    if (skipWorktree && !exists(repo.worktreePath(path))) checkoutFile(repo, path, mode, id);
+  const gate = new WorktreeGate(repo, FORCE.checkout, index);
+  for (const entry of marked) {
+    const isFree = entry.skipWorktree && !exists(repo.worktreePath(entry.path)) &&
+      !gate.losesUntracked(entry.path, entry.mode);
+    if (isFree) checkoutFile(gate, entry);
   }
 }
 

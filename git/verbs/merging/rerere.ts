@@ -27,6 +27,7 @@ import { isFileMode } from "../../objects/objects.ts";
 import { stageFile } from "../../worktree.ts";
 import { attributesOf } from "../../worktree_content.ts";
 import { type Context, die } from "../context.ts";
+import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
 
 /** Whether resolutions are recorded. */
 export function rerereEnabled(context: Context): boolean {
@@ -234,10 +235,11 @@ export function awaitResolutions(
 function replayResolutions(context: Context, known: readonly Sighting[], stages: boolean): void {
   const { repo } = context;
   const now = new Date(systemClock.now());
+  const gate = new WorktreeGate(repo, FORCE.named);
   for (const { path, resolution } of known) {
     // `rerere gc` keeps what was used lately.
     Deno.utimeSync(nativePath(imagePath(context, resolution!.variant, "postimage")), now, now);
-    writeFile(repo.worktreePath(path), resolution!.data);
+    gate.rewrite(path, resolution!.data);
   }
 
   if (!stages || known.length === 0) return;

@@ -20,16 +20,11 @@ import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { Pathspec } from "../../pathspec.ts";
 import { prettyRef } from "../../refspec.ts";
 import { diffTreeIndex, flattenTree, writeIndexTree } from "../../status.ts";
-import {
-  checkoutFile,
-  removeWorktreeFile,
-  type SubmoduleMover,
-  SwitchError,
-  switchTree,
-} from "../../worktree.ts";
+import { checkoutFile, type SubmoduleMover, SwitchError, switchTree } from "../../worktree.ts";
 import { sparseFilterOf } from "../../sparse_checkout.ts";
 import type { Route, SwitchRequest } from "../switch.ts";
 import { reportConflicts } from "../stash_commit.ts";
+import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
 
 /** Local changes, replayed on another tree. Only objects and the index in memory reflect it. */
 interface Replay {
@@ -118,9 +113,10 @@ function mergeLocalChanges(
   const { baseless, carried, hidden } = deviationsOf(context, from, to, replay);
   refuseLosses(context, index, to, replay);
 
-  for (const path of replay.removed) removeWorktreeFile(repo, path, context.prefix);
+  const gate = new WorktreeGate(repo, FORCE.checkout, index);
+  for (const path of replay.removed) gate.remove(path);
   applyMerge(context, index, replay.local, replay.result, submodules);
-  for (const path of hidden) removeWorktreeFile(repo, path, context.prefix);
+  for (const path of hidden) gate.remove(path);
 
   // A local change exists only as a file, even outside a sparse checkout, and is written as a
   // checkout writes it, with its line ends converted.
@@ -128,7 +124,7 @@ function mergeLocalChanges(
   const rewritten = index.entries.filter(({ path, stage, skipWorktree }) =>
     stage === 0 && (skipWorktree ? carried : edited).has(path)
   );
-  for (const { path, mode, id } of rewritten) index.add(checkoutFile(repo, path, mode, id));
+  for (const entry of rewritten) index.add(checkoutFile(gate, entry));
 
   index.filter(({ path, stage }) => stage !== 1 || !baseless.has(path));
   const conflicted = new Set(unmergedPaths(index));
@@ -198,7 +194,7 @@ export function moveFiles(
   const policy = POLICIES[force ? "discard" : merge && route.from.commit ? "merge" : "carry"];
   // After `clone --no-checkout` there is no index yet, and every file is new.
   const from = context.treeOf(exists(repo.indexPath) ? route.from.commit : undefined);
-  const submodules = moverIfAsked(context, request.recurseSubmodules, force);
+  const submodules = moverIfAsked(context, request.recurseSubmodules, force !== false);
 
   return repo.updateIndex((index) => {
     const refusal = !force && reportConflicts(context, index);
