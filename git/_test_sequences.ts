@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { relative } from "@std/path/posix";
 import { randomFractions } from "../_internal/testing/random.ts";
 import type { DiskState } from "./_test_disk_state.ts";
 
@@ -119,6 +120,24 @@ s/pick [0-9a-f][^\n]*/&\nbreak/
 s/(pick \w[^\n]*\n)(pick \w[^\n]*\n)/\2\1/
 s/^//`.split("\n");
 
+/** Other names and commands, for sequences that also run in subfolders. All names are in quotes. */
+export interface Scene {
+  /** The script that commits the files, for the constructor of `Twins`. */
+  readonly setup: string;
+  readonly files: readonly string[];
+  /** The files in which the branches differ. */
+  readonly hotFiles: readonly string[];
+  readonly newFiles: readonly string[];
+  readonly folders: readonly string[];
+  /** Pathspecs that are given as they are, in any folder. */
+  readonly patterns: readonly string[];
+  readonly edits: Table;
+  readonly commands: Table;
+}
+
+/** The share of a scene's commands that run in one of its folders. */
+const SUBFOLDER_SHARE = 0.5;
+
 /** The share of the commands that come from a theme. The others vary the state that those meet. */
 const THEME_SHARE = 0.7;
 
@@ -130,8 +149,9 @@ export function* randomSteps(
   seed: number,
   length: number,
   currentState: () => DiskState,
-  theme?: Table,
+  theme?: Table | Scene,
 ): Generator<string> {
+  const scene = theme !== undefined && "setup" in theme ? theme : undefined;
   let words = 0;
   const random = randomFractions(seed);
   const pick = (items: readonly string[]) => items[Math.floor(random() * items.length)] ?? "none";
@@ -164,6 +184,38 @@ export function* randomSteps(
     return expand(table.find(([weight]) => (left -= weight) < 0)![1]);
   };
 
+  /** Edits, and then a command. Its paths are marked as `<PATH>` until its folder is known. */
+  function* sceneSteps({ edits, commands, folders }: Scene, top: string): Generator<string> {
+    const lines: string[] = [];
+    for (let odds = 0.9; random() < odds; odds = 0.6) lines.push(...draw(edits).split("; "));
+    const edited = lines.length;
+    lines.push(...draw(commands).split("; "));
+
+    const wanted = random() < SUBFOLDER_SHARE ? pick(folders).slice(1, -1) : ".";
+    for (const [at, line] of lines.entries()) {
+      const isBelow = at >= edited && !line.startsWith("!") &&
+        currentState().has(`${top}/${wanted}/`);
+      const place = isBelow ? `${top}/${wanted}` : top;
+      const fromPlace = (_: string, path: string) =>
+        relative(`/${place}`, `/${top}/${path}`) || ".";
+      yield (place === "r" ? "" : `'${place}': `) + line.replace(/<(.*?)>/g, fromPlace);
+    }
+  }
+
+  if (scene !== undefined) {
+    let last = "";
+    const path = (names: readonly string[]) => last = pick(names).replace(/^'(.*)'$/, "'<$1>'");
+    Object.assign(choices, {
+      FILE: () => path(scene.files),
+      HOT: () => path(scene.hotFiles),
+      NEW: () => path(scene.newFiles),
+      FOLDER: () => path(scene.folders),
+      PATH: () => random() < 0.5 ? pick(scene.patterns) : path([...scene.files, ...scene.folders]),
+      SAME: () => last,
+      TOP: () => "<.>",
+    });
+  }
+
   const usesLib = random() < 0.25;
   while (random() < 0.6) yield `config ${pick(SETTINGS)}`;
   if (usesLib) yield* ["checkout sub", "submodule update --init"];
@@ -180,9 +232,13 @@ export function* randomSteps(
       yield `${folder}/lib: ${draw(IN_SUBMODULE)}`;
       continue;
     }
+    if (scene !== undefined) {
+      yield* sceneSteps(scene, folder);
+      continue;
+    }
     if (theme !== undefined && random() < THEME_SHARE) {
       if (random() < 0.3) yield at + draw(EDITS);
-      for (const step of draw(theme).split("; ")) yield at + step;
+      for (const step of draw(theme as Table).split("; ")) yield at + step;
       continue;
     }
     const inConflict = conflicts().length > 0;

@@ -2,7 +2,8 @@
  * Two copies of the same repositories, one changed by the real Git and one by ours.
  *
  * A step is a line of text: a command line without `git`, or an edit that starts with `!` (see
- * `edit()`). It runs in the clone `r`, unless it starts with another folder, as in `w: status`.
+ * `edit()`). It runs in the clone `r`, unless it starts with another folder, as in `w: status` or
+ * `'r/e f': status`.
  * After a leading `? `, the output of any command is compared. The text after ` <<< ` is the standard
  * input.
  *
@@ -15,6 +16,8 @@ import { maskOutput } from "./_test_prose.ts";
 import { ENV, type Ran } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { intendedDifference } from "./_test_intended.ts";
+import type { Case } from "./_test_stated_result.ts";
+import { crashOf, lostWork, type Side } from "./_test_kept_work.ts";
 
 /**
  * `r` is a clone of `origin.git`, one commit behind on `main`. `topic` contains a merge, `side`
@@ -55,6 +58,10 @@ const REPORTS = /^(status|diff|log|ls-files|stash list|worktree list|submodule s
 const TRUSTS_STAT =
   /^(reset --(keep|merge)|\S+ --(abort|skip)|apply|merge|pull|sparse-checkout|rebase)\b/;
 
+/** The commands that only prepare others, and cannot lose work. */
+const PREPARES =
+  /^(config|update-index --(refresh|skip-worktree|assume-unchanged)|diff|format-patch)\b/;
+
 /** The heading of a combined hunk, of which Git drops the last character. */
 const COMBINED_HEADING = /(?<=^@@@ .* @@@) .*/gm;
 
@@ -62,6 +69,12 @@ const REFRESH = ["update-index", "-q", "--refresh", "--force-write-index"];
 
 /** The commands in which Git ignores `merge.renames`. We obey it, so it is overridden for ours. */
 const IGNORES_RENAMES = /^(-c '.*' )?(merge|pull|rebase|cherry-pick|revert|stash|commit)\b/;
+
+/** Prints what the objects in the file `ids` reach, from each repository that has them. */
+const READ_OBJECTS = `for d in r/.git r/.git/modules/lib r/.git/worktrees/*/modules/lib; do
+  [ -d $d/objects ] && (export GIT_DIR=$d GIT_WORK_TREE=.
+    git rev-list --objects --no-object-names --ignore-missing --stdin <../ids | git cat-file --batch)
+done`;
 
 interface Step {
   folder: string;
@@ -71,7 +84,8 @@ interface Step {
   comparesOutput: boolean;
 }
 
-const STEP = /^(?:(?<folder>[\w/]+): )?(?<question>\? )?(?<line>.*?)(?: <<< (?<input>.*))?$/s;
+const STEP =
+  /^(?:(?<quote>'?)(?<folder>(?<=')[^']+|[\w/]+)\k<quote>: )?(?<question>\? )?(?<line>.*?)(?: <<< (?<input>.*))?$/s;
 
 function parseStep(step: string): Step {
   const { folder = "r", question, line = "", input = "" } = STEP.exec(step)!.groups!;
@@ -141,10 +155,33 @@ export class Twins implements AsyncDisposable {
   #time = 0;
   #converts = false;
   #edited = false;
+  #edits = 0;
   /** The real Git's side after the last command. */
   state: DiskState = new Map();
   /** How often each intended difference was met. */
   readonly intended = new Map<string, number>();
+  /** How many commands were compared, and after how many the sides differed without a loss. */
+  readonly counts = { commands: 0, differing: 0 };
+  /** The latest step after which the sides differed. */
+  lastCase: Case | undefined;
+  /** All that has changed the real side, as functions that do the same below another folder. */
+  #journal: ((side: string) => unknown)[] = [];
+  readonly #judges: "everything" | "losses";
+  readonly #setup: string;
+
+  /**
+   * With `losses`, only a loss of work or a crash counts as a difference. `setup` is a script that
+   * changes the template's `r`.
+   */
+  constructor(judges: "everything" | "losses" = "everything", setup = "") {
+    this.#judges = judges;
+    this.#setup = setup;
+  }
+
+  async #onRealSide<T>(action: (side: string) => T): Promise<Awaited<T>> {
+    this.#journal.push(action);
+    return await action(`${this.#root}/real`);
+  }
 
   async #run(folder: string, line: string): Promise<Ran> {
     const out = `${this.#root}/out`, err = `${this.#root}/err`;
@@ -158,8 +195,13 @@ export class Twins implements AsyncDisposable {
   async #buildTemplate(): Promise<void> {
     const folder = `${this.#root}/template`;
     Deno.writeTextFileSync(this.#env.GIT_CONFIG_GLOBAL, SETTINGS);
-    for (const name of ["template", "real", "ours"]) Deno.mkdirSync(`${this.#root}/${name}`);
-    const { code, err } = await this.#run(folder, `sh -c ${shellQuote(TEMPLATE)}`);
+    for (const name of ["template", "real", "ours", "trial"]) {
+      Deno.mkdirSync(`${this.#root}/${name}`);
+    }
+    const { code, err } = await this.#run(
+      folder,
+      `sh -c ${shellQuote(`${TEMPLATE}\n${this.#setup}`)}`,
+    );
     if (code !== 0) throw new Error(`Cannot build the template: ${err}`);
     const load = (prefix: string) => {
       for (const { name, isDirectory } of Deno.readDirSync(folder + prefix)) {
@@ -171,20 +213,25 @@ export class Twins implements AsyncDisposable {
     load("");
   }
 
+  #copyTemplate(side: string): void {
+    Deno.removeSync(side, { recursive: true });
+    Deno.mkdirSync(side);
+    for (const [path, data] of this.#template) {
+      if (data === undefined) Deno.mkdirSync(side + path);
+      else Deno.writeFileSync(side + path, data);
+    }
+  }
+
   /** Makes both sides fresh copies of the template. */
   async reset(): Promise<void> {
     if (this.#template.size === 0) await this.#buildTemplate();
-    for (const side of [`${this.#root}/real`, `${this.#root}/ours`]) {
-      Deno.removeSync(side, { recursive: true });
-      Deno.mkdirSync(side);
-      for (const [path, data] of this.#template) {
-        if (data === undefined) Deno.mkdirSync(side + path);
-        else Deno.writeFileSync(side + path, data);
-      }
-    }
+    for (const side of ["real", "ours"]) this.#copyTemplate(`${this.#root}/${side}`);
+    this.#journal = [];
     this.#time = 1112912000;
+    this.#edited = false;
     this.#converts = false;
     await this.step("update-index --refresh");
+    if (this.#edited) this.state = readDiskState(`${this.#root}/real`);
   }
 
   /** Takes a step on both sides, and describes how they differ afterwards, if they do. */
@@ -193,21 +240,35 @@ export class Twins implements AsyncDisposable {
     const real = `${this.#root}/real`, ours = `${this.#root}/ours`;
     this.#converts ||= /autocrlf|gitattributes/.test(line);
     if (line.startsWith("!")) {
-      for (const side of [real, ours]) edit(`${side}/${folder}`, words);
+      const seconds = ++this.#edits;
+      const change = (side: string) => {
+        const path = `${side}/${folder}/${words[1]}`;
+        edit(`${side}/${folder}`, words);
+        // In a marked file, Git overlooks an edit that keeps the size and the second.
+        if (this.#judges === "losses" && info(path)?.isFile) Deno.utimeSync(path, seconds, seconds);
+      };
+      await this.#onRealSide(change);
+      change(ours);
       this.#edited = true;
       return undefined;
     }
-    const before = this.#edited ? readDiskState(real) : this.state;
-    this.#edited = false;
+    // An edit may have removed the folder that a generator has chosen.
+    if (info(`${real}/${folder}`)?.isDirectory !== true && this.#judges === "losses") {
+      return undefined;
+    }
+
+    const isUnwatched = this.#judges === "losses" && PREPARES.test(line);
+    const before = this.#edited && !isUnwatched ? readDiskState(real) : this.state;
     const date = `${this.#time += 60} -0700`;
     // Once conversions change, results depend on which files Git reads again, and so on the clock.
-
     for (const key of this.#converts ? this.state.keys() : []) {
       if (!key.endsWith("/HEAD") || /\/(logs|refs)\//.test(key)) continue;
-      for (const side of [real, ours]) {
+      const age = (side: string) => {
         const index = `${side}/${dirname(key)}/index`;
         if (info(index) !== undefined) Deno.utimeSync(index, 1, 1);
-      }
+      };
+      await this.#onRealSide(age);
+      age(ours);
     }
     const replaced = [...this.state.keys()].some((key) => {
       const path = /\/index\/(.*)/.exec(key)?.[1];
@@ -217,14 +278,17 @@ export class Twins implements AsyncDisposable {
         (info(file)?.isDirectory || info(dirname(file))?.isDirectory === false);
     });
     const refresh = TRUSTS_STAT.test(line) ? `git ${REFRESH.join(" ")} >/dev/null;` : "";
-    const inputFile = `${this.#root}/in`;
-    Deno.writeTextFileSync(inputFile, input);
-    const expected = await this.#run(
-      `${real}/${folder}`,
-      `${refresh} GIT_AUTHOR_DATE='${date}' GIT_COMMITTER_DATE='${date}' git ${
-        words.map(shellQuote).join(" ")
-      } <'${inputFile}'`,
-    );
+    const runGit = (side: string, script: string) => {
+      Deno.writeTextFileSync(`${this.#root}/in`, input);
+      return this.#run(
+        `${side}/${folder}`,
+        `${refresh} (export GIT_AUTHOR_DATE='${date}' GIT_COMMITTER_DATE='${date}'
+        ${script}) <'${this.#root}/in'`,
+      );
+    };
+    const earlier = [...this.#journal];
+    const command = `git ${words.map(shellQuote).join(" ")}`;
+    const expected = await this.#onRealSide((side) => runGit(side, `exec ${command}`));
     const settings = IGNORES_RENAMES.test(line) ? ["-c", "merge.renames=true"] : [];
     const runOurs = (words: string[]) =>
       runCommand(words.map(encodeText), {
@@ -237,42 +301,76 @@ export class Twins implements AsyncDisposable {
       await runOurs(REFRESH);
     }
     const actual = await runOurs([...settings, ...words]);
+    this.#edited = isUnwatched;
+    if (isUnwatched) return undefined;
+
     const state = readDiskState(real), ourState = readDiskState(ours);
     this.state = new Map(state);
 
     state.set("exit code", `${expected.code}`);
     ourState.set("exit code", `${actual.code}`);
+    const comparable = (out: string, root: string) =>
+      maskOutput(words, out).replaceAll(root, "ROOT").replace(COMBINED_HEADING, "");
     if (comparesOutput) {
-      const comparable = (out: string, root: string) =>
-        maskOutput(words, out).replaceAll(root, "ROOT").replace(COMBINED_HEADING, "");
       state.set("output", comparable(expected.out, real));
       ourState.set("output", comparable(decodeText(actual.out), ours));
     }
+    this.counts.commands++;
     const differences = stateDifferences(state, ourState);
-    if (actual.err.includes("unexpected failure")) differences.push("ours threw");
-    if (differences.length === 0) return undefined;
-    const reason = intendedDifference({
+    const faults = crashOf(actual, state, ourState);
+    if (differences.length + faults.length === 0) return undefined;
+
+    faults.push(...await lostWork(before, this.#side(real, state), this.#side(ours, ourState)));
+    const ask = (side: string) => (...args: string[]) => {
+      const options = { args, cwd: `${side}/${folder}`, env: this.#env, clearEnv: true };
+      return toByteString(new Deno.Command("git", options).outputSync().stdout);
+    };
+    this.lastCase = {
       folder,
       line,
+      command,
       git: expected,
       ours: actual,
       before,
       state,
       ourState,
       replaced,
-      askGit: (...args) => {
-        const options = { args, cwd: `${real}/${folder}`, env: this.#env, clearEnv: true };
-        return decodeText(toByteString(new Deno.Command("git", options).outputSync().stdout));
+      askGit: ask(real),
+      askOurs: ask(ours),
+      gitInstead: async (script) => {
+        const trial = `${this.#root}/trial`;
+        this.#copyTemplate(trial);
+        for (const action of earlier) await action(trial);
+        const git = await runGit(trial, script);
+        const state = readDiskState(trial).set("exit code", `${git.code}`);
+        if (comparesOutput) state.set("output", comparable(git.out, trial));
+        return { git, state, askGit: ask(trial) };
       },
-    });
-    if (reason !== undefined && !actual.err.includes("unexpected failure")) {
-      this.intended.set(reason, (this.intended.get(reason) ?? 0) + 1);
-      await this.#adoptRealSide(folder);
+    };
+    if (faults.length === 0 && await this.#excuses(this.lastCase)) {
+      this.counts.differing++;
+      await this.#adoptRealSide(folder.endsWith("/lib") ? folder : folder.split("/")[0]!);
       return undefined;
     }
-    return `${differences.join("\n")}\ngit said: ${expected.out}${expected.err}\nours said: ${
-      decodeText(actual.out + actual.err)
-    }`;
+    return `${
+      [...faults, ...differences].join("\n")
+    }\ngit said: ${expected.out}${expected.err}\nours said: ${decodeText(actual.out + actual.err)}`;
+  }
+
+  async #excuses(step: Case): Promise<boolean> {
+    if (this.#judges === "losses") return true;
+    const reason = await intendedDifference(step);
+    if (reason !== undefined) this.intended.set(reason, (this.intended.get(reason) ?? 0) + 1);
+    return reason !== undefined;
+  }
+
+  #side(root: string, state: DiskState): Side {
+    const readObjects = async (ids: readonly string[]) => {
+      Deno.writeTextFileSync(`${this.#root}/ids`, [...new Set(ids), ""].join("\n"));
+      await this.#run(root, `${READ_OBJECTS} >../objects`);
+      return toByteString(Deno.readFileSync(`${this.#root}/objects`));
+    };
+    return { state, readObjects };
   }
 
   /**
@@ -280,15 +378,20 @@ export class Twins implements AsyncDisposable {
    * only Git could continue, or nobody, goes first: a rebase, a crash's lock, half a submodule.
    */
   async #adoptRealSide(folder: string): Promise<void> {
+    await this.#onRealSide((side) =>
+      this.#run(
+        `${side}/${folder}`,
+        `d=$(git rev-parse --git-dir)
+        [ -f $d/MERGE_RR.lock ] && rm $d/MERGE_RR.lock && git rebase --quit
+        rm -f $d/index.lock $d/info/sparse-checkout.lock
+        [ -d $d/modules/lib -a ! -f $d/modules/lib/HEAD ] && rm -rf $d/modules lib/.git
+        [ -d $d/rebase-apply ] && git rebase --abort
+        [ -d $d/rebase-apply -o ! -f $d/rebase-merge/head-name ] && git rebase --quit`,
+      )
+    );
     await this.#run(
       this.#root,
-      `(cd real/${folder}; d=$(git rev-parse --git-dir)
-      [ -f $d/MERGE_RR.lock ] && rm $d/MERGE_RR.lock && git rebase --quit
-      rm -f $d/index.lock $d/info/sparse-checkout.lock
-      [ -d $d/modules/lib -a ! -f $d/modules/lib/HEAD ] && rm -rf $d/modules lib/.git
-      [ -d $d/rebase-apply ] && git rebase --abort
-      [ -d $d/rebase-apply -o ! -f $d/rebase-merge/head-name ] && git rebase --quit)
-      rm -rf ours; cp -a real ours
+      `rm -rf ours; cp -a real ours
       grep -rlZ '${this.#root}/real' ours | xargs -0r sed -i 's|${this.#root}/real|${this.#root}/ours|'`,
     );
     this.state = readDiskState(`${this.#root}/real`);
@@ -322,7 +425,7 @@ export class Twins implements AsyncDisposable {
       taken.push(step);
       if ((difference = await this.step(step)) !== undefined) break;
     }
-    difference ??= await this.inspect();
+    if (this.#judges === "everything") difference ??= await this.inspect();
     return difference && `${JSON.stringify(taken)}\n${difference}`;
   }
 

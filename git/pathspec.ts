@@ -38,6 +38,8 @@ export interface PathspecSettings {
   noglob?: boolean;
   /** `GIT_ICASE_PATHSPECS`: ignore case. */
   icase?: boolean;
+  /** Whether a file has a path. A pathspec that is such a path is not read as a pattern. */
+  isFile?: (path: ByteString) => boolean;
   /** The attributes of a path. Without it, the magic `attr:` is refused. */
   attributes?: (path: ByteString) => ReadonlyMap<ByteString, boolean | ByteString>;
 }
@@ -224,11 +226,14 @@ function compile(
   const start = words.includes("top") ? "" : prefix;
   const rooted = fromTop(pattern, start, top);
   const folder = remainingFolder(pattern, start);
-  const isOn = (word: keyof PathspecSettings) => Boolean(settings[word]) || words.includes(word);
+  const subtracts = words.includes("exclude");
+  const isName = !subtracts && hasWildcard(rooted) && settings.isFile?.(rooted) === true;
+  const isOn = (word: keyof PathspecSettings) =>
+    Boolean(settings[word]) || words.includes(word) || (word === "literal" && isName);
   const paths = folder !== "" && rooted.length <= folder.length
     ? subtree(rooted, (path) => path)
     : below(folder, pathSet(rooted.slice(folder.length), isOn));
-  const selector = { ...paths, typed, rooted, subtracts: words.includes("exclude") };
+  const selector = { ...paths, typed, rooted, subtracts };
 
   const required = words.find((word) => word.startsWith("attr:"))?.slice("attr:".length);
   if (required === undefined) return selector;

@@ -355,7 +355,8 @@ function planSwitch(
         (submodules && isGitlinkMode(entry.mode)
           ? discards
           : force && comparer.state(compared) !== "clean");
-      if (rewrites) plan.write.push(entry);
+      if (rewrites && guard(path, entry.mode)) conflicts.untracked.push(path);
+      else if (rewrites) plan.write.push(entry);
       else plan.keep.push(entry);
       continue;
     }
@@ -440,15 +441,17 @@ export function switchTree(
     else keep.push({ ...makeEntry(path, mode, id), skipWorktree });
     if (skipWorktree && index.hasPath(path)) remove.push(path);
   }
+
+  // Without sparse patterns, the user has set the flag: it stays, and its file follows the tree.
+  const hasOwnFlags = includes === undefined && options.sparse !== false;
   if (update) {
-    gate.check(remove.filter((path) => !index.get(path)?.skipWorktree));
+    const present = remove.filter((path) => hasOwnFlags || !index.get(path)?.skipWorktree);
+    gate.check(present);
     prepareCheckout(repository, writes, remove);
     for (const path of submodules ? remove : []) {
       if (index.get(path)?.mode === MODE_GITLINK) submodules!.move(path, undefined);
     }
-    for (const path of remove) {
-      if (!index.get(path)?.skipWorktree) gate.remove(path);
-    }
+    for (const path of present) gate.remove(path);
     // A file that a sparse checkout left out still takes its empty directory along.
     for (const path of includes && !options.force && !options.discardIndex ? deleted : []) {
       if (!lstat(repository.worktreePath(path))) gate.remove(path);
@@ -459,6 +462,7 @@ export function switchTree(
     const entry = checkoutFile(gate, file);
     const known = index.get(file.path);
     if (file === known) entry.assumeValid = known.assumeValid;
+    if (hasOwnFlags && known?.skipWorktree) entry.skipWorktree = true;
     keep.push(entry);
     options.progress?.(done + 1, writes.length);
   }

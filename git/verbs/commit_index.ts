@@ -56,7 +56,7 @@ const SELECTORS: Record<Selection, Selector> = {
       const known = index.get(path);
       return known?.id === id && known.mode === mode ? known : makeEntry(path, mode, id);
     });
-    const spec = makePathspec(context, paths);
+    const spec = makePathspec(context, paths, { isFile: (path) => index.hasPath(path) });
     const isNamed = ({ path }: IndexEntry) => paths.length > 0 && spec.matches(path);
     const named = new Set(index.entries.concat(base).filter(isNamed).map(({ path }) => path));
     refuseUnmatched(spec);

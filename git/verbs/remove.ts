@@ -125,7 +125,7 @@ function choosePaths(
   specs: readonly ByteString[],
   options: RemoveOptions,
 ): { paths: ByteString[]; outside: ByteString[] } {
-  const pathspec = makePathspec(context, specs);
+  const pathspec = makePathspec(context, specs, { isFile: (path) => index.hasPath(path) });
   if (pathspec.empty) die("Name the paths to remove");
   const matches = ({ path, mode }: IndexEntry) => pathspec.matches(path, isGitlinkMode(mode));
   const isInside = sparseLimit(context, index, options.sparse);

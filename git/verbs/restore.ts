@@ -182,9 +182,14 @@ export function restore(
 ): number {
   context.demandWorkTree();
   const { repo } = context;
-  const spec = makePathspec(context, paths);
+  const { source } = request;
+  const isInSource = (path: ByteString) =>
+    source !== undefined && flattenTree(repo, treeArgument(context, source)).has(path);
 
   const count = repo.updateIndex((index) => {
+    const isFile = (path: ByteString) =>
+      request.worktree === true && (index.hasPath(path) || isInSource(path));
+    const spec = makePathspec(context, paths, { isFile });
     const files = chooseFiles(context, index, spec, request);
     refuseUnmatched(spec);
 

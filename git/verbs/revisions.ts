@@ -257,7 +257,7 @@ function loggedCommits({ refs, objects }: Repository): ObjectId[] {
 export function makePathspec(
   context: Context,
   paths: readonly ByteString[],
-  settings: Pick<PathspecSettings, "attributes"> = {},
+  settings: Pick<PathspecSettings, "attributes" | "isFile"> = {},
 ): Pathspec {
   const truthy = (name: string): boolean => /^(1|true|yes|on)$/i.test(context.env.get(name) ?? "");
   if (truthy("GIT_GLOB_PATHSPECS") && truthy("GIT_NOGLOB_PATHSPECS") && paths.length > 0) {

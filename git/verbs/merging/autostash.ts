@@ -23,10 +23,28 @@ const KEPT = "They are kept in the stash, until you pop or drop it.\n";
 /** A place that stashed changes can go to. It returns its report, or `undefined` if it declines. */
 type Destination = (context: Context, id: ObjectId) => string | undefined;
 
-const toWorktree: Destination = (context, id) =>
-  applyStash(context, id, { quiet: true }) === "applied"
-    ? "Restored your uncommitted changes.\n"
-    : undefined;
+/** Whether a stash has a staged file that a folder or another file has displaced on disk. */
+function hasDisplacedVersion(context: Context, id: ObjectId): boolean {
+  const { repo } = context;
+  const { base, staged, worktree } = stashTrees(context, id);
+  const paths = diffTrees(repo.objects, base, staged).filter((pair) => pair.new.mode !== 0)
+    .map((pair) => pair.new.path);
+  if (paths.length === 0) return false;
+
+  const files = flattenTree(repo, worktree);
+  const folders = new Set([...files.keys()].flatMap(directoriesAbove));
+  return paths.some((path) =>
+    folders.has(path) || directoriesAbove(path).some((above) => files.has(above))
+  );
+}
+
+const toWorktree: Destination = (context, id) => {
+  if (applyStash(context, id, { quiet: true }) !== "applied") return undefined;
+  const rest = hasDisplacedVersion(context, id)
+    ? toList("include a staged file whose place is taken")(context, id)
+    : "";
+  return `Restored your uncommitted changes.\n${rest}`;
+};
 
 function toList(reason: string): Destination {
   return (context, id) => {
