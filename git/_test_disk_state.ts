@@ -89,8 +89,9 @@ export function readDiskState(root: string): DiskState {
       state.delete(key);
     }
     if (!value.endsWith(" skip-worktree")) continue;
-    // The flag is void for a file that is there; Git clears it whenever it next writes the index.
     const [gitDirectory, path] = key.split("/index/");
+    if (!state.has(`${gitDirectory}/info/sparse-checkout`)) continue;
+    // The flag is void for a file that is there; Git clears it whenever it next writes the index.
     const file = (state.get(`${gitDirectory}/gitdir`)?.slice("ROOT/".length) ?? gitDirectory!)
       .replace(/\.git\n?$/, path!);
     if (state.has(file) || state.has(`${file}/`)) {

@@ -349,7 +349,10 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
       line.startsWith("submodule deinit") &&
       /outside of your sparse-checkout[^]*contains local modifications/.test(git.err) &&
       askGit("status", "--porcelain", "--", "lib") === "",
-    ours: (step) => asGitWith(step, withoutSparsity(step)),
+    ours: async (step) =>
+      (await asGitWith(step, withoutSparsity(step)))
+        .keeping((key) => key.endsWith("/index/lib"))
+        .put(`${step.folder}/lib/`, "folder"),
   },
   "recursion keeps edits in a submodule unless it is forced": {
     when: ({ line, before }) =>

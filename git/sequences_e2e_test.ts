@@ -42,7 +42,7 @@ for (let from = first; from <= last; from += SEEDS_PER_TEST) {
       if (difference !== undefined) failures.push(`seed ${seed}: ${difference}`);
     }
     if (last - first >= SEEDS_PER_TEST - 1) {
-      console.log(`${failures.length} differ; intended:`, Object.fromEntries(twins.intended));
+      console.log(`${failures.length} differ;`, twins.counts, Object.fromEntries(twins.intended));
       for (const failure of failures) console.log(failure);
     }
     assert(failures.length === 0, failures.join("\n"));

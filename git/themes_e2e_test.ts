@@ -27,7 +27,7 @@ for (const { name } of Deno.readDirSync(THEMES)) {
         if (difference !== undefined) failures.push(`seed ${seed}: ${difference}`);
       }
 
-      console.log(`${failures.length} differ; intended:`, Object.fromEntries(twins.intended));
+      console.log(`${failures.length} differ;`, twins.counts, Object.fromEntries(twins.intended));
       assert(failures.length === 0, failures.join("\n"));
     },
   });

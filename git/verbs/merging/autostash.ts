@@ -4,15 +4,17 @@
  * @module
  */
 import {
-  directoryName,
+  directoriesAbove, directoryName,
   makeDirectories,
   readTextIfAny,
   removeFile,
   writeFile,
 } from "../../_files.ts";
-import { applyStash, hasLocalChanges, makeStash, storeStash } from "../stash_commit.ts";
+import { applyStash, hasLocalChanges, makeStash, stashTrees, storeStash } from "../stash_commit.ts";
 import { type Context, die, Exit } from "../context.ts";
 import { switchTree } from "../../worktree.ts";
+import { diffTrees } from "../../diff/tree_diff.ts";
+import { flattenTree } from "../../status.ts";
 import { headTree } from "../head_tree.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 
