@@ -498,7 +498,7 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
   },
   "an atomic push changes nothing if one of its refs is hidden": {
     when: ({ line, git }) => line.includes("--atomic") && /a hidden ref/.test(git.out + git.err),
-    ours: (step) => unchanged(step, 1).from(step.ourState, (key) => key === "output"),
+    ours: (step) => unchanged(step, 1),
   },
   "a fetch does not prune a tag whose source exists under a short name": {
     when: ({ line, git }) =>
@@ -546,7 +546,7 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
       ),
   },
 
-  // These four have several correct results, of which their examples pin ours.
+  // In these four, a part has several correct forms, and must mean the same as Git's.
   "similarities are computed in our own way": {
     when: ({ line }) => /^(diff|format-patch) /.test(line),
     ours: (step) =>

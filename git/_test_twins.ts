@@ -235,7 +235,7 @@ export class Twins implements AsyncDisposable {
   }
 
   /** Takes a step on both sides, and describes how they differ afterwards, if they do. */
-  async step(step: string): Promise<string | undefined> {
+  async step(step: string, { adopts = true } = {}): Promise<string | undefined> {
     const { folder, line, words, input, comparesOutput } = parseStep(step);
     const real = `${this.#root}/real`, ours = `${this.#root}/ours`;
     this.#converts ||= /autocrlf|gitattributes/.test(line);
@@ -349,7 +349,9 @@ export class Twins implements AsyncDisposable {
     };
     if (faults.length === 0 && await this.#excuses(this.lastCase)) {
       this.counts.differing++;
-      await this.#adoptRealSide(folder.endsWith("/lib") ? folder : folder.split("/")[0]!);
+      if (adopts) {
+        await this.#adoptRealSide(folder.endsWith("/lib") ? folder : folder.split("/")[0]!);
+      }
       return undefined;
     }
     return `${
@@ -427,6 +429,18 @@ export class Twins implements AsyncDisposable {
     }
     if (this.#judges === "everything") difference ??= await this.inspect();
     return difference && `${JSON.stringify(taken)}\n${difference}`;
+  }
+
+  /** Takes steps from a fresh start, and returns the last one, with both sides as it left them. */
+  async caseAfter(steps: readonly string[]): Promise<Case> {
+    await this.reset();
+    for (const [at, step] of steps.entries()) {
+      this.lastCase = undefined;
+      const difference = await this.step(step, { adopts: at < steps.length - 1 });
+      if (difference !== undefined) throw new Error(difference);
+    }
+    if (this.lastCase === undefined) throw new Error("The last step shows no difference");
+    return this.lastCase;
   }
 
   /** Takes steps from a fresh start on our side only, and returns its state. */

@@ -8,6 +8,7 @@ import { EXPORTED, isPublished, pathFromRoot } from "../_project.ts";
 import { findDeletions } from "./_deletions.ts";
 import { findCopies } from "./_floor.ts";
 import { ENTRANCE, problemOfImport, problemOfModuleUrl } from "./_layers.ts";
+import { findOverwrites } from "./_overwrites.ts";
 import { type Finding, findPhrases } from "./_words.ts";
 
 const WITH_SOURCE: ReadonlySet<string> = new Set([
@@ -79,6 +80,7 @@ const plugin: Deno.lint.Plugin = {
     entrances,
     floor: ruleOnText(findCopies),
     deletions: ruleOnText(findDeletions),
+    overwrites: ruleOnText(findOverwrites),
     words: ruleOnText((path, text) => isPublished(path) ? findPhrases(text) : []),
   },
 };
