@@ -22,7 +22,7 @@ function test(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
   });
 }
 
-/** Steps, separated by `; `, after which our side is like Git's. Each once lost work. */
+/** Steps, separated by `; `, after which our side is like Git's. */
 const SAME: Record<string, string> = {
   "restore takes the current folder for a name":
     "!line app/d/page 2 mine; 'r/app/[id]': restore page",
