@@ -274,6 +274,10 @@ const KEPT: Record<string, [steps: string, path: string]> = {
     "!write d/x mine; !line a 2 x; add a; stash; sparse-checkout set; stash pop --index",
     "r/d/x",
   ],
+  "stash --keep-index leaves a file that is marked as unchanged": [
+    "update-index --assume-unchanged b; !write b mine; !line a 2 x; stash -k",
+    "r/b",
+  ],
   "a recursive checkout keeps edits": [
     "checkout sub; submodule update --init; r/lib: !write b mine; checkout --recurse-submodules sub2",
     "r/lib/b",

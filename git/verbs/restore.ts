@@ -26,6 +26,8 @@ import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** Where files go. */
 export interface RestoreRequest {
+  /** Leaves a file that is marked with `--assume-unchanged`, if its entry is as wanted. */
+  sparesAssumed?: boolean;
   /** The revision to take them from. Default: the index. */
   source: ByteString | undefined;
   staged?: boolean;
@@ -148,7 +150,7 @@ function restoreFiles(
   context: Context,
   index: GitIndex,
   files: readonly TreeFile[],
-  recursion: Recursion,
+  { recurseSubmodules, sparesAssumed }: RestoreRequest,
 ): IndexEntry[] {
   const { repo } = context;
   const wanted = files.filter(({ mode }) => mode !== 0);
@@ -158,12 +160,13 @@ function restoreFiles(
   for (const { path, mode } of files) {
     if (mode === 0) gate.remove(path);
   }
-  const submodules = moverIfAsked(context, recursion, true);
+  const submodules = moverIfAsked(context, recurseSubmodules, true);
   for (const { path, mode, id } of wanted) if (isGitlinkMode(mode)) submodules?.move(path, id);
 
   const comparer = new WorktreeComparer(repo, index);
   const outdated = wanted.filter((file) => {
     const entry = entryWith(index, file);
+    if (sparesAssumed && entry?.assumeValid) return false;
     return !entry ||
       comparer.state({ ...entry, assumeValid: false, skipWorktree: false }) !== "clean";
   });
@@ -189,9 +192,7 @@ export function restore(
     const files = chooseFiles(context, index, spec, request);
     refuseUnmatched(spec);
 
-    const written = request.worktree
-      ? restoreFiles(context, index, files, request.recurseSubmodules)
-      : [];
+    const written = request.worktree ? restoreFiles(context, index, files, request) : [];
     const staged = request.staged ? restoreEntries(index, files) : [];
     for (const file of written) {
       const entry = entryWith(index, file);

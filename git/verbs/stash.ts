@@ -114,7 +114,8 @@ function selectFiles(
       if (spec.empty) discardAll(context, untracked);
       else discardPaths(context, spec, untracked ?? []);
       if (keepIndex) {
-        restore(context, spec.empty ? [":/"] : paths, { source, staged: true, worktree: true });
+        const request = { source, staged: true, worktree: true, sparesAssumed: true };
+        restore(context, spec.empty ? [":/"] : paths, request);
       }
     },
   };
