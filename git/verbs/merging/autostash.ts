@@ -4,7 +4,8 @@
  * @module
  */
 import {
-  directoriesAbove, directoryName,
+  directoriesAbove,
+  directoryName,
   makeDirectories,
   readTextIfAny,
   removeFile,
