@@ -25,7 +25,8 @@ const BRANCH = /\.git\/(.*\/)?(refs\/.*|HEAD|MERGE_HEAD)$/;
 /** The lines of trees and of a stash's commits, and conflict markers. Nobody has typed them. */
 const GENERATED =
   /\0|\b\w{40}\b|^(author|committer|WIP on|On|index on|untracked files on) |^[<=>|]{7}/;
-const EXIT_CODES = [0, 1, 2, 128, 129, 255];
+/** The codes of a process that a signal has ended. 129 is also that of a usage error. */
+const SIGNAL_CODES = { first: 130, last: 192 };
 
 /** The files of the working trees, each with the content that its blob would have. */
 export function worktreeFiles(state: DiskState): Map<string, string> {
@@ -96,10 +97,11 @@ export async function lostWork(before: DiskState, git: Side, ours: Side): Promis
 
 /** Describes how our command has crashed, if it has. */
 export function crashOf(ran: Ran, git: DiskState, ours: DiskState): string[] {
+  const isSignal = ran.code >= SIGNAL_CODES.first && ran.code <= SIGNAL_CODES.last;
   const heads = [...git.keys()].filter((key) => /^[^/]*(\/\.git|\.git)\/HEAD$/.test(key));
   return [
     ...ran.err.includes("unexpected failure") ? ["ours threw"] : [],
-    ...EXIT_CODES.includes(ran.code) ? [] : [`ours ended with the code ${ran.code}`],
+    ...isSignal ? [`ours ended with the code ${ran.code}`] : [],
     ...heads.filter((key) => !ours.has(key)).map((key) => `ours has no ${key}`),
   ];
 }

@@ -212,6 +212,10 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
     "!write .gitattributes '* binary'; diff --binary v1 side -- d/x",
   ],
   ["the lines of a graph take other columns", "merge topic; log --graph --oneline --all"],
+  [
+    "an octopus merge treats files as other merges do",
+    "config merge.conflictStyle diff3; merge topic side",
+  ],
 ];
 
 /** The differences that only long random sequences have shown. */

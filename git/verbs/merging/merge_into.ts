@@ -21,7 +21,7 @@ import { applyMerge, showMerge } from "./apply_merge.ts";
 import { type Context, Exit, refuse } from "../context.ts";
 import { beginAutostash, finishAutostash } from "./autostash.ts";
 import { type MergeHead, mergeTagHeaders, squashedLog } from "./merge_message.ts";
-import { mergeSettings } from "./merge_settings.ts";
+import { conflictStyle, mergeSettings } from "./merge_settings.ts";
 import { forgetMerge, originOf, type StateFiles, writeStateFiles } from "./merge_state.ts";
 import { cleanupMessage, commentCharacter, conflictNote, SCISSORS } from "../message.ts";
 import { nextParents, setOrigHead } from "../record_commit.ts";
@@ -44,6 +44,11 @@ function octopus(
 ): MergeTreesResult | undefined {
   const store = context.repo.objects;
   const messages: MergeTreesResult["messages"][number][] = [];
+  const markers = {
+    ours: "HEAD",
+    style: conflictStyle(context),
+    abbreviate: (id: ObjectId) => context.abbrev(id),
+  };
   let merged = head;
   let result: MergeTreesResult | undefined;
 
@@ -54,7 +59,7 @@ function octopus(
       return undefined;
     }
     say(`Merging ${name}\n`);
-    result = mergeCommits(store, merged, id, { ours: "HEAD", theirs: name, renames: false });
+    result = mergeCommits(store, merged, id, { ...markers, theirs: name, renames: false });
     messages.push(...result.messages);
 
     const parents = [merged, id];
