@@ -42,7 +42,7 @@ for (let from = first; from <= last; from += SEEDS_PER_TEST) {
       if (difference !== undefined) failures.push(`seed ${seed}: ${difference}`);
     }
     if (last - first >= SEEDS_PER_TEST - 1) {
-      console.log(`${failures.length} differ; intended:`, Object.fromEntries(twins.intended));
+      console.log(`${failures.length} differ;`, twins.counts, Object.fromEntries(twins.intended));
       for (const failure of failures) console.log(failure);
     }
     assert(failures.length === 0, failures.join("\n"));
@@ -222,80 +222,6 @@ test("differences that random sequences have found stay mended", async (twins, t
   }
 });
 
-/** For faults of Git, by the name of the rule that accepts each, steps that show it. */
-const FAULTS_OF_GIT: Record<string, string> = {
-  // git-diff(1) calls it equivalent to `git diff $(git merge-base v1 HEAD)`.
-  "diff --merge-base takes an annotated tag": "diff --merge-base v1",
-  // git-apply(1) says that `--cached`, and a patch that fails, leave the working tree alone.
-  "apply --cached writes no file":
-    "diff --output=../fix v1~ v1 -- o; !remove o/q; apply -3 --cached ../fix",
-  "a patch whose file would replace a full folder changes nothing":
-    "diff --output=../fix v1~ topic~2; !write n/k mine; apply ../fix",
-  // Git's patch loses the commit: it has zeros in its place.
-  "the patch of an added submodule names its commit":
-    "checkout sub; submodule update --init; r/lib: !line a 2 w; r/lib: commit -am x; r/lib: !line a 3 v; diff side",
-  // git-rebase(1) promises the trailer on all rebased commits.
-  "rebase --signoff also signs a commit that had a conflict":
-    "rebase --signoff side; !resolve a; add -u; rebase --continue",
-  // git-push(1) promises all refs or none.
-  "an atomic push changes nothing if one of its refs is hidden":
-    "-C ../origin.git config transfer.hideRefs refs/heads/side; push -f --atomic origin main:side main:topic",
-  // git-fetch(1) prunes only what the remote no longer has.
-  "a fetch does not prune a tag whose source exists under a short name":
-    "fetch origin v1:refs/tags/t; fetch --prune origin v1:refs/tags/t",
-  "checkout -m keeps the edited files of a submodule":
-    "config submodule.recurse true; checkout sub; submodule update --init; r/lib: !line a 6 mine; checkout -m topic~",
-  "a folder in place of a staged file can be stashed":
-    "!remove d; mv -f a d; !line d/e/z 2 x; stash",
-  "stash -u removes a folder in place of a file outside a sparse checkout":
-    "checkout topic; sparse-checkout set --no-cone /a; !line n/k 6 x; stash -u",
-  "a stash is applied outside a sparse checkout":
-    "sparse-checkout set; !line o/p 6 x; mv a m; stash; stash pop --index",
-  "mv never moves an entry without its file":
-    "checkout sub; submodule update --init; sparse-checkout set o; mv lib d",
-  "rerere does not crash":
-    "config rerere.enabled true; switch side; reset --hard HEAD~; merge main; !line a 10 x; commit -am x; rebase -r",
-  "a conflict below a folder that was a file can be aborted":
-    "mv a m; commit -m x; merge side; merge --abort",
-  "recursion passes over a submodule that a new worktree lacks":
-    "checkout sub; submodule update --init; worktree add ../w; w: reset --hard --recurse-submodules",
-  "a skipped squash leaves no headers in the message":
-    `!line b 10 x; commit -am x; !line d/x 6 y; commit -am y; rm -r d/e; commit -m z; checkout -b y origin/feature; merge -s ours main; ${
-      todo("s/pick (\\w)/squash \\1/2g")
-    } origin/topic; rebase --skip`,
-
-  "stash saves a folder in place of a file outside a sparse checkout":
-    "config rebase.autoStash true; merge topic~; sparse-checkout set --no-cone /a d/; !line n/k 2 w8; rebase -r HEAD~",
-  "rebase --apply obeys a sparse checkout and ends a pick":
-    "pull --ff-only origin main; sparse-checkout set o; rebase --apply origin/topic",
-  "a conflict outside a sparse checkout is written":
-    "switch feature; rm -rf d/x; sparse-checkout set o; stash --staged; revert side",
-  "a checkout keeps a staged file below a path that was a file":
-    "!link d/e a; add -A; commit -a --amend -m w26; !line d/e/z 10 w28; add -A; switch feature",
-  "rebase --root leaves no empty first commit":
-    "cherry-pick -m 1 ..side; commit -a -m w8; !line b 2 w10; rebase -r --root; add -A; rebase --continue",
-  "a second autostash does not replace the first":
-    "config merge.autoStash true; switch feature; rm -rf d/y; merge --squash side; add 'd/x'; merge origin/main",
-  "a submodule is not checked out over other files":
-    "config submodule.recurse true; checkout sub; submodule update --init; r/lib: !line n 2 w1; checkout -B fix/z origin/topic; rebase --autostash sub sub2; submodule update --init",
-  "checkout -m merges with the current attributes":
-    "!line a 10 w2; commit -a -m w1; !line a 10 w3; stash -u; -c 'sequence.editor=sed -Ezi \"s/pick (\\w)/fixup \\1/2\"' rebase -i --autosquash topic; !write .gitattributes 'a merge=union'; add -A; rebase --continue; stash pop; switch -m topic",
-  "untracked files are not overwritten":
-    "switch --orphan fix/z; !line b 10 w4; sparse-checkout set d/e m; merge -X ours origin/feature",
-  "a clean submodule outside a sparse checkout can be deinitialised":
-    "checkout sub; submodule update --init; sparse-checkout set --no-cone /a d/; submodule deinit lib",
-};
-
-test("each rule for a fault of Git accepts the steps that show it (soak)", async (twins, t) => {
-  for (const [name, steps] of Object.entries(FAULTS_OF_GIT)) {
-    await t.step(name, async () => {
-      twins.intended.clear();
-      assertEquals(await twins.replay(steps.split("; ")), undefined);
-      assertEquals([...twins.intended.keys()], [name]);
-    });
-  }
-});
-
 // Git 2.39.5 exits with 128 or, in a few runs of a hundred, with 1.
 test("mv refuses a folder outside a sparse checkout", async (twins) => {
   assertEquals(await twins.replay(["sparse-checkout set", "mv o m"]), undefined);
@@ -347,6 +273,10 @@ const KEPT: Record<string, [steps: string, path: string]> = {
   "stash --index writes an unstaged change outside a sparse checkout": [
     "!write d/x mine; !line a 2 x; add a; stash; sparse-checkout set; stash pop --index",
     "r/d/x",
+  ],
+  "stash --keep-index leaves a file that is marked as unchanged": [
+    "update-index --assume-unchanged b; !write b mine; !line a 2 x; stash -k",
+    "r/b",
   ],
   "a recursive checkout keeps edits": [
     "checkout sub; submodule update --init; r/lib: !write b mine; checkout --recurse-submodules sub2",

@@ -19,12 +19,15 @@ import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
-import { checkoutFile, removeWorktreeFile, type TreeFile } from "../worktree.ts";
+import { checkoutFile, type TreeFile } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 
 /** Where files go. */
 export interface RestoreRequest {
+  /** Leaves a file that is marked with `--assume-unchanged`, if its entry is as wanted. */
+  sparesAssumed?: boolean;
   /** The revision to take them from. Default: the index. */
   source: ByteString | undefined;
   staged?: boolean;
@@ -147,25 +150,27 @@ function restoreFiles(
   context: Context,
   index: GitIndex,
   files: readonly TreeFile[],
-  recursion: Recursion,
+  { recurseSubmodules, sparesAssumed }: RestoreRequest,
 ): IndexEntry[] {
   const { repo } = context;
   const wanted = files.filter(({ mode }) => mode !== 0);
+  const gate = new WorktreeGate(repo, FORCE.named, index);
   prepareCheckout(repo, wanted);
 
   for (const { path, mode } of files) {
-    if (mode === 0) removeWorktreeFile(repo, path, context.prefix);
+    if (mode === 0) gate.remove(path);
   }
-  const submodules = moverIfAsked(context, recursion, true);
+  const submodules = moverIfAsked(context, recurseSubmodules, true);
   for (const { path, mode, id } of wanted) if (isGitlinkMode(mode)) submodules?.move(path, id);
 
   const comparer = new WorktreeComparer(repo, index);
   const outdated = wanted.filter((file) => {
     const entry = entryWith(index, file);
+    if (sparesAssumed && entry?.assumeValid) return false;
     return !entry ||
       comparer.state({ ...entry, assumeValid: false, skipWorktree: false }) !== "clean";
   });
-  return outdated.map(({ path, mode, id }) => checkoutFile(repo, path, mode, id));
+  return outdated.map((file) => checkoutFile(gate, file));
 }
 
 /** Restores what matches some pathspecs; returns the exit code. */
@@ -176,15 +181,18 @@ export function restore(
 ): number {
   context.demandWorkTree();
   const { repo } = context;
-  const spec = makePathspec(context, paths);
+  const { source } = request;
+  const isInSource = (path: ByteString) =>
+    source !== undefined && flattenTree(repo, treeArgument(context, source)).has(path);
 
   const count = repo.updateIndex((index) => {
+    const isFile = (path: ByteString) =>
+      request.worktree === true && (index.hasPath(path) || isInSource(path));
+    const spec = makePathspec(context, paths, { isFile });
     const files = chooseFiles(context, index, spec, request);
     refuseUnmatched(spec);
 
-    const written = request.worktree
-      ? restoreFiles(context, index, files, request.recurseSubmodules)
-      : [];
+    const written = request.worktree ? restoreFiles(context, index, files, request) : [];
     const staged = request.staged ? restoreEntries(index, files) : [];
     for (const file of written) {
       const entry = entryWith(index, file);
