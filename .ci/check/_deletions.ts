@@ -41,8 +41,8 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "staging": UNFINISHED,
   },
   "host/bind_places.ts": { "join(place": "our marker" },
-  "host/data_store.ts": {
-    "this.#placeOf(owner": "a tmpfs, at its start",
+  "host/prepare_data.ts": { "store.placeOf(owner": "a tmpfs, at its start" },
+  "host/remove_data.ts": {
     "path": "a tmpfs, or the data of a test run",
     "place": "a folder without data",
   },

@@ -7,6 +7,7 @@ import { type Command, exchange, type Removal } from "../stack/deletion_gate.ts"
 import type { KeptData } from "../stack/kept_data.ts";
 import { findUndoable } from "../stack/undoable.ts";
 import { GATHERED_SUFFIX, gatherOwnEntries, scatterOwnEntries } from "./ownership.ts";
+import { hasDataAt } from "../host/data_users.ts";
 
 /** Returns the ID of the service whose data a piece is, unless it is a snapshot or a fork. */
 function serviceOf(root: string, { from }: KeptData): string | undefined {
@@ -41,7 +42,7 @@ async function putBackOn(
   }
 
   const fork = host.containers()
-    .find(({ spec }) => spec.forkOf !== undefined && folders.data.hasDataAt(spec, piece.from!));
+    .find(({ spec }) => spec.forkOf !== undefined && hasDataAt(folders.data, spec, piece.from!));
   await fork?.remove({ isForced: true, keepsData: true, removal });
   putBack(root, piece, removal);
 }

@@ -12,6 +12,7 @@ import type {
 } from "../host/project_operations.ts";
 import { followersOf, mustRecreate } from "../host/projects.ts";
 import { tryReadRecords } from "../host/records.ts";
+import { findUserOfVolume } from "../host/data_users.ts";
 
 type State = ContainerView["state"];
 
@@ -98,7 +99,7 @@ class DryRun implements ProjectOperations {
     const left = [...this.#views.values()].map(({ spec }) => spec).concat(this.#others);
     const doomed = [...volumesOf.flatMap((service) => storages[service]?.storage ?? []), ...volumes]
       .filter(({ type, isExternal }) => type === "volume" && !isExternal)
-      .filter((volume) => this.#data.findUserOfVolume(owner, volume, left) === undefined)
+      .filter((volume) => findUserOfVolume(this.#data, owner, volume, left) === undefined)
       .map((volume) => volumeNameOf(project, volume));
     for (const { name } of this.#data.listVolumes().filter(({ name }) => doomed.includes(name))) {
       caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });

@@ -18,6 +18,7 @@ import { userProjectsFolder } from "../stack/user_folder.ts";
 import { readStorages } from "./plan.ts";
 import { type Invocation, openTarget } from "./session.ts";
 import { checkUserFolder, holdsProjects } from "./store.ts";
+import { upgradeData } from "../host/prepare_data.ts";
 
 interface Move {
   readonly from: string;
@@ -112,7 +113,7 @@ export async function moveData(invocation: Invocation, asName?: string): Promise
       }
     }
     for (const [service, data] of await readStorages({ project, treatAs })) {
-      new DataStore(store).upgrade({ name: service, project: name, service }, data);
+      upgradeData(new DataStore(store), { name: service, project: name, service }, data);
     }
 
     const moves = listMoves(new DataStore(store), name, newName);

@@ -24,6 +24,7 @@ import { bindsOf, volumesOf } from "./service_mounts.ts";
 import { prepareStore } from "./store.ts";
 import { checkoutOf } from "./strangers.ts";
 import { plainUp, planServices } from "./up.ts";
+import { noteUse } from "../host/data_users.ts";
 
 type ExecGiven = Given<typeof EXEC_OPTIONS>;
 
@@ -120,7 +121,7 @@ function mountVolumes(target: Target, service: string): Surroundings["mounts"] {
   const owner = { name: service, project: target.name, service };
   const volumes = volumesOf(target.project, service);
   if (volumes.length > 0) prepareStore(target);
-  store.noteUse(owner, volumes.map(({ storage }) => storage), checkoutOf(target));
+  noteUse(store, owner, volumes.map(({ storage }) => storage), checkoutOf(target));
 
   return volumes.map(({ storage, ...mount }) => {
     const path = store.filesOf(owner, storage);

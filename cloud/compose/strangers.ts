@@ -7,6 +7,7 @@ import { DataStore } from "../host/data_store.ts";
 import type { Checkout } from "../stack/checkout.ts";
 import { checkoutOfProject } from "./folders.ts";
 import type { Target } from "./session.ts";
+import { findStrangersOf } from "../host/data_users.ts";
 
 /** A mount of a service. */
 export interface ServiceMount {
@@ -37,7 +38,7 @@ export function findStrangers(target: Target, mounts: readonly ServiceMount[]): 
     const data = storage.type === "volume"
       ? `The volume ${volumeNameOf(target.name, storage)}`
       : `The data of ${service}`;
-    for (const folder of store.findStrangers(owner, storage, consent)) {
+    for (const folder of findStrangersOf(store, owner, storage, consent)) {
       folders.add(folder);
       sentences.add(`${data} has also been used by an unrelated project, in ${folder}.`);
     }

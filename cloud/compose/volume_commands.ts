@@ -15,6 +15,9 @@ import { defaultDataDir } from "../stack/stack_folder.ts";
 import { checkoutOfProject, findProjectFolder, openProject } from "./folders.ts";
 import { type ListFormat, print } from "./inventory.ts";
 import { listReplaced } from "./stored_snapshots.ts";
+import { findUserOf } from "../host/data_users.ts";
+import { describeSnapshotsAt } from "../host/remove_data.ts";
+import { describeAt, homeOf, putBack } from "../host/restore_data.ts";
 
 /** A volume, other data in a store, or data that is set aside or in the bin. */
 interface Entry {
@@ -35,9 +38,9 @@ interface Entry {
 function keptIn(store: DataStore, piece: KeptData): Entry {
   const { name, folder, description } = piece;
   function restore(command: Command): void {
-    const home = store.homeOf(piece);
-    store.putBack(piece, home, { consent: "none", command, say: console.error });
-    console.log(describeRestored([store.describeAt(piece, home)]));
+    const home = homeOf(store, piece);
+    putBack(store, piece, home, { consent: "none", command, say: console.error });
+    console.log(describeRestored([describeAt(store, piece, home)]));
   }
   return { name, root: store.root, folder, description, restore };
 }
@@ -47,7 +50,7 @@ function bindsIn(store: DataStore): Entry[] {
   return store.binds.list().map(({ folder, path, asideName: name }) => {
     if (name === undefined) {
       // The data of an earlier release is not yet in the place that its containers lead to.
-      const user = store.findUserOf(folder) ?? store.findUserOf(store.binds.placeOf({ path }));
+      const user = findUserOf(store, folder) ?? findUserOf(store, store.binds.placeOf({ path }));
       return { name: path, root, folder, description: `the volume ${path}`, user };
     }
 
@@ -55,7 +58,7 @@ function bindsIn(store: DataStore): Entry[] {
     function restore(command: Command): void {
       const data = { name: name!, folder, path: folder, description, from: undefined, users: [] };
       const removal = { consent: "none", command, say: console.error } as const;
-      store.putBack(data, store.binds.placeOf({ path }), removal);
+      putBack(store, data, store.binds.placeOf({ path }), removal);
       store.binds.make({ path });
       console.log(`Restored the data of ${path}.`);
     }
@@ -67,7 +70,7 @@ function bindsIn(store: DataStore): Entry[] {
 function unmountedIn(store: DataStore, project: string): Entry[] {
   return store.listContainers(project).flatMap((stored) => {
     const { owner, folder, fork } = stored;
-    const user = store.findUserOf(folder);
+    const user = findUserOf(store, folder);
     if (user !== undefined && fork === undefined) return [];
     const name = plainWord(`${project}-${owner.name}`);
     return { name, root: store.root, folder, description: titleOf(stored).description, user };
@@ -79,7 +82,7 @@ function entriesIn(store: DataStore): Entry[] {
   const projects = projectsIn(root);
   return [
     ...store.listVolumes().map(({ name, folder }) => (
-      { name, root, folder, description: `the volume ${name}`, user: store.findUserOf(folder) }
+      { name, root, folder, description: `the volume ${name}`, user: findUserOf(store, folder) }
     )),
     ...projects.flatMap((folder) => unmountedIn(store, basename(folder))),
     ...bindsIn(store),
@@ -189,7 +192,7 @@ export async function removeVolumes(
   for (const [root, entries] of Map.groupBy(chosen, ({ root }) => root)) {
     await reportingBin(root, isOwn, undefined, () => {
       for (const { name, folder: path, description, restore, binned } of entries) {
-        const notes = hasPurgeFlag ? new DataStore(root).describeSnapshotsAt(path) : [];
+        const notes = hasPurgeFlag ? describeSnapshotsAt(new DataStore(root), path) : [];
         const stem = stemOf(name.split(/[\\/]/).at(-1)!);
         const data = { root, path, stem, description, users: [] };
         if (binned) purge(binned);

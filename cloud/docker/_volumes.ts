@@ -14,6 +14,8 @@ import { type ContainerSpec, volumeNameOf } from "../host/container_spec.ts";
 import type { DataStore, StoredVolume } from "../host/data_store.ts";
 import { readPlaceInfo } from "../stack/place_info.ts";
 import { folderSize } from "../stack/folder_size.ts";
+import { findUserOf } from "../host/data_users.ts";
+import { removeVolume } from "../host/remove_data.ts";
 
 /** Returns Docker's name of the volume that has the data of a container's server, if one has. */
 export function dataVolumeOf({ server, project }: ContainerSpec): string | undefined {
@@ -65,7 +67,7 @@ export class Volumes implements ApiVolumes {
 
   findOtherUser({ Name }: Volume): string | undefined {
     const stored = this.#find(Name);
-    return stored && this.#data.findUserOf(stored.folder);
+    return stored && findUserOf(this.#data, stored.folder);
   }
 
   hasUnknownLabels({ Name }: Volume): boolean {
@@ -82,7 +84,7 @@ export class Volumes implements ApiVolumes {
     }
 
     const stored = this.#find(Name);
-    if (stored !== undefined) this.#data.removeVolume(stored, this.#data.requestedRemoval());
+    if (stored !== undefined) removeVolume(this.#data, stored, this.#data.requestedRemoval());
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }
 

@@ -21,6 +21,8 @@ import { dataEntriesOf } from "../stack/place_info.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 import { readTree, writeTree } from "./_local_files.ts";
+import { refuseIfRunningOn } from "../host/data_users.ts";
+import { fillVolume } from "../host/remove_data.ts";
 
 const TOP_FOLDER = "groundwork-volume-1";
 const END_FILE = "end";
@@ -38,12 +40,12 @@ function requireVolume(name: string): VolumeInStore {
 
 /** The files of a running server change while they are read, so their copy might not open. */
 async function* entriesOf({ store, name, folder }: VolumeInStore): AsyncGenerator<Entry> {
-  store.refuseIfRunningOn(folder, `read ${name}`);
+  refuseIfRunningOn(store, folder, `read ${name}`);
   yield [{ path: TOP_FOLDER, kind: "folder", mode: 0o700, mtimeMs: 0, sizeBytes: 0 }, []];
   for (const entry of dataEntriesOf(folder)) {
     yield* readTree(join(folder, entry), `${TOP_FOLDER}/${entry}`);
   }
-  store.refuseIfRunningOn(folder, `read ${name}`);
+  refuseIfRunningOn(store, folder, `read ${name}`);
   yield [
     { path: `${TOP_FOLDER}/${END_FILE}`, kind: "file", mode: 0o600, mtimeMs: 0, sizeBytes: 0 },
     [],
@@ -106,7 +108,7 @@ async function fill(
 
   rmSync(join(top, END_FILE));
   syncTree(top);
-  store.fillVolume(name, top, console.error);
+  fillVolume(store, name, top, console.error);
 }
 
 /** Writes a volume to a file. A failure leaves an earlier file of that name as it is. */

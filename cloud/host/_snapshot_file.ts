@@ -23,6 +23,7 @@ import { dataOf, type DataStore, type Owner } from "./data_store.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 import { digestOf, readSeen, SeenSnapshot } from "./_seen_snapshot.ts";
 import { adviseTakingBack } from "./disk_advice.ts";
+import { upgradeData } from "./prepare_data.ts";
 
 /** URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
 const APPEND_SET = new URL("../services/redis/append_set.ts", import.meta.url);
@@ -106,7 +107,7 @@ export function packSnapshotFile(
   store: DataStore,
   container: HostedContainer | undefined,
 ): void {
-  store.upgrade(owner, data);
+  upgradeData(store, owner, data);
   const place = container
     ? placeOf(container.spec, container.guest(), store)
     : placeInMount(owner, data, store);

@@ -29,6 +29,7 @@ import { readRecords, writeRecords } from "./records.ts";
 import { SnapshotFile, snapshotUseOf } from "./_snapshot_file.ts";
 import { LOCAL_NAMES } from "./surroundings.ts";
 import { describeUnusedData } from "./unused_data.ts";
+import { prepareData } from "./prepare_data.ts";
 
 /** Options of {@linkcode openFolderHost}. */
 export interface FolderOptions extends Pick<HostOptions, "gatekeeper"> {
@@ -187,7 +188,7 @@ export class FolderServers implements Servers {
       throw new Error(`Cannot fork ${original.spec.name}: it needs data and a port of its own`);
     }
 
-    const folder = this.data.prepare(spec, spec.server!, () => {});
+    const folder = prepareData(this.data, spec, spec.server!, () => {});
     const serverFolder = join(folder, idOf(definition));
     const member = this.#members.get(original);
     // The copy has the login that the original has kept.
@@ -222,7 +223,7 @@ export class FolderServers implements Servers {
     const server = spec.server!;
     const definition = serviceNamed(server.kind);
     const installed = server.installed && await this.#findInstalled(spec);
-    const folder = this.data.prepare(spec, server, say);
+    const folder = prepareData(this.data, spec, server, say);
     const serverFolder = join(folder, idOf(definition));
     const snapshotFile = await SnapshotFile.load(container, this.data, serverFolder, say);
     const isFirstStart = !existsSync(serverFolder);

@@ -24,6 +24,7 @@ import {
   type Workload,
 } from "./hosted_container.ts";
 import { loadPrograms } from "./programs.ts";
+import { removeContainerData } from "./remove_data.ts";
 import { readyLinesOf } from "./ready_lines.ts";
 import { runWithRetries } from "./_retries.ts";
 import type { Peer } from "./surroundings.ts";
@@ -142,7 +143,7 @@ export class Host implements AsyncDisposable {
     const copy = this.create(forkSpecOf(original, name, thread));
     this.#copies.add(copy);
     try {
-      this.#folders?.data.removeContainer(copy.spec, TIDYING);
+      if (this.#folders) removeContainerData(this.#folders.data, copy.spec, TIDYING);
       await this.#serversOf(server).copy(original, copy);
       this.#noteFork(copy, original);
       await copy.start();
@@ -251,7 +252,7 @@ export class Host implements AsyncDisposable {
     assert(container.state !== "running", "no server runs on data that is deleted");
 
     try {
-      if (!keepsData) data?.removeContainer(container.spec, removal!);
+      if (data && !keepsData) removeContainerData(data, container.spec, removal!);
     } finally {
       rmSync(this.filesOf(container), { recursive: true, force: true });
       this.#containers.delete(container);

@@ -37,6 +37,16 @@ import { describeMarkers } from "./set_up.ts";
 import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
+import {
+  findUserOfVolume,
+  hasDataAt,
+  noteUse,
+  refuseIfRunningOn,
+  refuseIfServed,
+} from "./data_users.ts";
+import { upgradeData } from "./prepare_data.ts";
+import { removeContainerData, removeFilesOf, removeVolumeOf, resetData } from "./remove_data.ts";
+import { describeAt, homeOf, putBack } from "./restore_data.ts";
 
 /** The parts of the operations that the process around a host supplies. */
 export interface ProjectHooks {
@@ -157,7 +167,7 @@ export class Projects implements ProjectOperations {
         for (const spec of request.specs) {
           const container = await this.#bringUpToDate(spec, request, removal, caller);
           made.push(container);
-          this.#host.folders.data.noteUse(spec, storagesOf(container.spec), request.checkout);
+          noteUse(this.#host.folders.data, spec, storagesOf(container.spec), request.checkout);
         }
         return made;
       });
@@ -225,23 +235,23 @@ export class Projects implements ProjectOperations {
       const deleted = new Set<string>();
       // What an earlier version has stored must be in its new place before anything is deleted.
       for (const [service, kept] of Object.entries(storages)) {
-        data.upgrade(ownerOf(project, service), kept);
+        upgradeData(data, ownerOf(project, service), kept);
       }
 
       for (const service of services) {
         const [container] = this.#select({ project, services: [service] });
         await container?.remove({ isForced: true, keepsData: true, removal });
         if (container) caller.tell({ type: "change", name: container.spec.name, word: "Removed" });
-        if (data.removeContainer(ownerOf(project, service), unasked)) deleted.add(service);
+        if (removeContainerData(data, ownerOf(project, service), unasked)) deleted.add(service);
       }
 
       const left = this.#host.containers().map(({ spec }) => spec);
       for (const service of volumesOf.filter((service) => Object.hasOwn(storages, service))) {
         const [owner, kept] = [ownerOf(project, service), storages[service]!];
-        const user = data.findUserOfVolume(owner, kept.storage, left);
+        const user = findUserOfVolume(data, owner, kept.storage, left);
         if (user !== undefined) {
           removal.say(`The volume ${kept.storage.name} stays: ${user} uses it`);
-        } else if (data.removeVolumeOf(owner, kept, removal)) {
+        } else if (removeVolumeOf(data, owner, kept, removal)) {
           deleted.add(service);
           const name = volumeNameOf(project, kept.storage);
           caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
@@ -265,7 +275,7 @@ export class Projects implements ProjectOperations {
     const removal = removalOf(request, caller);
     return this.#change(async () => {
       for (const [service, kept] of Object.entries(storages)) {
-        if (services.includes(service)) data.refuseIfServed(ownerOf(project, service), kept);
+        if (services.includes(service)) refuseIfServed(data, ownerOf(project, service), kept);
       }
 
       // Afterwards, a marker may be one that the set-up has just written.
@@ -299,9 +309,9 @@ export class Projects implements ProjectOperations {
 
     const bringBack = async (): Promise<string[]> => {
       const pieces = findUndoable(data.root, request.project, request.command?.checkout);
-      const homes = pieces.map((piece) => data.homeOf(piece, known));
+      const homes = pieces.map((piece) => homeOf(data, piece, known));
       const users = this.#host.containers()
-        .filter(({ spec }) => homes.some((home) => data.hasDataAt(spec, home)));
+        .filter(({ spec }) => homes.some((home) => hasDataAt(data, spec, home)));
       const forks = users.filter(({ spec }) => spec.forkOf !== undefined);
       const running = users.filter((user) => user.isActive && !forks.includes(user));
 
@@ -309,15 +319,15 @@ export class Projects implements ProjectOperations {
       for (const fork of forks) await fork.remove({ isForced: true, keepsData: true, removal });
       await Promise.all(running.map((container) => container.stop()));
       try {
-        for (const home of homes) data.refuseIfRunningOn(home, "undo");
-        for (const [index, piece] of pieces.entries()) data.putBack(piece, homes[index]!, removal);
+        for (const home of homes) refuseIfRunningOn(data, home, "undo");
+        for (const [index, piece] of pieces.entries()) putBack(data, piece, homes[index]!, removal);
       } finally {
         const servers = running.filter(({ spec }) => spec.server !== undefined);
         await Promise.all(servers.map((server) => server.start(removal.say)));
       }
       await this.#resumeForks(this.#containersOf(request.project), caller);
       return pieces.flatMap((piece, index) =>
-        hasData(piece) ? data.describeAt(piece, homes[index]!) : []
+        hasData(piece) ? describeAt(data, piece, homes[index]!) : []
       )
         .reverse();
     };
@@ -445,7 +455,7 @@ export class Projects implements ProjectOperations {
     const isOnData = server?.kind === kept.kind &&
       data.serverFolderOf(owner, server) === data.serverFolderOf(owner, kept);
     packSnapshotFile(owner, kept, data, isOnData ? container : undefined);
-    return data.reset(owner, kept, removal);
+    return resetData(data, owner, kept, removal);
   }
 
   async #describeMarkers(selection: Selection): Promise<string[]> {
@@ -481,8 +491,8 @@ export class Projects implements ProjectOperations {
     const left = this.#host.containers().map(({ spec }) => spec);
 
     for (const volume of volumes) {
-      const isUsed = data.findUserOfVolume(owner, volume, left) !== undefined;
-      if (isUsed || !data.removeFilesOf(owner, volume, removal)) continue;
+      const isUsed = findUserOfVolume(data, owner, volume, left) !== undefined;
+      if (isUsed || !removeFilesOf(data, owner, volume, removal)) continue;
       const name = volumeNameOf(project, volume);
       caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
     }
@@ -577,7 +587,7 @@ export class Projects implements ProjectOperations {
     if (old) this.#warnOfLostFolders([old], caller);
     await old?.stop();
     await old?.remove({ isForced: true, keepsData: true, removal });
-    if (old && request.renewsData) this.#host.folders.data.removeContainer(old.spec, removal);
+    if (old && request.renewsData) removeContainerData(this.#host.folders.data, old.spec, removal);
 
     const [before, now] = [old?.spec, spec].map((one) => one?.server?.storage);
     const isGone = request.renewsData && before?.type === "anonymous";

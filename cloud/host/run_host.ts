@@ -22,6 +22,7 @@ import { type ControlActions, ControlServer } from "./_control_server.ts";
 import type { DataStore } from "./data_store.ts";
 import { openFolderHost } from "./folder_servers.ts";
 import type { Host } from "./host.ts";
+import { removeContainerData } from "./remove_data.ts";
 
 const LOCK_CHECK_MS = 500;
 const BIN_CHECK_MS = 60_000;
@@ -111,7 +112,7 @@ function describeRunning(dataDir: string): string {
 function clearScratch(data: DataStore, say: (line: string) => void): void {
   const command = newCommand();
   for (const { owner } of data.listContainers()) {
-    data.removeContainer(owner, { consent: "named", command, say });
+    removeContainerData(data, owner, { consent: "named", command, say });
   }
   rmSync(data.root, { recursive: true, force: true });
 

@@ -1,0 +1,73 @@
+/** Brings data that is in the bin or set aside back to its place in a store. */
+import { existsSync } from "node:fs";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { exchange, type Removal } from "../stack/deletion_gate.ts";
+import type { KeptData } from "../stack/kept_data.ts";
+import { readPlaceInfo, writePlaceInfo } from "../stack/place_info.ts";
+import type { Storage } from "./container_spec.ts";
+import { findMoved } from "./moved_folders.ts";
+import { projectsIn, readOrigin } from "./project_index.ts";
+import { tryReadRecords } from "./records.ts";
+import { refuseIfRunningOn, usersOf } from "./data_users.ts";
+import { type DataStore, storagesOf } from "./data_store.ts";
+
+/**
+ * Returns the path to which kept data goes back. If its mounted folder has moved, it follows that.
+ *
+ * @param known Mounts that no container may have yet.
+ * @throws {Error} If its note cannot be read, or its checkout is nowhere to be found.
+ */
+export function homeOf(
+  store: DataStore,
+  { name, from, mount }: KeptData,
+  known: readonly Storage[] = [],
+): string {
+  if (from === undefined) throw new Error(`Cannot restore ${name}: its origin is unknown`);
+  if (mount === undefined || existsSync(dirname(mount.path))) return from;
+
+  const projects = projectsIn(store.root);
+  const recorded = projects.flatMap((folder) => tryReadRecords(folder) ?? [])
+    .flatMap(({ spec }) => storagesOf(spec));
+  const moved = findMoved(
+    mount,
+    [...known, ...recorded].flatMap(({ path }) => path ?? []),
+    [resolve("."), ...projects.flatMap((folder) => readOrigin(folder).folders)],
+  );
+  if (moved !== undefined) return join(moved, relative(mount.path, from));
+  throw new Error(
+    `Cannot restore ${name}: ${dirname(mount.path)} is gone. If you have moved it, run this ` +
+      "there; otherwise create it again",
+  );
+}
+
+/**
+ * Moves kept data to a path, and keeps what is there in turn. A server's folder joins the other data of its
+ * volume or container, and so do its users.
+ *
+ * @throws {Error} If a container runs on that path.
+ */
+export function putBack(store: DataStore, data: KeptData, to: string, removal: Removal): void {
+  refuseIfRunningOn(store, to, `restore ${data.name}`);
+
+  const isServerFolder = basename(dirname(to)).startsWith("_");
+  const place = isServerFolder ? resolve(to, "..", "..") : to;
+  const users = usersOf(store, place);
+  exchange(data, { root: store.root, path: to, users, mount: store.mountOf(place) }, removal);
+  if (isServerFolder && data.users.length > 0) {
+    writePlaceInfo(place, { ...readPlaceInfo(place), users: [...users, ...data.users] });
+  }
+}
+
+/** Returns the description of data that has gone back to a path, with the mounted folder that it is of. */
+export function describeAt(
+  store: DataStore,
+  { description, from, mount }: KeptData,
+  home: string,
+): string {
+  const isAround = ({ folder }: { folder: string }): boolean =>
+    home.startsWith(resolve(folder) + sep);
+  const mounted = mount === undefined
+    ? store.binds.list().find(isAround)?.path
+    : resolve(home, relative(from!, mount.path));
+  return mounted === undefined ? description : `${description} in ${mounted}`;
+}
