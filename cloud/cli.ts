@@ -219,9 +219,7 @@ name gets a number, and stays until you delete it.`,
 const BIN_OF_START_OPTION = {
   "--data <folder>": "The data folder of start, which has a bin of its own. [default: data]",
 } as const;
-const BIN_DETAILS =
-  `The bin keeps deleted data for 7 days. It drops the oldest sooner if it has more than 10 GiB
-beside that of the latest command, or if its disk is nearly full.`;
+const BIN_DETAILS = "The bin keeps deleted data for 7 days, however large it is.";
 
 const VOLUME: Group<void> = {
   summary: "List, copy, delete and restore the data of Compose projects.",
@@ -244,9 +242,10 @@ const VOLUME: Group<void> = {
       summary: "Move volumes that no container uses, or data that is set aside, to the bin.",
       usage: "NAME...",
       words: [1, Infinity],
-      options: PURGE_OPTION,
+      options: { ...PURGE_OPTION, ...BIN_OF_START_OPTION },
       examples: ["shop_data"],
-      run: async ({ words, flags }) => await (await volumes()).removeVolumes(words, flags.purge),
+      run: async ({ words, flags, text }) =>
+        await (await volumes()).removeVolumes(words, flags.purge, text.data),
     }),
     restore: command({
       summary: "Bring back data that is set aside or in the bin. What is in its place is kept.",
@@ -255,7 +254,7 @@ const VOLUME: Group<void> = {
       options: BIN_OF_START_OPTION,
       examples: ["shop-db-before-restore"],
       run: async ({ words, text }) =>
-        await (await volumes()).restoreVolumes(words, (await operate()).undo, text.data),
+        await (await volumes()).restoreVolumes(words, (await operate()).restore, text.data),
     }),
     purge: command({
       summary: "Empty the bin, or delete some of its data for good.",
@@ -269,6 +268,7 @@ const VOLUME: Group<void> = {
     }),
     export: command({
       summary: "Write a volume to a tar file, with gzip if its name ends in .gz or .tgz.",
+      details: "An earlier file of that name is kept as FILE.1, FILE.2 and so on.",
       usage: "NAME FILE",
       words: [2, 2],
       examples: ["shop_data shop.tar.gz"],
@@ -482,25 +482,30 @@ your data folder under the project's name; GROUNDWORK_HOME moves that folder.`,
     }),
     undo: command({
       summary: "Bring back all data that the latest down, reset, rm or prune has removed.",
-      options: STACK_OPTIONS,
+      options: {
+        ...STACK_OPTIONS,
+        "--dry-run": "Only say what it would restore and set aside.",
+        "-y, --yes": "Do not ask before it reverses a command that is more than a day old.",
+      },
       details:
-        `Servers that run on that data restart, and what they have now goes to the bin. A second undo
-reverses the first.
+        `Servers that run on that data restart, and what they have now is set aside. A second undo
+reverses the first, or finishes one that was interrupted.
 
 ${BIN_DETAILS}`,
-      examples: ["", "--project-name shop"],
+      examples: ["", "--dry-run", "--project-name shop"],
       async run(given) {
         const project = readProjectOptions(given);
         const isBare = given.text.data === undefined && Object.keys(project).length === 0;
         const folder: string = isBare
           ? (await import(FOLDERS.href)).findUndoFolder()
           : await folderOf(given.text.data, project);
-        if (!isProjectFolder(folder)) return await (await operate()).undo(folder);
+        const options = { isDryRun: given.flags["dry-run"], isConfirmed: given.flags.yes };
+        if (!isProjectFolder(folder)) return await (await operate()).undo(folder, options);
 
         const invocation = given.text.data === undefined
           ? await shortForm(given)
           : { options: { name: basename(folder) }, isShort: true };
-        return await (await lifecycle()).undo(invocation);
+        return await (await lifecycle()).undo(invocation, options);
       },
     }),
     fork: command({
@@ -513,8 +518,8 @@ ${BIN_DETAILS}`,
         ...PURGE_OPTION,
       },
       details:
-        `A fork starts whenever its original does. The forks of start go to the bin when the stack
-stops, and those of up when their original is removed or recreated.`,
+        `A fork starts whenever its original does. It is set aside when the stack of start stops or
+up recreates its original, and goes to the bin when its original is removed.`,
       examples: ["postgres scratch", "--delete scratch"],
       async run(given) {
         const { flags, text, words: [first, second] } = given;

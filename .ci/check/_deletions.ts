@@ -45,6 +45,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "host/remove_data.ts": {
     "path": "a tmpfs, or the data of a test run",
     "place": "a folder without data",
+    "store.containerPlace(fork": UNFINISHED,
   },
   "host/host.ts": { "this.filesOf(container": "a container's other files, such as those of /tmp" },
   "host/run_host.ts": { "data.root": "the folder of forks, once they are in the bin" },
@@ -67,15 +68,18 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "join(folder": "the remains of a crash",
     "folder": "the order `volume purge`",
     "path": "expiry, and the order `volume purge`",
-    "piece": "expiry, and a note without data",
-    "piece.folder": "expiry, and a note without data",
+    "piece": "expiry",
+    "piece.folder": "a note without data",
   },
   "stack/deletion_gate.ts": {
     "path": "`deleteExempt()`, whose callers are listed here",
-    "data.path": "the order `--purge`, and expiry on a full disk",
+    "data.path": "the order `--purge`",
     "piece.folder": "the note of data that has gone back",
   },
   "stack/first_start.ts": { "staging": UNFINISHED, "folder": "an empty folder" },
+  "stack/first_start_settings.ts": {
+    "firstStartFileOf(folder": "the settings of data that has left",
+  },
   "stack/kept_data.ts": { "join(folder": "the note of data that has stayed in its place" },
   "stack/move_tree.ts": {
     "path": "`removeTree()`, whose callers are listed here",
@@ -98,7 +102,7 @@ const DELETION = new RegExp(
 /** The commands of a container's shell have these names too. They reach files only through `exec/_files.ts`. */
 const SHELL_COMMAND = /^rm\(process/;
 const COMMENT = /^\s*(?:\/\/|\/?\*)/;
-/** An order to purge that does not come from the flag, or from the question when there is no room. */
+/** An order to purge that does not come from the flag. */
 const FORGED_ORDER =
   /\bpurges\s*[:=]\s*"all"(?! \|)|\b(?:purge|hasPurgeFlag)\s*[:=]\s*true|\bnewCommand\([^()]*\btrue\)/g;
 

@@ -8,11 +8,13 @@ import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { sleep } from "../../_internal/time.ts";
 import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
-import { describeRestored, reportingBin } from "../stack/bin.ts";
+import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
+import { describeRestored } from "../stack/bin_messages.ts";
+import { reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import type { KeptData } from "../stack/kept_data.ts";
-import { warnOfOtherBuild } from "../stack/other_build.ts";
+import { refuseEarlierBuild, warnOfOtherBuild } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import {
   ask,
@@ -26,7 +28,7 @@ import {
 import { formatForTerminal } from "../stack/services_table.ts";
 import { isProjectFolder, LOCK_FILE, LOG_FILE, undoLineFor } from "../stack/stack_folder.ts";
 import { findUndoable } from "../stack/undoable.ts";
-import { clearService } from "./ownership.ts";
+import { checkRoomToClear, clearService, GATHERED_SUFFIX } from "./ownership.ts";
 import { readServices } from "./start_arguments.ts";
 import { undoServices } from "./undo_services.ts";
 
@@ -87,11 +89,19 @@ function formatUptime(seconds: number): string {
 }
 
 export async function stop(dataDir: string): Promise<void> {
-  // The bin in this folder is that of `start`, whose forks end with it.
-  await reportingBin(resolve(dataDir), () => true, undoLineFor(dataDir), async () => {
+  const stopStack = async (): Promise<void> => {
     await stopRunning(dataDir, requireRunning(dataDir));
     console.log("Stopped.");
-  });
+  };
+
+  // The forks of `start` end with it. An earlier release moves them to the bin.
+  const root = resolve(dataDir);
+  await reportingBin(
+    root,
+    () => true,
+    undoLineFor(dataDir),
+    () => reportingSetAside(root, () => true, stopStack),
+  );
 }
 
 function binRootOf(dataDir: string): string {
@@ -101,11 +111,19 @@ function binRootOf(dataDir: string): string {
 /** Runs a command that removes data of the stack on a folder, and says what has gone into the bin. */
 function removing<Result>(
   dataDir: string,
+  title: string,
   hasPurgeFlag: boolean,
   work: (command: Command) => Promise<Result>,
 ): Promise<Result> {
+  const running = findRunning(dataDir);
+  if (typeof running === "object") refuseEarlierBuild(running);
+
   const folder = resolve(dataDir);
-  const command = newCommand(isProjectFolder(folder) ? basename(folder) : undefined, hasPurgeFlag);
+  const command = newCommand(
+    title,
+    isProjectFolder(folder) ? basename(folder) : undefined,
+    hasPurgeFlag,
+  );
   return reportingBin(
     binRootOf(dataDir),
     ({ stamp }) => stamp?.command === command.id,
@@ -141,12 +159,17 @@ export function confirmReset(services: string): boolean {
  * Deletes the data of some services, or of all. A running stack starts them anew. Returns undefined for a
  * Compose project that does not run, of whose data only its file tells.
  */
-export function reset(
+export async function reset(
   dataDir: string,
   words: readonly string[],
   hasPurgeFlag = false,
 ): Promise<number | undefined> {
-  return removing(dataDir, hasPurgeFlag, (command) => resetServices(dataDir, words, command));
+  return await removing(
+    dataDir,
+    ["reset", ...words].join(" "),
+    hasPurgeFlag,
+    (command) => resetServices(dataDir, words, command),
+  );
 }
 
 async function resetServices(
@@ -171,21 +194,34 @@ async function resetServices(
   if (!existsSync(join(dataDir, LOCK_FILE))) throw new Error(`No stack has run on ${dataDir}`);
   using lock = await FolderLock.take(dataDir);
   if (lock === undefined) throw new Error(`The stack on ${dataDir} is starting or stopping`);
-  const cleared = CATALOG.filter((one) => one.backup)
-    .filter((one) => named.length === 0 || named.includes(idOf(one)))
-    .map((one) => ({ name: one.name, ...clearService(dataDir, idOf(one), command) }));
+  const chosen = CATALOG.filter((one) => one.backup)
+    .filter((one) => named.length === 0 || named.includes(idOf(one)));
+  checkRoomToClear(dataDir, chosen.map(idOf), command);
+  const cleared = chosen.map((one) => ({
+    name: one.name,
+    ...clearService(dataDir, idOf(one), command),
+  }));
   const names = cleared.filter(({ hadData }) => hadData).map(({ name }) => name).join(", ");
   console.log(names ? `Deleted the data of ${names}.` : "There is no data.");
   for (const note of cleared.flatMap(({ notes }) => notes)) console.error(note);
   return 0;
 }
 
-/** Brings back a piece of the bin of `start`, or else all that the latest command has removed. */
-export async function undo(dataDir: string, name?: string): Promise<void> {
-  if (name === undefined && findUndoable(resolve(dataDir), undefined).length === 0) {
-    throw new Error(`There is nothing to undo in ${dataDir}`);
-  }
+/** Brings back all that the latest command on the data folder of `start` has removed. Returns the exit code. */
+export async function undo(dataDir: string, options: UndoOptions = {}): Promise<number> {
+  const root = resolve(dataDir);
+  const pieces = findUndoable(root, undefined);
+  if (pieces.length === 0) throw new Error(`There is nothing to undo in ${dataDir}`);
 
+  const homeOf = (from: string): string => join(dirname(from), basename(from, GATHERED_SUFFIX));
+  const steps = pieces.map((piece) => ({ piece, home: homeOf(piece.from!) }));
+  const exitCode = await announceUndo(root, steps, options);
+  if (exitCode === undefined) await restore(dataDir, undefined);
+  return exitCode ?? 0;
+}
+
+/** Brings back a piece of kept data of `start`, or without a name all that the latest command has removed. */
+export async function restore(dataDir: string, name: string | undefined): Promise<void> {
   async function bringBack(command: Command): Promise<string[]> {
     const running = findRunning(dataDir);
     if (typeof running === "object") {
@@ -197,26 +233,40 @@ export async function undo(dataDir: string, name?: string): Promise<void> {
     return await undoServices(dataDir, name, command);
   }
 
-  await removing(dataDir, false, async (command) => {
-    const restored = await bringBack(command);
-    if (restored.length > 0) console.log(describeRestored(restored));
-  });
+  await removing(
+    dataDir,
+    name === undefined ? "undo" : "volume restore",
+    false,
+    async (command) => {
+      const restored = await reportingSetAside(
+        resolve(dataDir),
+        () => true,
+        () => bringBack(command),
+      );
+      if (restored.length > 0) console.log(describeRestored(restored));
+    },
+  );
 }
 
 /** Starts a copy of a server, and prints its address. */
 export async function fork(dataDir: string, service: string, name: string): Promise<void> {
   const running = requireRunning(dataDir);
+  refuseEarlierBuild(running);
   const query = new URLSearchParams({ service, name });
-  // Data of that name without a container, as after `undo`, goes to the bin.
+  // Data of that name without a container, as after `undo`, is set aside.
   const isInTheWay = ({ from }: KeptData): boolean => basename(from ?? "") === name;
-  await reportingBin(binRootOf(dataDir), isInTheWay, undefined, async () => {
+  await reportingSetAside(binRootOf(dataDir), isInTheWay, async () => {
     console.log(await (await ask(running, "POST", `/fork?${query}`)).text());
   });
 }
 
 /** Stops a fork, and deletes its data. */
-export function deleteFork(dataDir: string, name: string, hasPurgeFlag = false): Promise<void> {
-  return removing(dataDir, hasPurgeFlag, async (command) => {
+export async function deleteFork(
+  dataDir: string,
+  name: string,
+  hasPurgeFlag = false,
+): Promise<void> {
+  await removing(dataDir, `fork --delete ${name}`, hasPurgeFlag, async (command) => {
     const query = new URLSearchParams({ name, command: JSON.stringify(command) });
     await (await ask(requireRunning(dataDir), "DELETE", `/fork?${query}`)).body?.cancel();
     console.log(`Deleted the fork ${name}.`);

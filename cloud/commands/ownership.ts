@@ -6,7 +6,7 @@ import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { isEntryOf } from "../stack/defined_service.ts";
-import { type Command, deleteExempt, discard } from "../stack/deletion_gate.ts";
+import { checkRoomFor, type Command, deleteExempt, discard } from "../stack/deletion_gate.ts";
 import { moveTree } from "../stack/move_tree.ts";
 import { hasIgnoreFile, LOCK_FILE } from "../stack/stack_folder.ts";
 
@@ -19,7 +19,7 @@ export const GATHERED_SUFFIX = ".own";
 /** The result of {@linkcode clearService}. */
 export interface Cleared {
   readonly hadData: boolean;
-  /** Sentences about the files that it has left, or has deleted for good. */
+  /** Sentences about the files that it has left. */
   readonly notes: readonly string[];
 }
 
@@ -79,6 +79,14 @@ export function scatterOwnEntries(dataDir: string, id: string): void {
     moveTree(join(gathered, name), join(dataDir, id, name));
   }
   deleteExempt(gathered);
+}
+
+/** @throws {Error} If there is no room to keep the data of some services, unless the command purges. */
+export function checkRoomToClear(dataDir: string, ids: readonly string[], command: Command): void {
+  const departures = ids.map((id) => (
+    { path: resolve(dataDir, id), description: `the data of ${serviceNamed(id).name}` }
+  ));
+  checkRoomFor(resolve(dataDir), command, departures);
 }
 
 /** Takes away what a service, which is stopped, has written. Its folder goes too, unless that has other files. */

@@ -89,7 +89,8 @@ async function resetServices(
   });
   const all = words.length > 0 ? chosen : keepers;
 
-  const { clearService } = await import("./ownership.ts");
+  const { checkRoomToClear, clearService } = await import("./ownership.ts");
+  checkRoomToClear(dataDir, all.map(({ name }) => name), command);
   const notes: string[] = [];
   for (const service of all) {
     // Unlike a container's restart, this one goes on trying if a first-start script fails.

@@ -1,11 +1,11 @@
-/** Brings back data from the bin of `start`, while its stack runs or not. */
+/** Brings back the kept data of `start`, while its stack runs or not. */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import type { Host } from "../host/host.ts";
-import { listBin } from "../stack/bin.ts";
+import { listAllKept } from "../stack/bin.ts";
 import { type Command, exchange, type Removal } from "../stack/deletion_gate.ts";
-import type { KeptData } from "../stack/kept_data.ts";
-import { findUndoable } from "../stack/undoable.ts";
+import { hasData, type KeptData } from "../stack/kept_data.ts";
+import { findUndoable, undoOf } from "../stack/undoable.ts";
 import { GATHERED_SUFFIX, gatherOwnEntries, scatterOwnEntries } from "./ownership.ts";
 import { hasDataAt } from "../host/data_users.ts";
 
@@ -48,7 +48,7 @@ async function putBackOn(
 }
 
 /**
- * Brings back a piece of the bin, or all that the latest command has removed. Returns what that is.
+ * Brings back a piece of kept data, or all that the latest command has removed. Returns what that is.
  *
  * @param host The host of the stack, if it runs. Otherwise the caller holds the folder's lock.
  */
@@ -59,13 +59,14 @@ export async function undoServices(
   host?: Host,
 ): Promise<string[]> {
   const root = resolve(dataDir);
-  const removal: Removal = { consent: "named", command, say() {} };
   const pieces = name === undefined
     ? findUndoable(root, undefined)
-    : listBin(root).filter((piece) => piece.name === name);
+    : listAllKept(root).filter((piece) => piece.name === name && hasData(piece));
   const unknown = pieces.find(({ from }) => from === undefined);
   if (unknown) throw new Error(`Cannot restore ${unknown.name}: its origin is unknown`);
 
+  const own = name === undefined ? undoOf(root, pieces, command) : command;
+  const removal: Removal = { consent: "none", command: own, say() {} };
   for (const piece of pieces) {
     if (host === undefined) putBack(root, piece, removal);
     else await putBackOn(host, root, piece, removal);

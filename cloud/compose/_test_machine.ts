@@ -137,10 +137,7 @@ export class TestMachine implements AsyncDisposable {
 
   /** Returns the names that `volume ls` shows in the bin, oldest first. */
   async binned(): Promise<string[]> {
-    const [head, ...rows] = (await this.ok(".", "volume ls")).split("\n");
-    const column = head!.indexOf("IN THE BIN");
-    return rows.filter((row) => column >= 0 && row.slice(column).trim() !== "")
-      .map((row) => row.split(" ")[0]!);
+    return (await this.ok(".", "volume ls --bin --quiet")).split("\n").filter(Boolean);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -7,7 +7,7 @@ import type { EngineAddress } from "../host/container_spec.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
 import { connectToHost, type ProjectClient } from "../host/project_channel.ts";
 import { runningProjects } from "../host/project_index.ts";
-import { reportingBin } from "../stack/bin.ts";
+import { reportingBin } from "../stack/watch_bin.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { detach } from "../stack/detach.ts";
 import { findRunning, FolderLock, type RunningInfo, stopRunning } from "../stack/running.ts";

@@ -9,14 +9,23 @@ import type {
   RemoveRequest,
   Storages,
 } from "../host/project_operations.ts";
-import { describeRestored } from "../stack/bin.ts";
-import { findUndoable } from "../stack/undoable.ts";
+import { DataStore } from "../host/data_store.ts";
+import { homeForUndo } from "../host/restore_data.ts";
+import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
+import { describeRestored } from "../stack/bin_messages.ts";
+import { commandFor } from "./folders.ts";
+import { describeLeftInBin, findFormerProject, findUndoable } from "../stack/undoable.ts";
 import { forksAmong } from "./fork_names.ts";
 import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
 import { findKnownImage, findMissing, findOutcome, readStorages } from "./plan.ts";
 import { volumesOf } from "./service_mounts.ts";
 import { callerOf, type Invocation, openExisting, type Target, withHost } from "./session.ts";
 import { checkoutOf, confirmStrangers, findStrangers, type ServiceMount } from "./strangers.ts";
+
+/** Opens the project of a command that removes data. An earlier release's host would do that by its own rules. */
+function openToRemove(invocation: Invocation, title: string): Target {
+  return { ...openExisting({ ...invocation, title }), onOtherBuild: "refuse" };
+}
 
 /** Returns the parts of a request that removes containers, and no volume. */
 function plainRemoval(target: Target, storages: Storages = {}): Omit<RemoveRequest, "services"> {
@@ -179,7 +188,9 @@ export async function wait(
   services: readonly string[],
   removesAll: boolean,
 ): Promise<number> {
-  const target = openExisting(invocation);
+  const target = removesAll
+    ? openToRemove(invocation, "wait --down-project")
+    : openExisting(invocation);
   const { name: project, graph } = target;
   graph.select(services);
   await refuseSkipped(target, services, "wait for");
@@ -220,7 +231,7 @@ export async function remove(
   named: readonly string[],
   { stops, confirm }: { stops: boolean; confirm: (names: string[]) => Promise<boolean> },
 ): Promise<number> {
-  const target = openExisting(invocation);
+  const target = openToRemove(invocation, ["rm", ...named].join(" "));
   const project = target.name;
   const chosen = target.graph.select(named);
   const storages = await storagesOf(target);
@@ -245,8 +256,9 @@ export async function down(
 ): Promise<number> {
   const { words, flags } = given;
   const timeoutMs = readTimeoutMs(given);
-  const opened = openExisting({ ...invocation, hasPurgeFlag: flags.purge });
-  const target: Target = { ...opened, onOtherBuild: words.length === 0 ? "stop" : undefined };
+  const title = ["down", ...flags.volumes ? ["--volumes"] : [], ...words].join(" ");
+  const opened = openToRemove({ ...invocation, hasPurgeFlag: flags.purge }, title);
+  const target: Target = words.length === 0 ? { ...opened, onOtherBuild: "stop" } : opened;
   const { name: project, graph, isShort, command } = target;
   const removesOrphans = flags["remove-orphans"] || target.behaviour.removesOrphans;
   const isWhole = isShort && words.length === 0;
@@ -315,7 +327,7 @@ export async function reset(
   named: readonly string[],
   confirm: (what: string) => boolean = () => true,
 ): Promise<number> {
-  const target = openExisting(invocation);
+  const target = openToRemove(invocation, ["reset", ...named].join(" "));
   const project = target.name;
   const storages = await storagesOf(target);
   const unknown = named.find((name) => !Object.hasOwn(storages, name));
@@ -345,19 +357,34 @@ export async function reset(
   });
 }
 
+function nothingToUndoIn({ name, folder, command: { checkout } }: Target): Error {
+  const former = checkout && findFormerProject(dirname(folder), checkout);
+  const advice = former && former !== name
+    ? `. This folder has removed data as the project ${former}: run "${
+      commandFor("undo", { name: former })
+    }"`
+    : "";
+  return new Error(`There is nothing to undo in the project ${name}${advice}`);
+}
+
 /** Brings back all that the checkout's latest command has removed. */
-export async function undo(invocation: Invocation): Promise<number> {
-  const opened = openExisting({ ...invocation, needsOnlyData: true });
-  const target: Target = { ...opened, onOtherBuild: "refuse" };
+export async function undo(invocation: Invocation, options: UndoOptions = {}): Promise<number> {
+  const target = openToRemove({ ...invocation, needsOnlyData: true }, "undo");
   const { name: project, folder, command } = target;
-  if (findUndoable(dirname(folder), project, command.checkout).length === 0) {
-    throw new Error(`There is nothing to undo in the project ${project}`);
-  }
+  const store = new DataStore(dirname(folder));
+  const pieces = findUndoable(store.root, project, command.checkout);
+  if (pieces.length === 0) throw nothingToUndoIn(target);
 
   const storages = await storagesOf(target);
+  const known = Object.values(storages).map(({ storage }) => storage);
+  const steps = pieces.map((piece) => ({ piece, home: homeForUndo(store, piece, known) }));
+  const exitCode = await announceUndo(store.root, steps, options);
+  if (exitCode !== undefined) return exitCode;
+
   return await withHost(target, "change", async (operations, caller) => {
     const request = { project, storages, checkout: checkoutOf(target), command };
     const restored = await operations.undo(request, caller);
     if (restored.length > 0) console.log(describeRestored(restored));
+    target.lastLines.push(...describeLeftInBin(store.root, project, command.checkout, pieces));
   });
 }

@@ -2,10 +2,8 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import process from "node:process";
-import { askYesNo } from "../../_internal/cli/ask_yes_no.ts";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { messageOf } from "../../_internal/message_of.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { projectOf } from "../compose_file/project.ts";
@@ -27,8 +25,9 @@ import type {
 import { readOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { readRecords, tryReadRecords } from "../host/records.ts";
-import { watchBin } from "../stack/bin.ts";
-import { type Command, newCommand, NO_ROOM } from "../stack/deletion_gate.ts";
+import { NO_ROOM } from "../stack/bin_room.ts";
+import { watchBin } from "../stack/watch_bin.ts";
+import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
 import {
   checkoutOfProject,
@@ -57,6 +56,8 @@ export interface Invocation {
   readonly isShort: boolean;
   /** Whether it only tells what it would do. */
   readonly isDryRun?: boolean;
+  /** The words by which `undo` names it, if it removes data. */
+  readonly title?: string;
   /** Whether the data that it removes skips the bin. */
   readonly hasPurgeFlag?: boolean;
   /** Whether it also works on a project that has neither files nor containers. */
@@ -80,7 +81,7 @@ export interface Target extends Invocation, Placement {
   readonly volumes?: Readonly<Record<string, readonly VolumeMount[]>>;
   /** Present if the command is an `up`, which creates containers and may be their host. */
   readonly up?: { readonly serveEngine: ServeEngine };
-  /** What the command does about the host of an earlier build, which may have no bin. By default it warns. */
+  /** What the command does about the host of an earlier build, whose bin may have other rules. By default it warns. */
   readonly onOtherBuild?: "stop" | "refuse" | undefined;
   /** Collects the sentences about what set-ups have left undone, with which the command ends. */
   readonly lastLines: string[];
@@ -185,7 +186,10 @@ function targetOf(invocation: Invocation, found: Found, needsFiles: boolean): Ta
     graph,
     behaviour,
     name,
-    command: { ...newCommand(name, invocation.hasPurgeFlag), checkout },
+    command: {
+      ...newCommand(invocation.title ?? "compose", name, invocation.hasPurgeFlag),
+      checkout,
+    },
     treatAs: readTreatAs(),
     lastLines: [],
   };
@@ -235,30 +239,6 @@ export function interruptible<Result>(
   return withStopSignal((signal) => work(operations, signal), reason);
 }
 
-/**
- * Runs some work. If data does not fit into the bin, it asks whether that may be deleted for good, and runs the
- * work again.
- *
- * @throws {UsageError} If it would ask without a terminal.
- */
-async function askingForRoom(
-  { command }: Target,
-  work: () => Promise<number | void>,
-): Promise<number | void> {
-  try {
-    return await work();
-  } catch (error) {
-    if ((error as { code?: string }).code !== NO_ROOM) throw error;
-    const problem = messageOf(error);
-    if (!Deno.stdin.isTerminal()) {
-      throw new UsageError(`${problem}. To delete it for good, add --purge.`);
-    }
-    if (!await askYesNo(`${problem}. Delete it for good?`)) return 1;
-  }
-  command.purges = "oversized";
-  return await work();
-}
-
 /** Returns a function that prints what the command has moved to the bin, and has not yet told of. */
 function watchBinOf({ folder, command, project, options }: Target): () => void {
   const findRemedy = () => undoCommandFor(project, options);
@@ -285,8 +265,9 @@ export function withHost(
       ? await (await dryRun()).beginDryRun(target, host, caller)
       : host;
     const reportBin = need === "look" ? () => {} : watchBinOf(target);
-    const exitCode = await askingForRoom(target, () => work(operations, caller, reportBin)).catch(
-      (cause: ServiceFailure) => {
+    const exitCode = await work(operations, caller, reportBin).catch(
+      (cause: ServiceFailure & { code?: string }) => {
+        if (cause.code === NO_ROOM) throw new UsageError(`${cause.message}.`);
         if (!target.graph.names.includes(cause.service!)) throw cause;
         const place = target.graph.fieldOf(cause.service!).place();
         throw new Error(`${place}: ${cause.message}`, { cause });

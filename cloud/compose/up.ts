@@ -20,6 +20,7 @@ import { withDiskAdvice } from "../host/disk_advice.ts";
 import { noteOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { tryExpire } from "../stack/bin.ts";
+import { warnOfFullBin } from "../stack/bin_room.ts";
 import { shellWord } from "../stack/program.ts";
 import { refuseConflicts } from "./_conflicts.ts";
 import { commandFor, wordsFor } from "./folders.ts";
@@ -340,7 +341,7 @@ export async function up(
   const { flags } = typed;
   const waitSeconds = readNumber("wait-timeout", typed.text["wait-timeout"]) || Infinity;
   const treatAs = readTreatAs(typed.lists["treat-as"]);
-  const opened = openTarget({ ...invocation, hasPurgeFlag: flags.purge }, true);
+  const opened = openTarget({ ...invocation, title: "up", hasPurgeFlag: flags.purge }, true);
   const target = { ...opened, treatAs, up: { serveEngine } };
 
   // A fork starts with its original.
@@ -353,8 +354,10 @@ export async function up(
     throw new UsageError("COMPOSE_IGNORE_ORPHANS excludes --remove-orphans.");
   }
 
-  // On a full disk, this makes the room for all that follows.
-  if (!target.isDryRun) tryExpire(dirname(folder));
+  if (!target.isDryRun) {
+    tryExpire(dirname(folder), console.error);
+    warnOfFullBin(dirname(folder), console.error);
+  }
   const { plan, specs } = await planServices(target, {
     services: words,
     withoutDependencies: flags["no-deps"],

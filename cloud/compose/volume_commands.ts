@@ -6,10 +6,13 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { DataStore, type StoredVolume, titleOf } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
-import { describeRestored, listBin, purge, purgeNotes, reportingBin } from "../stack/bin.ts";
-import { type Command, discard, newCommand } from "../stack/deletion_gate.ts";
+import { expiryMsOf, listBin, purge } from "../stack/bin.ts";
+import { describeRestored, formatTime } from "../stack/bin_messages.ts";
+import { checkRoom, type Departure, warnOfFullBin } from "../stack/bin_room.ts";
+import { reportingBin } from "../stack/watch_bin.ts";
+import { checkRoomFor, type Command, discard, newCommand } from "../stack/deletion_gate.ts";
 import { folderSize } from "../stack/folder_size.ts";
-import { type KeptData, plainWord, stemOf } from "../stack/kept_data.ts";
+import { type KeptData, plainWord, type Stamp, stemOf } from "../stack/kept_data.ts";
 import { listSetAside } from "../stack/set_aside.ts";
 import { defaultDataDir } from "../stack/stack_folder.ts";
 import { checkoutOfProject, findProjectFolder, openProject } from "./folders.ts";
@@ -31,18 +34,34 @@ interface Entry {
   readonly user?: string | undefined;
   /** Present if it is in the bin. */
   readonly binned?: KeptData;
-  /** Present if it is set aside, or in the bin of a store. */
+  /** Whether it is in the bin or set aside. */
+  readonly isKept?: boolean;
+  /** Present if the command that has removed it is known. */
+  readonly stamp?: Stamp | undefined;
+  /** Returns the move that bringing it back takes. */
+  findDeparture?(): Departure;
+  /** Present if it is kept, unless by `start`. */
   restore?(command: Command): void | Promise<void>;
 }
 
 function keptIn(store: DataStore, piece: KeptData): Entry {
-  const { name, folder, description } = piece;
+  const { name, folder, description, stamp } = piece;
+  const findDeparture = () => ({ path: homeOf(store, piece), description, successor: piece.path });
   function restore(command: Command): void {
     const home = homeOf(store, piece);
-    putBack(store, piece, home, { consent: "none", command, say: console.error });
+    putBack(store, piece, home, { command, say: console.error });
     console.log(describeRestored([describeAt(store, piece, home)]));
   }
-  return { name, root: store.root, folder, description, restore };
+  return {
+    name,
+    root: store.root,
+    folder,
+    description,
+    stamp,
+    isKept: true,
+    findDeparture,
+    restore,
+  };
 }
 
 function bindsIn(store: DataStore): Entry[] {
@@ -57,12 +76,12 @@ function bindsIn(store: DataStore): Entry[] {
     const description = `the data of an earlier ${path}`;
     function restore(command: Command): void {
       const data = { name: name!, folder, path: folder, description, from: undefined, users: [] };
-      const removal = { consent: "none", command, say: console.error } as const;
+      const removal = { command, say: console.error };
       putBack(store, data, store.binds.placeOf({ path }), removal);
       store.binds.make({ path });
       console.log(`Restored the data of ${path}.`);
     }
-    return { name, root, folder, description, restore };
+    return { name, root, folder, description, isKept: true, restore };
   });
 }
 
@@ -87,35 +106,36 @@ function entriesIn(store: DataStore): Entry[] {
     ...projects.flatMap((folder) => unmountedIn(store, basename(folder))),
     ...bindsIn(store),
     ...listSetAside(root).map((piece) => keptIn(store, piece)),
-    ...projects.flatMap(listReplaced).map((snapshot) => ({ ...snapshot, root })),
+    ...projects.flatMap(listReplaced).map((snapshot) => ({ ...snapshot, root, isKept: true })),
     ...listBin(root).map((piece) => ({ ...keptIn(store, piece), binned: piece })),
   ];
 }
 
-function binnedByStart(dataDir: string): Entry[] {
+function keptByStart(dataDir: string): Entry[] {
   const root = resolve(dataDir);
-  return listBin(root).map((binned) => {
-    const { name, folder, description } = binned;
-    return { name, root, folder, description, binned };
-  });
+  const entryOf = ({ name, folder, description, stamp }: KeptData): Entry => (
+    { name, root, folder, description, stamp, isKept: true }
+  );
+  const binned = listBin(root).map((piece) => ({ ...entryOf(piece), binned: piece }));
+  return [...listSetAside(root).map(entryOf), ...binned];
 }
 
 /** @param dataDir The data folder of `start`, whose bin counts too. */
 function allEntries(dataDir: string = defaultDataDir()): Entry[] {
   const stores = visibleStores().map((root) => new DataStore(root));
-  return [...stores.flatMap(entriesIn), ...binnedByStart(dataDir)];
+  return [...stores.flatMap(entriesIn), ...keptByStart(dataDir)];
 }
 
 /** Returns a command whose `undo` also works in the project that is here. */
-function commandHere(hasPurgeFlag = false): Command {
+function commandHere(title: string, hasPurgeFlag = false): Command {
   try {
     const folder = findProjectFolder({});
     const project = leniently(() => openProject({}));
     const checkout = project && checkoutOfProject(project);
-    return { ...newCommand(folder && basename(folder), hasPurgeFlag), checkout };
+    return { ...newCommand(title, folder && basename(folder), hasPurgeFlag), checkout };
   } catch {
     // These commands need no project, so neither a faulty file nor a choice of several stops them.
-    return newCommand(undefined, hasPurgeFlag);
+    return newCommand(title, undefined, hasPurgeFlag);
   }
 }
 
@@ -153,30 +173,50 @@ export function findVolume(name: string): VolumeInStore | undefined {
   return findNamed(all, name);
 }
 
+/** Returns when an entry leaves the bin: in the local time for a table, and otherwise in ISO 8601. */
+function describeExpiry({ isKept, binned, stamp }: Entry, format: ListFormat): string {
+  if (!binned || !stamp) return isKept && format === "table" ? "never" : "";
+  const expiryMs = expiryMsOf(stamp);
+  return format === "table" ? formatTime(expiryMs) : new Date(expiryMs).toISOString();
+}
+
 /** The formats for scripts leave the bin out unless it is asked for, since scripts pass such lists to `rm`. */
 export function listVolumes(format: ListFormat, isBinOnly: boolean, dataDir?: string): void {
   const all = allEntries(dataDir)
     .filter(({ binned }) => isBinOnly ? binned : format === "table" || !binned);
 
-  const hasAside = all.some(({ restore, binned }) => restore && !binned);
+  const hasAside = all.some(({ isKept, binned }) => isKept && !binned);
   const hasBinned = all.some(({ binned }) => binned);
-  const items = all.map(({ name, folder, description, user = "", restore, binned }) => ({
-    Name: name,
-    SizeBytes: folderSize(folder),
-    UsedBy: user,
-    ...hasAside && { SetAside: restore && !binned ? description : "" },
-    ...hasBinned && { InBin: binned ? description : "" },
-  }));
-  const more = [...hasAside ? ["SET ASIDE"] : [], ...hasBinned ? ["IN THE BIN"] : []];
+  const hasKept = hasAside || hasBinned;
+  const items = all.map((entry) => {
+    const { name, folder, description, user = "", isKept, binned, stamp } = entry;
+    return {
+      Name: name,
+      SizeBytes: folderSize(folder),
+      UsedBy: user,
+      ...hasAside && { SetAside: isKept && !binned ? description : "" },
+      ...hasBinned && { InBin: binned ? description : "" },
+      ...hasKept && { Command: stamp?.title ?? "", Expires: describeExpiry(entry, format) },
+    };
+  });
+  const more = [
+    ...hasAside ? ["SET ASIDE"] : [],
+    ...hasBinned ? ["IN THE BIN"] : [],
+    ...hasKept ? ["COMMAND", "EXPIRES"] : [],
+  ];
   print(items, ["NAME", "SIZE", "USED BY", ...more], format);
+
+  const roots = new Set(all.filter(({ binned }) => binned).map(({ root }) => root));
+  for (const root of roots) warnOfFullBin(root, console.error);
 }
 
 /** Removes none unless all can go. */
 export async function removeVolumes(
   names: readonly string[],
   hasPurgeFlag: boolean,
+  dataDir?: string,
 ): Promise<void> {
-  const all = allEntries();
+  const all = allEntries(dataDir);
   const chosen = names.map((name) => findEntry(all, name));
   for (const { name, user, binned } of chosen) {
     if (user !== undefined) {
@@ -187,17 +227,26 @@ export async function removeVolumes(
     throw new Error(`${name} is in the bin already; "${remedy}" deletes it for good`);
   }
 
-  const command = commandHere(hasPurgeFlag);
+  const command = commandHere("volume rm", hasPurgeFlag);
+  const byRoot = Map.groupBy(chosen, ({ root }) => root);
+  for (const [root, entries] of byRoot) {
+    checkRoomFor(
+      root,
+      command,
+      entries.map(({ folder: path, description }) => ({ path, description })),
+    );
+  }
+
   const isOwn = ({ stamp }: KeptData): boolean => stamp?.command === command.id;
-  for (const [root, entries] of Map.groupBy(chosen, ({ root }) => root)) {
+  for (const [root, entries] of byRoot) {
     await reportingBin(root, isOwn, undefined, () => {
-      for (const { name, folder: path, description, restore, binned } of entries) {
+      for (const { name, folder: path, description, isKept, binned } of entries) {
         const notes = hasPurgeFlag ? describeSnapshotsAt(new DataStore(root), path) : [];
         const stem = stemOf(name.split(/[\\/]/).at(-1)!);
         const data = { root, path, stem, description, users: [] };
         if (binned) purge(binned);
         else discard(data, "named", console.error, command);
-        console.log(`Deleted ${restore ? name : description}.`);
+        console.log(`Deleted ${isKept ? name : description}.`);
         for (const note of notes) console.error(note);
       }
     });
@@ -205,9 +254,9 @@ export async function removeVolumes(
 }
 
 /**
- * Brings back data that is set aside or in the bin. What is in its place is kept in turn.
+ * Brings back data that is set aside or in the bin. What is in its place is set aside.
  *
- * @param restoreByStart Does that for the bin of `start`.
+ * @param restoreByStart Does that for the data of `start`.
  */
 export async function restoreVolumes(
   names: readonly string[],
@@ -216,12 +265,17 @@ export async function restoreVolumes(
 ): Promise<void> {
   const all = allEntries(dataDir);
   const chosen = [...new Set(names)].map((name) => findEntry(all, name));
-  const live = chosen.find(({ restore, binned }) => !restore && !binned);
+  const live = chosen.find(({ isKept }) => !isKept);
   if (live) throw new Error(`Cannot restore ${live.name}: it is not set aside, nor in the bin`);
 
   // A command lists what it has removed from first to last, and that goes back from last to first.
-  const command = commandHere();
-  for (const { name, restore } of chosen.reverse()) {
+  chosen.reverse();
+  for (const [root, entries] of Map.groupBy(chosen, ({ root }) => root)) {
+    checkRoom(root, entries.flatMap(({ findDeparture }) => findDeparture?.() ?? []));
+  }
+
+  const command = commandHere("volume restore");
+  for (const { name, restore } of chosen) {
     await (restore ? restore(command) : restoreByStart(dataDir, name));
   }
 }
@@ -254,11 +308,6 @@ export async function purgeBin(
   for (const { name, binned } of chosen) {
     purge(binned!);
     console.log(`Deleted ${name} for good.`);
-  }
-  if (names.length === 0) {
-    for (const root of [...visibleStores(), resolve(dataDir ?? defaultDataDir())]) {
-      purgeNotes(root);
-    }
   }
   if (chosen.length === 0) console.log("The bin is empty.");
   return 0;

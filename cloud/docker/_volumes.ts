@@ -84,7 +84,9 @@ export class Volumes implements ApiVolumes {
     }
 
     const stored = this.#find(Name);
-    if (stored !== undefined) removeVolume(this.#data, stored, this.#data.requestedRemoval());
+    if (stored !== undefined) {
+      removeVolume(this.#data, stored, this.#data.requestedRemoval("docker volume rm"));
+    }
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }
 

@@ -4,7 +4,15 @@
  * volume's folders as `data_store.ts` describes them, without its labels and users. The empty file
  * `end` comes last, since a tar file that is cut off between two entries still reads well.
  */
-import { createReadStream, existsSync, readdirSync, renameSync, rmSync } from "node:fs";
+import {
+  createReadStream,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { open, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { lockFile } from "../../_internal/disk/lock_file.ts";
@@ -89,6 +97,7 @@ async function fill(
   name: string,
   defaultStore: DataStore,
   entries: AsyncIterable<Entry>,
+  words: string,
 ): Promise<void> {
   const store = findVolume(checkVolumeName(name))?.store ?? defaultStore;
   const shared = join(store.root, SHARED_FOLDER);
@@ -108,10 +117,19 @@ async function fill(
 
   rmSync(join(top, END_FILE));
   syncTree(top);
-  fillVolume(store, name, top, console.error);
+  fillVolume(store, name, top, words, console.error);
 }
 
-/** Writes a volume to a file. A failure leaves an earlier file of that name as it is. */
+/** Gives an earlier file the first free name of `FILE.1`, `FILE.2` and so on, and says so. */
+function keepEarlierFile(file: string): void {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return;
+  let count = 1;
+  while (lstatSync(`${file}.${count}`, { throwIfNoEntry: false })) count++;
+  renameSync(file, `${file}.${count}`);
+  console.error(`Kept the earlier ${file} as ${file}.${count}.`);
+}
+
+/** Writes a volume to a file. An earlier file of that name is kept beside it, and stays as it is after a failure. */
 export async function exportVolume(name: string, file: string): Promise<void> {
   const tar = pack(entriesOf(requireVolume(name)));
   if (!existsSync(dirname(file))) throw new Error(`Cannot write ${file}: there is no such folder`);
@@ -121,6 +139,7 @@ export async function exportVolume(name: string, file: string): Promise<void> {
     const chunks = /\.t?gz$/.test(file) ? through(tar, new CompressionStream("gzip")) : tar;
     await writeFile(partial, chunks, { mode: 0o600 });
     syncTree(partial);
+    keepEarlierFile(file);
     renameSync(partial, file);
   } finally {
     rmSync(partial, { force: true });
@@ -139,7 +158,7 @@ export async function importVolume(name: string, file: string): Promise<void> {
   }
 
   const store = new DataStore(visibleStores().findLast(holdsProjects) ?? userProjectsFolder());
-  await fill(name, store, entries()).catch((cause) => {
+  await fill(name, store, entries(), "volume import").catch((cause) => {
     throw new Error(`Cannot import ${file}: ${messageOf(cause)}`, { cause });
   });
   console.log(`Imported ${file} into the volume ${name}.`);
@@ -149,6 +168,6 @@ export async function importVolume(name: string, file: string): Promise<void> {
 export async function copyVolume(from: string, to: string): Promise<void> {
   if (from === to) throw new Error(`Cannot copy ${from} to itself`);
   const source = requireVolume(from);
-  await fill(to, source.store, entriesOf(source));
+  await fill(to, source.store, entriesOf(source), "volume copy");
   console.log(`Copied the volume ${from} to ${to}.`);
 }

@@ -74,11 +74,13 @@ export class ControlServer implements AsyncDisposable {
         this.#stop();
         return new Response("stopping\n", { status: 202 });
       case "POST /reset":
-        return Response.json(await this.#actions.reset(query.getAll("service"), commandIn(query)));
+        return Response.json(
+          await this.#actions.reset(query.getAll("service"), commandIn(query, "reset")),
+        );
       case "POST /undo": {
         if (this.#actions.undo === undefined) throw new Error("This stack is that of a project");
         const name = query.get("name") ?? undefined;
-        return Response.json(await this.#actions.undo(name, commandIn(query)));
+        return Response.json(await this.#actions.undo(name, commandIn(query, "undo")));
       }
       case "POST /snapshot": {
         const server = findPostgres(this.#host.folders.stack, query.get("service"));
@@ -91,7 +93,7 @@ export class ControlServer implements AsyncDisposable {
       case "POST /fork":
         return new Response(await this.#fork(query.get("service")!, query.get("name")!));
       case "DELETE /fork":
-        await this.#deleteFork(query.get("name")!, commandIn(query));
+        await this.#deleteFork(query.get("name")!, commandIn(query, "fork --delete"));
         return new Response(null, { status: 204 });
       case "GET /logs":
         return new Response(await this.#logs(query.getAll("service"), Number(query.get("lines"))));
@@ -166,8 +168,8 @@ export class ControlServer implements AsyncDisposable {
 }
 
 /** Earlier releases send none. */
-function commandIn(query: URLSearchParams): Command {
-  return query.has("command") ? JSON.parse(query.get("command")!) : newCommand();
+function commandIn(query: URLSearchParams, title: string): Command {
+  return query.has("command") ? JSON.parse(query.get("command")!) : newCommand(title);
 }
 
 /** Returns the server that `snapshot` means. */

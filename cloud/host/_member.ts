@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { serviceNamed } from "../services/catalog.ts";
 import { loadService } from "../services/load_services.ts";
-import { portsOf } from "../stack/defined_service.ts";
+import { idOf, portsOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { LogEntry } from "../stack/log.ts";
 import { type PortChoice, PortMemory, type PortProblem, portProblemOf } from "../stack/ports.ts";
@@ -15,6 +15,7 @@ import type {
 } from "../stack/service.ts";
 import { requestSnapshot, type SnapshotReply, type SnapshotRequest } from "../stack/snapshots.ts";
 import { describeAddress, type PublishedPort, type ServerSpec } from "./container_spec.ts";
+import { settle } from "./_first_start_settings.ts";
 import type { Run } from "./hosted_container.ts";
 
 /** The settings that give a server logins, which its URL need not show. */
@@ -138,9 +139,11 @@ export class Member implements Service {
     return new Member(definition, await loadService(definition, settings, false), options);
   }
 
-  /** Its spec, with the settings that it runs with. */
+  /** Its spec, with the settings that it runs with. A snapshot brings along those of its first start. */
   get server(): ServerSpec {
-    return this.#options.server;
+    const { server, folder } = this.#options;
+    const { settings } = settle(server, join(folder, idOf(serviceNamed(server.kind))));
+    return { ...server, settings };
   }
 
   get state(): ServiceState {
@@ -162,12 +165,12 @@ export class Member implements Service {
     if (this.state !== "running") return [];
     if (this.ports.size === 0) return this.service.endpoints;
 
-    const { server, published, keepsPort } = this.#options;
+    const { published, keepsPort } = this.#options;
     const [[, port], ...others] = [...this.ports] as [[number, number], ...[number, number][]];
     const at = (port: number) =>
       this.service.endpoints.filter(({ url }) => url.includes(`:${port}`));
 
-    const loginUrl = describeAddress(this.#definition, server, port).url;
+    const loginUrl = describeAddress(this.#definition, this.server, port).url;
     const main = {
       label: this.title,
       ...at(port)[0],
@@ -182,7 +185,7 @@ export class Member implements Service {
 
   /** Whether its clients need a password. */
   get hasLogin(): boolean {
-    const { server } = this.#options;
+    const { server } = this;
     const { url } = describeAddress(this.#definition, server, 0);
     if (server.settings["trust"]) return false;
 

@@ -157,11 +157,11 @@ export class DataStore {
     ).filter(({ folder }) => dataEntriesOf(folder).length > 0);
   }
 
-  /** Returns the removal for a request of the Engine API, which names what it removes. */
-  requestedRemoval(): Removal {
+  /** Returns the removal for a request of the Engine API, which names what it removes. `title` is that of a new command. */
+  requestedRemoval(title: string): Removal {
     const timeMs = systemClock.monotonic();
     const isSame = this.#latest !== undefined && timeMs - this.#latest.timeMs < SAME_COMMAND_MS;
-    const command = isSame ? this.#latest!.command : newCommand(this.hostProject);
+    const command = isSame ? this.#latest!.command : newCommand(title, this.hostProject);
     this.#latest = { command, timeMs };
     return { consent: "named", command, say() {} };
   }

@@ -24,7 +24,7 @@ import {
   type Workload,
 } from "./hosted_container.ts";
 import { loadPrograms } from "./programs.ts";
-import { removeContainerData } from "./remove_data.ts";
+import { checkRoomToRemove, deleteUnusedCopy, removeContainerData } from "./remove_data.ts";
 import { readyLinesOf } from "./ready_lines.ts";
 import { runWithRetries } from "./_retries.ts";
 import type { Peer } from "./surroundings.ts";
@@ -55,8 +55,8 @@ type NetworkPlace = Pick<
 /** The exit code of a process that SIGTERM has ended. */
 const TERMINATED = 143;
 
-/** For data that is in the way of a fork, or is the rest of one that has failed. `undo` passes over it. */
-const TIDYING: Removal = { consent: "named", command: undefined, say() {} };
+/** For data that is in the way of a fork, or may be the rest of one. It is set aside, and `undo` passes over it. */
+const TIDYING: Removal = { consent: "none", command: undefined, say() {} };
 
 /** Runs containers. */
 export class Host implements AsyncDisposable {
@@ -142,14 +142,18 @@ export class Host implements AsyncDisposable {
 
     const copy = this.create(forkSpecOf(original, name, thread));
     this.#copies.add(copy);
+    const data = this.#folders?.data;
+    let isPlaceOurs = false;
     try {
-      if (this.#folders) removeContainerData(this.#folders.data, copy.spec, TIDYING);
+      if (data) removeContainerData(data, copy.spec, TIDYING);
+      isPlaceOurs = true;
       await this.#serversOf(server).copy(original, copy);
       this.#noteFork(copy, original);
       await copy.start();
       return copy;
     } catch (error) {
-      await copy.remove({ isForced: true, removal: TIDYING });
+      await copy.remove({ isForced: true, keepsData: true, removal: TIDYING });
+      if (data && isPlaceOurs) deleteUnusedCopy(data, copy.spec);
       throw error;
     } finally {
       this.#copies.delete(copy);
@@ -176,7 +180,9 @@ export class Host implements AsyncDisposable {
       // `volume restore` may have put this data in the place of another server's fork.
       const namesake = this.containers().find(({ spec }) => spec.name === name);
       const isOfOther = namesake?.spec.forkOf !== undefined && namesake.spec.forkOf !== id;
-      if (isOfOther && !namesake.isActive) await namesake.remove({ keepsData: true });
+      if (isOfOther && !namesake.isActive) {
+        await namesake.remove({ keepsData: true, removal: { ...TIDYING, say } });
+      }
       if (!this.containers().some(({ spec }) => spec.name === name)) {
         this.create(forkSpecOf(original, name));
       }
@@ -233,20 +239,30 @@ export class Host implements AsyncDisposable {
       snapshotUseOf: (spec, guest) => this.#folders?.snapshotUseOf(spec, guest),
       describePortHolder: (spec) => this.#folders?.describePortHolder(spec),
       notify: (container, action) => this.#notify(container, action),
+      checkRemoval: (container, options) => this.#checkRemoval(container, options),
       forget: (container, options) => this.#forget(container, options),
     });
     this.#containers.add(container);
     return container;
   }
 
+  #checkRemoval(container: HostedContainer, { keepsData, removal }: RemoveOptions): void {
+    if (this.#folders === undefined) return;
+    const doomed = [...this.forksOf(container), ...keepsData ? [] : [container]];
+    const containers = doomed.map(({ spec }) => spec);
+    checkRoomToRemove(this.#folders.data, removal?.command, { containers });
+  }
+
   async #forget(container: HostedContainer, options: RemoveOptions): Promise<void> {
     const data = this.#folders?.data;
-    const { keepsData, removal = data?.requestedRemoval() } = options;
+    const { keepsData, removal = data?.requestedRemoval("docker rm") } = options;
     const forks = this.containers().filter(({ spec }) => spec.forkOf === container.id);
+    // Whoever may delete a server may delete its forks.
+    const consent = removal?.consent === "none" ? "none" : "named";
     for (const fork of forks) {
       // Earlier releases wrote no such note.
       if (fork.state !== "created") this.#noteFork(fork, container);
-      await fork.remove({ isForced: true, removal: removal && { ...removal, consent: "named" } });
+      await fork.remove({ isForced: true, removal: removal && { ...removal, consent } });
     }
     assert(forks.every(({ state }) => state !== "running"), "forks end with their original");
     assert(container.state !== "running", "no server runs on data that is deleted");

@@ -99,6 +99,8 @@ export interface ContainerHome {
   /** Returns sentences about another host that has one of a container's ports. */
   describePortHolder(spec: ContainerSpec): string | undefined;
   notify(container: HostedContainer, action: ContainerAction): void;
+  /** @throws {Error} If there is no room to keep the data that a removal takes away. */
+  checkRemoval(container: HostedContainer, options: RemoveOptions): void;
   /** Forgets a container, and takes away its forks. */
   forget(container: HostedContainer, options: RemoveOptions): Promise<void>;
 }
@@ -372,6 +374,7 @@ export class HostedContainer {
       if (this.#running !== undefined && !options.isForced) {
         throw new HostError("conflict", `Cannot remove ${this.spec.name}: it is running`);
       }
+      this.#home.checkRemoval(this, options);
       await this.#stop(0, KILLED);
       this.#isRemoved = true;
       this.#nextExit.resolve(this.record.exitCode);

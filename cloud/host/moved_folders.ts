@@ -1,4 +1,5 @@
 /** Finds a mounted folder again after its checkout has moved. */
+import { readdirSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { identityOf } from "../stack/checkout.ts";
 import type { MountMarks } from "../stack/kept_data.ts";
@@ -30,4 +31,11 @@ export function findMoved(
     basename(other) === basename(path) && parentIdentity !== undefined &&
     identityOf(dirname(other)) === parentIdentity;
   return candidates.find(isSame) ?? candidates.find(isInSameParent);
+}
+
+/** Returns the path of a mounted folder that has another name in the same parent, as when each branch has one. */
+export function findRenamed({ path, identity }: MountMarks): string | undefined {
+  if (identity === undefined || identityOf(path) === identity) return undefined;
+  return readdirSync(dirname(path), { withFileTypes: true }).filter((entry) => entry.isDirectory())
+    .map(({ name }) => join(dirname(path), name)).find((other) => identityOf(other) === identity);
 }

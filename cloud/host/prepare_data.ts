@@ -1,9 +1,12 @@
 /** Makes a server's folder ready for a start, and points out data that the server will not find. */
 import { existsSync, mkdirSync } from "node:fs";
-import { join, posix } from "node:path";
+import { join, posix, relative, resolve, sep } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { realPathOf } from "../stack/checkout.ts";
-import { adviseRestore, deleteExempt } from "../stack/deletion_gate.ts";
+import { expiryMsOf, listBin } from "../stack/bin.ts";
+import { adviseRestore, describeCommand, formatTime } from "../stack/bin_messages.ts";
+import type { KeptData } from "../stack/kept_data.ts";
+import { deleteExempt } from "../stack/deletion_gate.ts";
 import { moveTree } from "../stack/move_tree.ts";
 import { dataEntriesOf } from "../stack/place_info.ts";
 import { hasDataOutOfReach } from "./bind_places.ts";
@@ -25,6 +28,7 @@ export function prepareData(store: DataStore, owner: Owner, data: ServerData, sa
   if (storage.type === "tmpfs") deleteExempt(store.placeOf(owner, storage));
   if (storage.type === "bind") prepareBind(store, owner, storage, say);
   if (!existsSync(store.serverFolderOf(owner, data))) {
+    pointOutBinned(store, owner, data, say);
     if (isMounted(storage.type)) pointOutHidden(store, owner, data, say);
     if (storage.type === "volume") pointOutRenamed(store, owner, data, say);
   }
@@ -74,9 +78,27 @@ function prepareBind(store: DataStore, owner: Owner, storage: Storage, say: Say)
     if (asideName === undefined || realPathOf(path) !== realPathOf(storage.path!)) continue;
     say(
       `${owner.service ?? owner.name} starts empty. The data of an earlier ${storage.name} is ` +
-        `set aside; ${adviseRestore(asideName)}`,
+        `set aside; ${adviseRestore(store.root, asideName)}`,
     );
   }
+}
+
+function pointOutBinned(store: DataStore, owner: Owner, data: ServerData, say: Say): void {
+  if (store.isTemporary) return;
+  const folder = resolve(store.serverFolderOf(owner, data));
+  const hasFolder = ({ from, path, stamp }: KeptData): boolean =>
+    stamp !== undefined && (folder + sep).startsWith(from + sep) &&
+    existsSync(join(path, relative(from!, folder)));
+  const { name, stamp } = listBin(store.root).findLast(hasFolder) ?? {};
+  if (stamp === undefined) return;
+
+  const server = owner.service ?? owner.name;
+  say(
+    `${server} starts empty: ${describeCommand(stamp)} has moved its data to the bin. Until ` +
+      `${formatTime(expiryMsOf(stamp))}, ${
+        adviseRestore(store.root, name!)
+      } while ${server} is stopped`,
+  );
 }
 
 /** A new mount point or data path leaves the earlier data in the mount, where the server does not look. */
@@ -89,7 +111,10 @@ function pointOutHidden(store: DataStore, owner: Owner, data: ServerData, say: S
     .map((entry) => decodeURIComponent(entry.slice(1)));
 
   for (const subpath of subpaths) {
-    const where = `${storage.name} has data ${subpath === "" ? "at its root" : `in ${subpath}`}`;
+    const mount = `the ${storage.type === "bind" ? "folder" : "volume"} ${storage.name}`;
+    const where = `${mount} has data ${
+      subpath === "" ? "at its root" : `in its subfolder "${subpath}"`
+    }`;
     if (data.kind === "postgres" && VERSIONED_DATA_PATH.test(storage.subpath)) {
       throw new Error(
         `Cannot start ${name}: ${where}, and this version looks in ${storage.subpath}. To open that ` +

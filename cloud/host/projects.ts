@@ -6,7 +6,7 @@ import { serviceNamed } from "../services/catalog.ts";
 import { realPathOf } from "../stack/checkout.ts";
 import { newCommand, type Removal } from "../stack/deletion_gate.ts";
 import { hasData } from "../stack/kept_data.ts";
-import { findUndoable } from "../stack/undoable.ts";
+import { findUndoable, undoOf } from "../stack/undoable.ts";
 import {
   type ContainerSpec,
   describeAddress,
@@ -45,8 +45,14 @@ import {
   refuseIfServed,
 } from "./data_users.ts";
 import { upgradeData } from "./prepare_data.ts";
-import { removeContainerData, removeFilesOf, removeVolumeOf, resetData } from "./remove_data.ts";
-import { describeAt, homeOf, putBack } from "./restore_data.ts";
+import {
+  checkRoomToRemove,
+  removeContainerData,
+  removeFilesOf,
+  removeVolumeOf,
+  resetData,
+} from "./remove_data.ts";
+import { describeAt, homeForUndo, putBack } from "./restore_data.ts";
 
 /** The parts of the operations that the process around a host supplies. */
 export interface ProjectHooks {
@@ -103,8 +109,8 @@ function notesFor({ tell }: Caller): (text: string) => void {
   return (text) => tell({ type: "note", text });
 }
 
-function removalOf(request: RemovingRequest, caller: Caller): Removal {
-  const { project, checkout, confirmed, command = newCommand(project) } = request;
+function removalOf(request: RemovingRequest, caller: Caller, title: string): Removal {
+  const { project, checkout, confirmed, command = newCommand(title, project) } = request;
   return { consent: { checkout, confirmed }, command, say: notesFor(caller) };
 }
 
@@ -161,8 +167,9 @@ export class Projects implements ProjectOperations {
   up(request: UpRequest, caller: Caller): Promise<void> {
     return this.#change(async () => {
       const spared = this.#runningIn(request.project);
-      const removal = removalOf(request, caller);
+      const removal = removalOf(request, caller, "up");
       const containers = await this.#mutex.run(async () => {
+        this.#checkRoomToRecreate(request, removal);
         const made: HostedContainer[] = [];
         for (const spec of request.specs) {
           const container = await this.#bringUpToDate(spec, request, removal, caller);
@@ -228,7 +235,7 @@ export class Projects implements ProjectOperations {
   remove(request: RemoveRequest, caller: Caller): Promise<string[]> {
     const { project, services, stopped, storages, volumesOf } = request;
     const { data } = this.#host.folders;
-    const removal = removalOf(request, caller);
+    const removal = removalOf(request, caller, "down");
     // Nobody is asked about the data that a container has in no mount.
     const unasked = { ...removal, consent: { checkout: request.checkout } };
     const deleteData = async (): Promise<string[]> => {
@@ -264,6 +271,7 @@ export class Projects implements ProjectOperations {
     };
 
     return this.#change(async () => {
+      this.#checkRoomToRemove(request, removal);
       await this.stop({ ...request, services: [...services, ...stopped] }, caller);
       return await this.#mutex.run(deleteData);
     });
@@ -272,11 +280,13 @@ export class Projects implements ProjectOperations {
   reset(request: ResetRequest, caller: Caller): Promise<string[]> {
     const { project, services, storages } = request;
     const { data } = this.#host.folders;
-    const removal = removalOf(request, caller);
+    const removal = removalOf(request, caller, "reset");
     return this.#change(async () => {
       for (const [service, kept] of Object.entries(storages)) {
         if (services.includes(service)) refuseIfServed(data, ownerOf(project, service), kept);
       }
+
+      this.#checkRoomToReset(request, removal);
 
       // Afterwards, a marker may be one that the set-up has just written.
       const markers = await this.#describeMarkers({ project, services });
@@ -304,12 +314,17 @@ export class Projects implements ProjectOperations {
 
   undo(request: UndoRequest, caller: Caller): Promise<string[]> {
     const { data } = this.#host.folders;
-    const removal = removalOf(request, caller);
+    const { command, say } = removalOf(request, caller, "undo");
     const known = Object.values(request.storages).map(({ storage }) => storage);
 
     const bringBack = async (): Promise<string[]> => {
       const pieces = findUndoable(data.root, request.project, request.command?.checkout);
-      const homes = pieces.map((piece) => homeOf(data, piece, known));
+      const homes = pieces.map((piece) => homeForUndo(data, piece, known));
+      const removal: Removal = {
+        consent: "none",
+        command: undoOf(data.root, pieces, command!),
+        say,
+      };
       const users = this.#host.containers()
         .filter(({ spec }) => homes.some((home) => hasDataAt(data, spec, home)));
       const forks = users.filter(({ spec }) => spec.forkOf !== undefined);
@@ -326,6 +341,7 @@ export class Projects implements ProjectOperations {
         await Promise.all(servers.map((server) => server.start(removal.say)));
       }
       await this.#resumeForks(this.#containersOf(request.project), caller);
+      this.#pointOutContainerless(homes, say);
       return pieces.flatMap((piece, index) =>
         hasData(piece) ? describeAt(data, piece, homes[index]!) : []
       )
@@ -413,6 +429,55 @@ export class Projects implements ProjectOperations {
       return Promise.reject(new HostError("conflict", `service "${service}" is not running`));
     }
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
+  }
+
+  #forkSpecsOf(selection: Selection): ContainerSpec[] {
+    return this.#select(selection).flatMap((container) => this.#host.forksOf(container))
+      .map(({ spec }) => spec);
+  }
+
+  #checkRoomToRecreate(request: UpRequest, { command }: Removal): void {
+    const { project, specs, renewsData } = request;
+    const olds = specs.flatMap((spec) =>
+      this.#select({ project, services: [spec.service!] }).map((old) => old.spec)
+        .filter((old) => mustRecreate(old, spec, request))
+    );
+    const forks = this.#forkSpecsOf({ project, services: olds.map(({ service }) => service!) });
+    const containers = [...forks, ...renewsData ? olds : []];
+    checkRoomToRemove(this.#host.folders.data, command, { containers });
+  }
+
+  #checkRoomToRemove(request: RemoveRequest, { command }: Removal): void {
+    const { project, services, storages, volumesOf, volumes = [] } = request;
+    const ofServers = volumesOf.flatMap((service) => storages[service]?.storage ?? []);
+    const owners = services.map((service) => ownerOf(project, service));
+    checkRoomToRemove(this.#host.folders.data, command, {
+      containers: [...this.#forkSpecsOf(request), ...owners],
+      mounts: [...ofServers, ...volumes].map((storage) => [{ name: project, project }, storage]),
+    });
+  }
+
+  #checkRoomToReset({ project, services, storages }: ResetRequest, { command }: Removal): void {
+    const servers = services.flatMap((service) => {
+      const [container] = this.#select({ project, services: [service] });
+      const own = container?.spec.server;
+      const server = container?.isActive ? own : storages[service] ?? own;
+      return server ? [[ownerOf(project, service), server] as const] : [];
+    });
+    checkRoomToRemove(this.#host.folders.data, command, { servers });
+  }
+
+  /** `undo` brings back the data of a container of `docker run`, but not that container. */
+  #pointOutContainerless(homes: readonly string[], say: Removal["say"]): void {
+    for (
+      const { owner: { name, project }, folder, fork } of this.#host.folders.data.listContainers()
+    ) {
+      const hasContainer = this.#host.containers().some(({ spec }) => spec.name === name);
+      if (project !== undefined || fork || hasContainer || !homes.includes(folder)) continue;
+      say(
+        `The container ${name} is not back. To reach its data, run its image with "docker run --name ${name}"`,
+      );
+    }
   }
 
   #describeLostFolder(container: HostedContainer): string | undefined {
@@ -586,7 +651,10 @@ export class Projects implements ProjectOperations {
 
     if (old) this.#warnOfLostFolders([old], caller);
     await old?.stop();
-    await old?.remove({ isForced: true, keepsData: true, removal });
+    // A new container ends the forks of the old one, which nobody has asked to delete.
+    const isAsked = request.renewsData || removal.command?.purges !== undefined;
+    const ofForks: Removal = isAsked ? removal : { ...removal, consent: "none" };
+    await old?.remove({ isForced: true, keepsData: true, removal: ofForks });
     if (old && request.renewsData) removeContainerData(this.#host.folders.data, old.spec, removal);
 
     const [before, now] = [old?.spec, spec].map((one) => one?.server?.storage);

@@ -2,7 +2,15 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { NO_VOLUME } from "../stack/snapshot_store.ts";
-import { deleteExempt, discard, newCommand, type Removal } from "../stack/deletion_gate.ts";
+import type { Departure } from "../stack/bin_room.ts";
+import {
+  checkRoomFor,
+  type Command,
+  deleteExempt,
+  discard,
+  newCommand,
+  type Removal,
+} from "../stack/deletion_gate.ts";
 import { moveTree } from "../stack/move_tree.ts";
 import { dataEntriesOf, readPlaceInfo, writePlaceInfo } from "../stack/place_info.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
@@ -27,6 +35,46 @@ import {
 function volumeOf({ project }: Owner, storage: Storage): Title {
   const stem = volumeNameOf(project, storage);
   return { stem, description: `the volume ${stem}` };
+}
+
+/** The data that a command is about to remove. */
+export interface Doomed {
+  /** Those whose data in no mount goes. */
+  readonly containers?: readonly Owner[];
+  /** Those whose own folder goes. */
+  readonly servers?: readonly (readonly [Owner, ServerData])[];
+  /** Those of which only the named volumes go. */
+  readonly mounts?: readonly (readonly [Owner, Storage])[];
+}
+
+/**
+ * Checks, before a command changes anything, that all data which it removes can be kept.
+ *
+ * @throws {Error} If there is no room, unless the command purges.
+ */
+export function checkRoomToRemove(
+  store: DataStore,
+  command: Command | undefined,
+  { containers = [], servers = [], mounts = [] }: Doomed,
+): void {
+  if (store.binRoot === undefined) return;
+  const places: Departure[] = [
+    ...containers.map((owner) => ({ path: store.containerPlace(owner), ...dataOf(owner) })),
+    ...mounts.filter(([, { type, isExternal }]) => type === "volume" && !isExternal)
+      .map(([owner, storage]) => ({
+        path: store.placeOf(owner, storage),
+        ...volumeOf(owner, storage),
+      })),
+  ];
+  const folders = servers.filter(([, { storage }]) => storage.type !== "tmpfs")
+    .map(([owner, data]) => ({ path: store.serverFolderOf(owner, data), ...dataOf(owner) }));
+  const filled = places.filter(({ path }) => dataEntriesOf(path).length > 0);
+  checkRoomFor(store.binRoot, command, [...filled, ...folders]);
+}
+
+/** Deletes the copy for a fork that has never started, and so has nothing that its original lacks. */
+export function deleteUnusedCopy(store: DataStore, fork: Owner): void {
+  deleteExempt(store.containerPlace(fork));
 }
 
 /** Takes a server's data away, whatever holds it. Returns whether it has deleted any. */
@@ -123,9 +171,16 @@ export function removeFilesOf(
  * Moves a folder into the place of a volume, which may be new. The volume keeps its labels and
  * users, and its earlier data is set aside.
  *
+ * @param words Those of the command.
  * @throws {Error} If a container runs on it.
  */
-export function fillVolume(store: DataStore, name: string, folder: string, say: Say): void {
+export function fillVolume(
+  store: DataStore,
+  name: string,
+  folder: string,
+  words: string,
+  say: Say,
+): void {
   const known = store.listVolumes().find((volume) => volume.name === name);
   const place = known?.folder ?? store.volumePlace(SHARED_FOLDER, name);
   refuseIfRunningOn(store, place, `replace ${name}`);
@@ -133,7 +188,11 @@ export function fillVolume(store: DataStore, name: string, folder: string, say: 
   const labels = known ? readPlaceInfo(place)?.labels : {};
   writePlaceInfo(folder, { labels, users: usersOf(store, place) });
   const title = { stem: name, description: `the earlier data of ${name}` };
-  discardPlace(store, place, title, { consent: "none", command: newCommand(known?.project), say });
+  discardPlace(store, place, title, {
+    consent: "none",
+    command: newCommand(words, known?.project),
+    say,
+  });
   moveTree(folder, place);
 }
 

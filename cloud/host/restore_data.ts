@@ -1,11 +1,13 @@
 /** Brings data that is in the bin or set aside back to its place in a store. */
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { restoreLineFor } from "../stack/bin_messages.ts";
+import { identityOf } from "../stack/checkout.ts";
 import { exchange, type Removal } from "../stack/deletion_gate.ts";
-import type { KeptData } from "../stack/kept_data.ts";
+import { hasData, type KeptData } from "../stack/kept_data.ts";
 import { readPlaceInfo, writePlaceInfo } from "../stack/place_info.ts";
 import type { Storage } from "./container_spec.ts";
-import { findMoved } from "./moved_folders.ts";
+import { findMoved, findRenamed } from "./moved_folders.ts";
 import { projectsIn, readOrigin } from "./project_index.ts";
 import { tryReadRecords } from "./records.ts";
 import { refuseIfRunningOn, usersOf } from "./data_users.ts";
@@ -23,7 +25,10 @@ export function homeOf(
   known: readonly Storage[] = [],
 ): string {
   if (from === undefined) throw new Error(`Cannot restore ${name}: its origin is unknown`);
-  if (mount === undefined || existsSync(dirname(mount.path))) return from;
+  if (mount === undefined) return from;
+  if (existsSync(dirname(mount.path))) {
+    return join(findRenamed(mount) ?? mount.path, relative(mount.path, from));
+  }
 
   const projects = projectsIn(store.root);
   const recorded = projects.flatMap((folder) => tryReadRecords(folder) ?? [])
@@ -41,12 +46,37 @@ export function homeOf(
 }
 
 /**
- * Moves kept data to a path, and keeps what is there in turn. A server's folder joins the other data of its
+ * Like {@linkcode homeOf}, for data that its user has not named.
+ *
+ * @throws {Error} If another folder has taken the place of its mounted one, and has data of its own.
+ */
+export function homeForUndo(store: DataStore, piece: KeptData, known: readonly Storage[]): string {
+  const home = homeOf(store, piece, known);
+  const { name, description, from, mount } = piece;
+  const isSwapped = mount?.identity !== undefined && home === from && existsSync(home) &&
+    identityOf(mount.path) !== mount.identity;
+  if (!isSwapped) return home;
+
+  const anyway = hasData(piece)
+    ? `, or run "${restoreLineFor(store.root, [name])}" to use this one`
+    : "";
+  throw new Error(
+    `Cannot undo: ${mount.path} is not the folder that ${description} was in. Move that folder back${anyway}`,
+  );
+}
+
+/**
+ * Moves kept data to a path, and sets aside what is there. A server's folder joins the other data of its
  * volume or container, and so do its users.
  *
  * @throws {Error} If a container runs on that path.
  */
-export function putBack(store: DataStore, data: KeptData, to: string, removal: Removal): void {
+export function putBack(
+  store: DataStore,
+  data: KeptData,
+  to: string,
+  removal: Omit<Removal, "consent">,
+): void {
   refuseIfRunningOn(store, to, `restore ${data.name}`);
 
   const isServerFolder = basename(dirname(to)).startsWith("_");

@@ -8,7 +8,8 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { onUncaught } from "../../_internal/on_uncaught.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { describeBinned, listBin, tryExpire } from "../stack/bin.ts";
+import { tryExpire } from "../stack/bin.ts";
+import { NO_ROOM, warnOfFullBin } from "../stack/bin_room.ts";
 import { newCommand } from "../stack/deletion_gate.ts";
 import { isDetached, reportReady } from "../stack/detach.ts";
 import { formatLogEntry, Log, type LogFormat } from "../stack/log.ts";
@@ -16,7 +17,7 @@ import { LineSink } from "../stack/log_sink.ts";
 import { OWN_BUILD } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
-import { LOCK_FILE, LOG_FILE, makeIgnoredFolder, undoLineFor } from "../stack/stack_folder.ts";
+import { LOCK_FILE, LOG_FILE, makeIgnoredFolder } from "../stack/stack_folder.ts";
 import { Stack, type StackOptions } from "../stack/stack.ts";
 import { type ControlActions, ControlServer } from "./_control_server.ts";
 import type { DataStore } from "./data_store.ts";
@@ -40,7 +41,7 @@ interface RunOptions
   /** Whether another stack on the folder is not an error. */
   readonly mayBeTaken?: boolean;
   /**
-   * The folder for the data of forks, which go to the bin at the end. With it the host keeps no record
+   * The folder for the data of forks, which are set aside at the end. With it the host keeps no record
    * of its containers, and so the data folder is not that of a project.
    */
   readonly scratchDir?: string;
@@ -108,16 +109,16 @@ function describeRunning(dataDir: string): string {
     `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`;
 }
 
-/** Moves the forks of a stack that has stopped to the bin, and deletes the rest of their folder. */
+/** Sets aside the forks of a stack that has stopped, and deletes the rest of their folder. */
 function clearScratch(data: DataStore, say: (line: string) => void): void {
-  const command = newCommand();
-  for (const { owner } of data.listContainers()) {
-    removeContainerData(data, owner, { consent: "named", command, say });
+  const removal = { consent: "none", command: newCommand("stop"), say } as const;
+  try {
+    for (const { owner } of data.listContainers()) removeContainerData(data, owner, removal);
+  } catch (error) {
+    if ((error as { code?: string }).code !== NO_ROOM) throw error;
+    return say("The disk is full, so the forks stay, and start again with their originals.");
   }
   rmSync(data.root, { recursive: true, force: true });
-
-  const binned = listBin(data.binRoot!).filter(({ stamp }) => stamp?.command === command.id);
-  if (binned.length > 0) say(describeBinned(data.binRoot!, binned, undoLineFor(data.binRoot!)));
 }
 
 /** Runs a host until it is told to stop, and returns the exit code. */
@@ -168,8 +169,14 @@ export async function runHost(
   });
   const isTemporary = scratchDir !== undefined;
   const binRoot = isTemporary ? resolve(dataDir) : dirname(resolve(dataDir));
-  tryExpire(binRoot);
-  const expiry = systemClock.every(BIN_CHECK_MS, () => tryExpire(binRoot));
+  const noteExpiry = (message: string): void => {
+    journal.write({ level: "info", service: "stack", message });
+    log(message);
+  };
+  tryExpire(binRoot, noteExpiry);
+  // For a project, `up` warns.
+  if (isTemporary) warnOfFullBin(binRoot, log);
+  const expiry = systemClock.every(BIN_CHECK_MS, () => tryExpire(binRoot, noteExpiry));
   cleanUp.defer(() => expiry.cancel());
 
   const folder = scratchDir ?? dataDir;

@@ -1,35 +1,48 @@
 /**
- * The one rule for a user's data: no command deletes it, unless its user orders a purge. It goes to the bin if the
- * user has named it, if the command comes from a checkout to which it belongs, or if the user has confirmed whose it
- * is. In every other case it is set aside. Whatever removes or replaces such data calls this file, and
+ * The rules for a user's data. Whatever removes or replaces such data calls this file, and
  * `.ci/check/_deletions.ts` sees to that.
+ *
+ * 1. Only data that its user has asked to delete goes to the bin: if the user has named it, if the command comes from
+ *    a checkout to which it belongs, or if the user has confirmed whose it is. All other data is set aside.
+ * 2. Only an order to purge deletes data at once. Without room to keep it, it stays in its place.
+ * 3. A server's folder moves with the settings of its first start.
  */
-import { existsSync, lstatSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, resolve } from "node:path";
-import { format as formatBytes } from "@std/fmt/bytes";
 import { assert } from "../../_internal/assert.ts";
-import { commandLine } from "../../_internal/cli/command_name.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { binOf, listAllKept, spareBytesOf, tryExpire } from "./bin.ts";
+import { binOf, listAllKept } from "./bin.ts";
+import { describeSetAside } from "./bin_messages.ts";
+import { checkRoom, type Departure, noRoomFor } from "./bin_room.ts";
 import { type Checkout, isRelated } from "./checkout.ts";
-import { folderSize } from "./folder_size.ts";
-import { keep, type KeptData, type LiveData, type Shelf, stemOf } from "./kept_data.ts";
+import { copyFirstStart, firstStartFileOf, forgetFirstStart } from "./first_start_settings.ts";
+import { sizeOfTree } from "./folder_size.ts";
+import {
+  hasData,
+  keep,
+  type KeptData,
+  type LiveData,
+  type Shelf,
+  type Stamp,
+  stemOf,
+} from "./kept_data.ts";
 import { moveTree, removeTree } from "./move_tree.ts";
 import { asideOf } from "./set_aside.ts";
-
-/** The code of the error for data that would have to be copied to the bin, and does not fit. */
-export const NO_ROOM = "no_room";
 
 /** A command that removes data. `undo` brings back all of it together. It is JSON, since it is sent to hosts. */
 export interface Command {
   readonly id: string;
+  /** Its words, such as `down --volumes`. Earlier releases send none. */
+  readonly title?: string | undefined;
+  /** The command that it undoes. */
+  readonly reverses?: string | undefined;
   /** Missing under `start`, and outside any project. */
   readonly project?: string | undefined;
   /** The checkout of that project which it comes from, if that is known. */
   readonly checkout?: Checkout | undefined;
-  /** The data that its user has ordered to skip the bin: all, or that for which there is no room. */
-  purges?: "all" | "oversized" | undefined;
+  /** Present if its user has ordered the data to skip the bin. */
+  readonly purges?: "all" | undefined;
 }
 
 /** The data that a command for a project may delete. It is JSON too. */
@@ -52,8 +65,8 @@ export interface Removal {
 }
 
 /** @param hasPurgeFlag Whether the user has given `--purge`. */
-export function newCommand(project?: string, hasPurgeFlag = false): Command {
-  return { id: crypto.randomUUID(), project, purges: hasPurgeFlag ? "all" : undefined };
+export function newCommand(title: string, project?: string, hasPurgeFlag = false): Command {
+  return { id: crypto.randomUUID(), title, project, purges: hasPurgeFlag ? "all" : undefined };
 }
 
 /** Returns the folders of the users whom a consent does not cover. */
@@ -71,14 +84,17 @@ export function deleteExempt(path: string): void {
   if (existsSync(path)) removeTree(path);
 }
 
-/** Returns the sentence that tells how to get data back. */
-export function adviseRestore(name: string): string {
-  return `"${commandLine(`volume restore ${name}`)}" brings it back`;
-}
-
-function sizeOf(path: string): number {
-  const info = statSync(path, { throwIfNoEntry: false });
-  return info?.isDirectory() ? folderSize(path) : info?.size ?? 0;
+/**
+ * Checks, before a command changes anything, that all data which it removes can be kept.
+ *
+ * @throws {Error} If there is no room, unless the command purges.
+ */
+export function checkRoomFor(
+  root: string,
+  command: Command | undefined,
+  departures: readonly Departure[],
+): void {
+  if (command?.purges !== "all") checkRoom(root, departures);
 }
 
 /** Returns the name that the data has on the shelf. */
@@ -86,18 +102,19 @@ function shelve(
   shelf: Shelf,
   data: LiveData,
   command: Command | undefined,
-  isPurged = false,
+  marks: Pick<Stamp, "isVacancy" | "isPurged" | "remedy"> = {},
 ): string {
   const others = listAllKept(data.root);
   const stamp = {
     command: command?.id,
+    title: command?.title,
+    reverses: command?.reverses,
     project: command?.project,
     checkout: command?.checkout,
     sequence: (others.at(-1)?.stamp?.sequence ?? 0) + 1,
     timeMs: systemClock.now(),
-    sizeBytes: sizeOf(data.path),
-    ...isPurged && { isPurged },
-    ...!isPurged && !existsSync(data.path) && { isVacancy: true },
+    sizeBytes: marks.isPurged ? 0 : sizeOfTree(data.path),
+    ...marks,
   };
 
   // Data that was set aside keeps its name while it is in the bin, since it goes back under it.
@@ -105,56 +122,36 @@ function shelve(
   return keep(shelf, data, stamp, taken);
 }
 
-/** Sets data aside unless a consent covers it, and says so. Returns whether it has. */
-function setAsideUnlessCovered(data: LiveData, { consent, command, say }: Removal): boolean {
-  const strangers = typeof consent === "string" ? [] : strangersAmong(data.users, consent);
-  if (consent !== "none" && strangers.length === 0) return false;
-
-  const usedBy = strangers.length > 0 ? `, which ${strangers.join(" and ")} has used` : "";
-  const description = data.description + usedBy;
-  const name = shelve(asideOf(data.root), { ...data, description }, command);
-  say(`Set aside ${description}; ${adviseRestore(name)}`);
-  return true;
-}
-
-function noRoomFor({ root, path, description }: LiveData): Error {
-  const size = formatBytes(sizeOf(path), { binary: true, maximumFractionDigits: 1 });
-  const message = `There is no room to copy ${description} (${size}) to the bin in ${root}`;
-  return Object.assign(new Error(message), { code: NO_ROOM });
-}
-
-/** Returns false if the bin has no room for it. */
-function tryMoveToBin(data: LiveData, command: Command | undefined, isCopy: boolean): boolean {
-  // A copy that leaves the disk nearly full would expire at once.
-  if (isCopy && sizeOf(data.path) > spareBytesOf(data.root)) return false;
+/** Makes a move that needs room. Another program may fill the disk after the check. */
+function withRoom(root: string, departure: Departure, move: () => void): void {
+  checkRoom(root, [departure]);
   try {
-    shelve(binOf(data.root), data, command);
-    return true;
+    move();
   } catch (error) {
-    if (isDiskFull(error) && existsSync(data.path)) return false;
-    throw error;
+    throw isDiskFull(error) && existsSync(departure.path) ? noRoomFor(root, departure) : error;
   }
 }
 
-/** Leaves a note in the bin if there is room, which tells `undo` that this command is the latest. */
-function deleteForGood(data: LiveData, command: Command | undefined): void {
-  removeTree(data.path);
+function setAside(data: LiveData, { command, say }: Omit<Removal, "consent">): void {
+  const name = shelve(asideOf(data.root), data, command);
+  say(describeSetAside(data.root, { name, description: data.description }));
+}
+
+/**
+ * Leaves a note in the bin if there is room, which keeps `undo` from taking an older command for the latest.
+ *
+ * @param remedy The command that brings the data back, unless it is deleted for good.
+ */
+export function noteIrreversible(
+  data: LiveData,
+  command: Command | undefined,
+  remedy?: string,
+): void {
   try {
-    shelve(binOf(data.root), data, command, true);
+    shelve(binOf(data.root), data, command, { isPurged: true, ...remedy && { remedy } });
   } catch (error) {
     if (!isDiskFull(error)) throw error;
   }
-}
-
-function moveToBin(data: LiveData, { command, say }: Removal): void {
-  tryExpire(data.root, command?.id);
-  const isCopy = existsSync(data.root) && lstatSync(data.path).dev !== statSync(data.root).dev;
-  if (tryMoveToBin(data, command, isCopy)) return;
-  if (isCopy && command?.purges !== "oversized") throw noRoomFor(data);
-
-  // On a disk with no room even for its note, data expires on arrival. That is how a user makes room.
-  deleteForGood(data, command);
-  say(`Deleted ${data.description} for good, since the disk of the bin is full`);
 }
 
 /**
@@ -162,7 +159,7 @@ function moveToBin(data: LiveData, { command, say }: Removal): void {
  * so. The caller sees to it that no server uses it.
  *
  * @returns Whether it counts as deleted: it was there, and is not set aside.
- * @throws {Error} With the code {@linkcode NO_ROOM}. The data is then in its place.
+ * @throws {Error} If there is no room to keep it. It is then in its place.
  */
 export function discard(
   data: LiveData,
@@ -170,34 +167,64 @@ export function discard(
   say: Removal["say"],
   command?: Command,
 ): boolean {
-  assert(resolve(data.path) !== resolve(data.root), "a store is never discarded as a whole");
-  const removal = { consent, command, say };
-  if (!existsSync(data.path) || setAsideUnlessCovered(data, removal)) return false;
+  const { root, path } = data;
+  assert(resolve(path) !== resolve(root), "a store is never discarded as a whole");
+  if (!existsSync(path)) return false;
 
-  if (command?.purges === "all") deleteForGood(data, command);
-  else moveToBin(data, removal);
-  assert(!existsSync(data.path), "discarded data has left its place");
+  const strangers = typeof consent === "string" ? [] : strangersAmong(data.users, consent);
+  if (consent === "none" || strangers.length > 0) {
+    const usedBy = strangers.length > 0 ? `, which ${strangers.join(" and ")} has used` : "";
+    const described = { ...data, description: data.description + usedBy };
+    withRoom(root, data, () => setAside(described, { command, say }));
+    return false;
+  }
+
+  if (command?.purges === "all") {
+    removeTree(data.path);
+    forgetFirstStart(path);
+    noteIrreversible(data, command);
+  } else withRoom(root, data, () => shelve(binOf(root), data, command));
+  assert(!existsSync(path), "discarded data has left its place");
   return true;
 }
 
 /**
- * Moves kept data to a path, and keeps what is there in turn, so that `undo` can reverse it. Nothing expires
- * meanwhile. The caller sees to it that no server uses the path.
+ * Moves kept data to a path, and sets aside what is there, so that `undo` can reverse it. The caller sees to it that
+ * no server uses the path.
+ *
+ * @throws {Error} If there is no room for either move. Nothing has changed then.
  */
 export function exchange(
-  piece: Pick<KeptData, "name" | "path" | "folder" | "description" | "stamp">,
+  piece: KeptData,
   place: Pick<LiveData, "root" | "path" | "users" | "mount">,
-  removal: Removal,
+  { command, say }: Omit<Removal, "consent">,
 ): void {
-  // The description of data that is set aside also says why, which is not true of its successor.
-  const isFromBin = piece.folder.startsWith(binOf(place.root).folder);
-  const isAlike = !existsSync(place.path) || isFromBin && removal.consent !== "none";
+  const { root, path } = place;
+  const isTaken = existsSync(path);
+  const hasSuccessorsLogin = isTaken && existsSync(firstStartFileOf(path));
+  // The description of other data that is set aside also says why, which is not true of its successor.
+  const isAlike = !isTaken || piece.folder.startsWith(binOf(root).folder) ||
+    piece.stamp?.reverses !== undefined;
   const description = isAlike ? piece.description : `the data that ${piece.name} has replaced`;
   const present = { ...place, stem: stemOf(piece.name), description };
-  const isSetAside = existsSync(place.path) && setAsideUnlessCovered(present, removal);
-  if (!isSetAside) shelve(binOf(place.root), present, removal.command);
+  withRoom(root, { ...present, successor: piece.path }, () => {
+    if (isTaken) setAside(present, { command, say });
+    else shelve(binOf(root), present, command, { isVacancy: true });
+  });
 
-  if (!piece.stamp?.isVacancy) moveTree(piece.path, place.path);
+  if (hasData(piece)) {
+    // Version 1 has left the file at the path, where it is still the right one unless a server has started since.
+    if (!piece.lacksFirstStart) copyFirstStart(piece.path, path);
+    moveTree(piece.path, path);
+  }
   assert(!existsSync(piece.path), "only the note of restored data is deleted");
   removeTree(piece.folder);
+
+  if (!piece.lacksFirstStart || !hasSuccessorsLogin) return;
+  say(
+    `An earlier release has not kept the login and locale of ${piece.description}, so those of the ` +
+      `Compose file count. If they differ, correct the file, delete ${
+        firstStartFileOf(path)
+      } and run up`,
+  );
 }

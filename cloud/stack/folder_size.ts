@@ -12,3 +12,9 @@ export function folderSize(folder: string): number {
   }
   return sizeBytes;
 }
+
+/** Returns the bytes in a file or below a folder, and 0 if it is missing. */
+export function sizeOfTree(path: string): number {
+  const info = statSync(path, { throwIfNoEntry: false });
+  return info?.isDirectory() ? folderSize(path) : info?.size ?? 0;
+}

@@ -3,8 +3,12 @@
  * has a folder whose name no other piece has, with:
  *
  * - `data`: the file or the folder, unless the stamp says that there is none;
- * - a note: `{ "version": 1, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": MountMarks,
+ * - `data.first-start.json`, if the data is a server's folder that has such a file;
+ * - a note: `{ "version": 2, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": MountMarks,
  *   "stamp": Stamp }`. A relative path starts in the store. The last two may be missing.
+ *
+ * Version 1 has no `data.first-start.json`, and its stamps do not name their commands. Its release deletes pieces to
+ * make room, also while its services run beside ours, but never one whose note has a later version.
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { isAbsolute, join, relative, resolve } from "node:path";
@@ -12,12 +16,13 @@ import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Checkout } from "./checkout.ts";
+import { copyFirstStart, forgetFirstStart } from "./first_start_settings.ts";
 import { moveTree, removeTree } from "./move_tree.ts";
 import { dataEntriesOf } from "./place_info.ts";
 import { readSaved } from "./read_saved.ts";
 
 const DATA_ENTRY = "data";
-const VERSION = 1;
+const VERSION = 2;
 
 /** A folder of kept data. */
 export interface Shelf {
@@ -32,6 +37,10 @@ export interface Shelf {
 export interface Stamp {
   /** The same for all that one command has removed. `undo` passes over data without it. */
   readonly command?: string | undefined;
+  /** The words of that command, such as `down --volumes`. */
+  readonly title?: string | undefined;
+  /** The command that it has undone, if it is an `undo`. */
+  readonly reverses?: string | undefined;
   readonly project?: string | undefined;
   /** The checkout that the command came from, if that is known. */
   readonly checkout?: Checkout | undefined;
@@ -43,6 +52,11 @@ export interface Stamp {
   readonly isVacancy?: boolean;
   /** Whether the data is deleted for good. Its note keeps `undo` from taking an older command for the latest. */
   readonly isPurged?: boolean;
+  /** When it left the bin, and whether that was for its age. */
+  readonly purgedMs?: number;
+  readonly hasExpired?: boolean;
+  /** Present if the command keeps what it replaces by itself: the command that reverses it. */
+  readonly remedy?: string;
 }
 
 /** A mounted folder, with the identities that it and its parent keep when they are renamed. */
@@ -68,12 +82,13 @@ export interface LiveData {
 }
 
 interface Note extends Pick<LiveData, "description" | "users" | "mount"> {
+  readonly version: number;
   readonly from: string;
   readonly stamp?: Stamp | undefined;
 }
 
 /** Data that is in the bin, or set aside. */
-export interface KeptData extends Omit<Note, "from"> {
+export interface KeptData extends Omit<Note, "from" | "version"> {
   readonly name: string;
   /** The folder that has it, and nothing else. */
   readonly folder: string;
@@ -81,6 +96,8 @@ export interface KeptData extends Omit<Note, "from"> {
   readonly path: string;
   /** Where it goes back to, if that is known. */
   readonly from: string | undefined;
+  /** Whether its note has version 1, so that the settings of its first start have stayed behind. */
+  readonly lacksFirstStart?: boolean;
 }
 
 /** Whether a piece is more than its note. */
@@ -96,6 +113,10 @@ export function plainWord(text: string): string {
 /** Returns a name without the time at its end. */
 export function stemOf(name: string): string {
   return name.replace(/-\d{8}T\d{6}(?:-\d+)?$/, "");
+}
+
+function readNote(path: string): Note | undefined {
+  return readSaved<Note>(path, VERSION) ?? readSaved<Note>(path, 1);
 }
 
 /** Makes a folder with a new name, also if another process does the same, and returns that name. */
@@ -134,11 +155,14 @@ export function keep(
     // The note comes first, so that no crash leaves data without its way back.
     const note = { version: VERSION, description, from, users, mount, stamp };
     replaceContents(join(folder, name, noteFile), JSON.stringify(note));
-    if (hasData({ stamp })) moveTree(path, kept);
+    if (!hasData({ stamp })) return name;
+    copyFirstStart(path, kept);
+    moveTree(path, kept);
   } catch (error) {
     if (!existsSync(kept)) removeTree(join(folder, name));
     throw error;
   }
+  forgetFirstStart(path);
   return name;
 }
 
@@ -147,25 +171,27 @@ export function listKept({ root, folder: parent, noteFile }: Shelf): KeptData[] 
   return dataEntriesOf(parent).flatMap((name): KeptData[] => {
     const folder = join(parent, name);
     const path = join(folder, DATA_ENTRY);
-    const note = readSaved<Note>(join(folder, noteFile), VERSION);
+    const note = readNote(join(folder, noteFile));
     if (!existsSync(path) && hasData(note ?? {})) return [];
 
     if (note === undefined) {
       const description = `the data in ${path}`;
       return [{ name, folder, path, description, from: undefined, users: [] }];
     }
-    const { description, from, users, mount, stamp } = note;
-    return [{ name, folder, path, description, from: resolve(root, from), users, mount, stamp }];
+    const { version, from, ...rest } = note;
+    const lacksFirstStart = version === 1;
+    return [{ ...rest, name, folder, path, from: resolve(root, from), lacksFirstStart }];
   });
 }
 
 /** Notes that the data of a piece is deleted for good. `folder` is the piece's own. */
-export function markPurged(folder: string, { noteFile }: Shelf): void {
+export function markPurged(folder: string, { noteFile }: Shelf, hasExpired: boolean): void {
   const path = join(folder, noteFile);
-  const note = readSaved<Note>(path, VERSION);
+  const note = readNote(path);
   if (note?.stamp === undefined) return;
 
-  const stamp = { ...note.stamp, sizeBytes: 0, isPurged: true };
+  const purgedMs = systemClock.now();
+  const stamp = { ...note.stamp, sizeBytes: 0, isPurged: true, purgedMs, hasExpired };
   replaceContents(path, JSON.stringify({ ...note, stamp }));
 }
 
@@ -177,7 +203,7 @@ export function renameProjectIn(
   newName: string,
 ): void {
   const path = join(folder, noteFile);
-  const note = readSaved<Note>(path, VERSION);
+  const note = readNote(path);
   if (note === undefined) return;
 
   const [first, ...rest] = note.from.split(/[\\/]/);

@@ -21,11 +21,20 @@ export function describeOtherBuild({ build = FIRST_VERSION }: RunningInfo): stri
   return `groundwork ${build} runs these services, and this is ${OWN_BUILD}`;
 }
 
-export function warnOfOtherBuild(running: RunningInfo): void {
-  if (!isOtherBuild(running)) return;
-  const remedy = running.compose === undefined
+function adviseRestart({ compose }: RunningInfo): string {
+  return compose === undefined
     ? `Run "${commandLine("stop")}", and start them again`
     : `"${commandLine("up --detach")}" starts them anew`;
-  const advice = isLaterVersion(running) ? "Upgrade this installation" : remedy;
+}
+
+/** @throws {Error} If an earlier build runs a stack. That would remove data by its own rules, or without a bin. */
+export function refuseEarlierBuild(running: RunningInfo): void {
+  if (!isOtherBuild(running) || isLaterVersion(running)) return;
+  throw new Error(`Nothing has changed: ${describeOtherBuild(running)}. ${adviseRestart(running)}`);
+}
+
+export function warnOfOtherBuild(running: RunningInfo): void {
+  if (!isOtherBuild(running)) return;
+  const advice = isLaterVersion(running) ? "Upgrade this installation" : adviseRestart(running);
   console.error(`Warning: ${describeOtherBuild(running)}. ${advice}.`);
 }

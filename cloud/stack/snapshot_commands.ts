@@ -4,6 +4,7 @@ import { printable } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import type { TableChange } from "../../orm/engine/internal.ts";
+import { refuseEarlierBuild } from "./other_build.ts";
 import { shellWord } from "./program.ts";
 import { ask, findRunning } from "./running.ts";
 import { isProjectFolder } from "./stack_folder.ts";
@@ -44,6 +45,10 @@ export async function snapshot(
   if (typeof running !== "object") {
     const start = commandLine(isProjectFolder(dataDir) ? "up --detach" : "start --detach postgres");
     throw new Error(`No stack runs on ${dataDir}. Snapshots need a running server: "${start}"`);
+  }
+
+  if (["restore", "delete"].includes(request.action) || request.replace) {
+    refuseEarlierBuild(running);
   }
 
   const query = new URLSearchParams({

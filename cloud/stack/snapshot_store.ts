@@ -2,6 +2,7 @@
  * The named snapshots of one server. Each is a folder with a random name, which holds:
  *
  * - `data/`: a folder of the engine;
+ * - `data.first-start.json`: see `first_start_settings.ts`. Without it, a restore keeps the server's login;
  * - `snapshot.json`: `{ format: 1, name, savedAt }`. Format 2 adds `marks`, which say whose data it is.
  *
  * A snapshot exists once it has both. One without marks belongs to any data of its server. Of two with one name,
@@ -15,8 +16,11 @@ import { basename, dirname, join, resolve } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { describeBinned, listBin } from "./bin.ts";
-import { deleteExempt, discard, newCommand } from "./deletion_gate.ts";
+import { listBin } from "./bin.ts";
+import { describeBinned } from "./bin_messages.ts";
+import { checkRoom } from "./bin_room.ts";
+import { deleteExempt, discard, newCommand, noteIrreversible } from "./deletion_gate.ts";
+import { copyFirstStart } from "./first_start_settings.ts";
 import { moveTree } from "./move_tree.ts";
 import { folderSize } from "./folder_size.ts";
 import { dataEntriesOf } from "./place_info.ts";
@@ -197,11 +201,17 @@ export class SnapshotStore {
     try {
       await write(join(folder, DATA_FOLDER));
       const replaced = this.#entries().find((entry) => entry.name === name);
+      if (replaced !== undefined && !hasPurgeFlag) {
+        checkRoom(this.#scope.root, [{
+          path: replaced.folder,
+          description: `the snapshot "${name}"`,
+        }]);
+      }
       this.#describe(folder, name);
       if (replaced === undefined) return undefined;
 
       // It takes the other's path, so that `undo` exchanges the two.
-      const note = this.#discard(replaced, hasPurgeFlag);
+      const note = this.#discard(replaced, "snapshot save --replace", hasPurgeFlag);
       moveTree(folder, replaced.folder);
       return note;
     } finally {
@@ -224,18 +234,29 @@ export class SnapshotStore {
     const folder = this.#newFolder();
     // The description comes first, so that the data is never in a folder that counts as unfinished.
     this.#describe(folder, BEFORE_RESTORE);
+    copyFirstStart(data, join(folder, DATA_FOLDER));
     moveTree(data, join(folder, DATA_FOLDER));
     return () => {
+      copyFirstStart(join(folder, DATA_FOLDER), data);
       moveTree(join(folder, DATA_FOLDER), data);
       if (earlier !== undefined) writeInfo(earlier);
     };
+  }
+
+  /** Tells `undo` that the latest command on a server's folder is a restore. */
+  noteRestore(path: string): void {
+    const { root, project } = this.#scope;
+    const description = "the state that a snapshot has replaced";
+    const data = { root, path, stem: "snapshot-restore", description, users: [] };
+    const command = newCommand("snapshot restore", project);
+    noteIrreversible(data, command, `snapshot restore ${BEFORE_RESTORE}`);
   }
 
   /** Returns a line about where the snapshot has gone. */
   delete(name: string, hasPurgeFlag: boolean): string | undefined {
     const entry = this.#find(name);
     this.tidy();
-    return this.#discard(entry, hasPurgeFlag);
+    return this.#discard(entry, "snapshot delete", hasPurgeFlag);
   }
 
   /** Deletes the snapshots that are unfinished. One that has data but no description is only a copy. */
@@ -243,16 +264,15 @@ export class SnapshotStore {
     for (const folder of foldersIn(this.#folder)) if (!isWhole(folder)) deleteExempt(folder);
   }
 
-  #discard({ name, folder }: Entry, hasPurgeFlag: boolean): string | undefined {
+  #discard({ name, folder }: Entry, title: string, hasPurgeFlag: boolean): string | undefined {
     const { root, project } = this.#scope;
-    const command = newCommand(project, hasPurgeFlag);
+    const command = newCommand(title, project, hasPurgeFlag);
     const stem = [project ?? [], "snapshot", name.slice(0, MAX_STEM_LENGTH)].flat().join("-");
     const data = { root, path: folder, stem, description: `the snapshot "${name}"`, users: [] };
 
-    let note: string | undefined;
-    discard(data, "named", (line) => note = line, command);
+    discard(data, "named", () => {}, command);
     const binned = listBin(root).filter(({ stamp }) => stamp?.command === command.id);
-    return binned.length > 0 ? describeBinned(root, binned) : note;
+    return binned.length > 0 ? describeBinned(root, binned) : undefined;
   }
 
   #find(name: string): Entry {

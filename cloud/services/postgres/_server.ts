@@ -102,7 +102,7 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
   /** Those of a server on a folder. */
   snapshots: Snapshots | undefined;
   isReadOnly = false;
-  readonly #context: PostgresContext;
+  #context: PostgresContext;
   readonly #writeImage: WriteImage;
   /** Held by each request for snapshots, and by whatever must not meet a restore. */
   readonly #mutex = new Mutex();
@@ -149,10 +149,16 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
     return this.open.engine;
   }
 
-  /** Serves an engine from now on. */
-  async attach(engine: Engine): Promise<void> {
+  /** The settings that it runs with. */
+  get settings(): PostgresSettings {
+    return this.#context.settings;
+  }
+
+  /** Serves an engine from now on, with the settings of its data. */
+  async attach(engine: Engine, settings: PostgresSettings = this.settings): Promise<void> {
     assert(this.open === undefined, "a server has one engine");
-    const { settings, folder, print } = this.#context;
+    if (settings !== this.settings) this.#context = { ...this.#context, settings };
+    const { folder, print } = this.#context;
     confineTestLinks(engine, this.#context);
     this.#admission = ADMISSIONS.get(settings) ?? await admissionOf(engine, this.#context);
     // Each fork prints under its own name.

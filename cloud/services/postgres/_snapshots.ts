@@ -3,13 +3,19 @@
  *
  * A restore copies the snapshot to `sql.restoring` beside the server's folder, checks the copy, and renames
  * it to `sql.restored`. It then stops the server, moves its folder away as the snapshot `before-restore`, and
- * puts the copy in its place. A start that finds only `sql.restored` completes that.
+ * puts the copy in its place. A start that finds only `sql.restored` completes that. Each folder moves with the
+ * settings of its first start, with which the server then runs.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { changesSince, type TableChange } from "../../../orm/engine/internal.ts";
 import { Engine, type EngineOptions } from "../../../orm/engine/mod.ts";
 import { replacementOf } from "../../stack/data_folder.ts";
+import {
+  copyFirstStart,
+  firstStartFileOf,
+  forgetFirstStart,
+} from "../../stack/first_start_settings.ts";
 import { moveTree, removeTree } from "../../stack/move_tree.ts";
 import { isEntryOf } from "../../stack/defined_service.ts";
 import type { SnapshotReply, SnapshotRequest, SnapshotScope } from "../../stack/snapshots.ts";
@@ -26,7 +32,8 @@ export interface SnapshotHost {
   readonly scope: SnapshotScope;
   /** The server's folder. */
   readonly folder: string;
-  readonly options: EngineOptions;
+  /** Returns the options with which to open that folder, or a copy of it. */
+  optionsFor(folder: string): EngineOptions;
   engine(): Engine;
   /** Closes the server's port and its folder. */
   suspend(): Promise<void>;
@@ -36,12 +43,18 @@ export interface SnapshotHost {
 
 const stagingOf = (folder: string): string => `${folder}.restoring`;
 
+function takeReplacement(folder: string): void {
+  copyFirstStart(replacementOf(folder), folder);
+  moveTree(replacementOf(folder), folder);
+}
+
 /** Completes or discards a restore that a crash has interrupted. */
 export function recoverRestore(folder: string): void {
   if (!existsSync(folder) && existsSync(replacementOf(folder))) {
-    moveTree(replacementOf(folder), folder);
+    takeReplacement(folder);
   }
   removeTree(replacementOf(folder));
+  forgetFirstStart(replacementOf(folder));
   removeTree(stagingOf(folder));
 }
 
@@ -67,6 +80,7 @@ export class Snapshots {
       }
       case "restore":
         await this.#restore(name, store.dataOf(name));
+        this.#store.noteRestore(this.#host.folder);
         return { done: `Restored "${name}". The state that it replaced is "${BEFORE_RESTORE}".` };
       case "diff":
         return { changes: await this.#changesIn(store.dataOf(name)) };
@@ -84,11 +98,15 @@ export class Snapshots {
     if (!replace && this.#store.has(name)) {
       throw new Error(`The snapshot "${name}" exists. Choose another name, or add --replace.`);
     }
-    return await this.#store.add(name, (folder) => this.#host.engine().backup(folder), purge);
+    const write = async (folder: string): Promise<void> => {
+      await this.#host.engine().backup(folder);
+      copyFirstStart(this.#host.folder, folder);
+    };
+    return await this.#store.add(name, write, purge);
   }
 
   async #changesIn(source: string): Promise<TableChange[]> {
-    await using saved = await Engine.open(source, this.#host.options);
+    await using saved = await Engine.open(source, this.#host.optionsFor(source));
     return await changesSince(saved, this.#host.engine());
   }
 
@@ -110,11 +128,12 @@ export class Snapshots {
 
   /** Writes the server's next folder. Copying it reads every page, and so checks its checksum. */
   async #prepare(source: string): Promise<void> {
-    const { folder, options } = this.#host;
+    const { folder } = this.#host;
     // The engine would make a new database of an empty folder.
     if (readdirSync(source).length === 0) throw new Error(`${source} is empty`);
-    await using saved = await Engine.open(source, options);
+    await using saved = await Engine.open(source, this.#host.optionsFor(source));
     await saved.backup(stagingOf(folder));
+    copyFirstStart(existsSync(firstStartFileOf(source)) ? source : folder, replacementOf(folder));
     moveTree(stagingOf(folder), replacementOf(folder));
   }
 
@@ -124,7 +143,7 @@ export class Snapshots {
     try {
       await this.#host.suspend();
       takeBack = this.#store.adopt(folder);
-      moveTree(replacementOf(folder), folder);
+      takeReplacement(folder);
       await this.#host.resume();
     } catch (error) {
       if (takeBack !== undefined) {

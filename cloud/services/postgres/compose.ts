@@ -6,7 +6,7 @@ import { wantsInstalled } from "../../runtime/installed.ts";
 import { noteRefusal } from "../../runtime/refusals.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { bitnamiNames, bitnamiRoleScripts, checkBitnami } from "./_bitnami.ts";
-import { DEFAULT_NAME, POSTGRES } from "./definition.ts";
+import { DEFAULT_NAME, FIRST_START_SETTINGS, POSTGRES } from "./definition.ts";
 import { describe, FIRST_VERSIONED_FOLDER, majorVersionOf, RELATIVES } from "./_image_facts.ts";
 import { readLoginRules } from "./_image_logins.ts";
 import { checkSettings, readInitdb, readSettings } from "./_image_settings.ts";
@@ -170,6 +170,6 @@ export const IMAGES: readonly Image[] = [{
   programs: /^(?:postgres|run\.sh)$/,
   dataPaths,
   variables: /^POSTGRESQL_|^POSTGRES_INITDB_/,
-  firstStartSettings: ["user", "password", "database", "trust", "locale", "ctype"],
+  firstStartSettings: FIRST_START_SETTINGS,
   read,
 }];

@@ -92,6 +92,16 @@ export function isNamed({ user, password, database, databases }: PostgresSetting
   return (user ?? password ?? database ?? databases) !== undefined;
 }
 
+/** The settings that PostgreSQL's image applies only to an empty folder. */
+export const FIRST_START_SETTINGS: readonly string[] = [
+  "user",
+  "password",
+  "database",
+  "trust",
+  "locale",
+  "ctype",
+];
+
 export const POSTGRES = {
   name: "postgres",
   id: "sql",

@@ -11,9 +11,17 @@ import { Engine, type EngineOptions, SqlError } from "../../../orm/engine/mod.ts
 import { type Driver, warnOnConsole } from "../../runtime/driver.ts";
 import { noteRefusal } from "../../runtime/refusals.ts";
 import { TestServiceError } from "../../runtime/test_service_error.ts";
+import type { Settings } from "../../stack/definition.ts";
 import { fillOnce, scriptError } from "../../stack/first_start.ts";
+import { withFirstStart } from "../../stack/first_start_settings.ts";
 import type { ServiceContext } from "../../stack/service.ts";
-import { isNamed, loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
+import {
+  FIRST_START_SETTINGS,
+  isNamed,
+  loginOf,
+  POSTGRES,
+  type PostgresSettings,
+} from "./definition.ts";
 import { finish } from "./_idle_work.ts";
 import { confineTestLinks } from "./_links.ts";
 import { migrate } from "./_migrations.ts";
@@ -110,9 +118,16 @@ async function openOnFolder(context: PostgresContext, folder: string): Promise<P
     await fillOnce(folder, stack.log, (staging) => fill(staging, context));
   }
 
-  const options: EngineOptions = {
+  // A snapshot may have another login than the data that the server has started on.
+  const fixedBy = (data: string) =>
+    withFirstStart(data, settings as Settings, FIRST_START_SETTINGS) as
+      | PostgresSettings
+      | undefined;
+  const settingsOf = (data: string): PostgresSettings =>
+    fixedBy(data) ?? fixedBy(folder) ?? settings;
+  const optionsFor = (data: string): EngineOptions => ({
     ...stack.memoryBytes !== undefined && { maxDatabaseBytes: stack.memoryBytes },
-    ...engineOptionsOf(settings),
+    ...engineOptionsOf(settingsOf(data)),
     log: ({ level, message, time, file, droppedBytes, path }) => {
       const details = [file ?? path, droppedBytes && `${droppedBytes} bytes`].filter(Boolean);
       log({
@@ -121,23 +136,24 @@ async function openOnFolder(context: PostgresContext, folder: string): Promise<P
         message: [message, ...details].join(", "),
       });
     },
-  };
+  });
   const openEngine = async (): Promise<Engine> => {
     await using resources = new AsyncDisposableStack();
-    const engine = resources.use(await Engine.open(folder, options));
-    await createDatabases(engine, settings);
+    const engine = resources.use(await Engine.open(folder, optionsFor(folder)));
+    await createDatabases(engine, settingsOf(folder));
     resources.move();
     return engine;
   };
 
-  const server = await PostgresServer.start(context, await openEngine(), writeImage);
+  const settled = { ...context, settings: settingsOf(folder) };
+  const server = await PostgresServer.start(settled, await openEngine(), writeImage);
   server.snapshots = new Snapshots(snapshotFolderOf(stack), {
     scope: stack.snapshotScope ?? { root: resolve(stack.dataDir) },
     folder,
-    options,
+    optionsFor,
     engine: () => server.engine,
     suspend: () => server.suspend(),
-    resume: async () => server.attach(await openEngine()),
+    resume: async () => server.attach(await openEngine(), settingsOf(folder)),
   });
   return server;
 }

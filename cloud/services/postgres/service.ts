@@ -47,7 +47,7 @@ class SqlService extends DriverService<PostgresSettings, ClusterImage, PostgresS
     const { server } = this;
     if (server?.open === undefined) return undefined;
 
-    const { user, database: main } = loginOf(this.options);
+    const { user, database: main } = loginOf(server.settings);
     const database = chosen ?? main;
     const { command } = this.endpointsOf(server, database)[0]!;
     return new EngineView(server.open.engine, database, command!, user);
