@@ -1,9 +1,18 @@
 /** A user's machine within this process: checkouts, a store, and real hosts for the projects in it. */
 import { assert } from "@std/assert";
-import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import type { Group } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { sleep } from "../../_internal/time.ts";
 import { startDocker } from "../docker/_test_docker.ts";
 import { startProjectHost } from "../host/_test_project_host.ts";
 import type { Host } from "../host/host.ts";
@@ -21,11 +30,18 @@ export class TestMachine implements AsyncDisposable {
   #running = new AsyncDisposableStack();
   #hosts: Host[] = [];
   #docker: Group<void> | undefined;
+  /** Present once a command has told a host to stop, which ends them all. */
+  #stopping: Promise<void> | undefined;
 
-  private constructor(projects: readonly string[], files: Record<string, string>) {
+  private constructor(
+    projects: readonly string[],
+    files: Record<string, string>,
+    mountHome: ((path: string) => Disposable) | undefined,
+  ) {
     this.#projects = projects;
     this.path = this.#resources.use(enterFolder(files)).path;
     this.store = join(this.path, ".home", "projects");
+    this.#resources.use(mountHome?.(dirname(this.store)));
 
     const { isTerminal } = Deno.stdin;
     Deno.stdin.isTerminal = () => false;
@@ -33,12 +49,16 @@ export class TestMachine implements AsyncDisposable {
     this.#resources.defer(() => this.#running.disposeAsync());
   }
 
-  /** @param projects The projects that get a host: their names, or their folders in a `.groundwork`. */
+  /**
+   * @param projects The projects that get a host: their names, or their folders in a `.groundwork`.
+   * @param mountHome Mounts something at the folder that has the store.
+   */
   static async start(
     projects: readonly string[],
     files: Record<string, string> = {},
+    mountHome?: (path: string) => Disposable,
   ): Promise<TestMachine> {
-    const machine = new TestMachine(projects, files);
+    const machine = new TestMachine(projects, files, mountHome);
     await machine.#startHosts();
     return machine;
   }
@@ -47,10 +67,28 @@ export class TestMachine implements AsyncDisposable {
     this.#running = new AsyncDisposableStack();
     this.#hosts = [];
     this.#docker = undefined;
+    this.#stopping = undefined;
+    const onStop = (): void =>
+      void (this.#stopping ??= sleep(0).then(() => this.#running.disposeAsync()));
     for (const project of this.#projects) {
       const dataDir = join(project.includes("/") ? this.path : this.store, project);
-      this.#hosts.push(await startProjectHost(dataDir, this.#running));
+      this.#hosts.push(await startProjectHost(dataDir, this.#running, onStop));
     }
+  }
+
+  /**
+   * Runs some work while the hosts pass for those of another release, which a command may stop. Afterwards, hosts of
+   * this release run.
+   */
+  async underRelease(version: string, work: () => Promise<void>): Promise<void> {
+    for (const project of this.#projects) {
+      const path = join(this.store, project, "stack.json");
+      const info = JSON.parse(readFileSync(path, "utf8"));
+      writeFileSync(path, JSON.stringify({ ...info, build: version }));
+    }
+    await work();
+    await (this.#stopping ?? this.#running.disposeAsync());
+    await this.#startHosts();
   }
 
   /**
@@ -81,8 +119,12 @@ export class TestMachine implements AsyncDisposable {
     await this.#running.disposeAsync();
 
     for (const [index, path] of paths.entries()) {
-      rmSync(path, { recursive: true, force: true });
-      if (existsSync(copyOf(index))) renameSync(copyOf(index), path);
+      // The folder itself stays, since a mounted one is known by its inode.
+      const doomed = existsSync(path) ? readdirSync(path).map((name) => join(path, name)) : [];
+      for (const entry of doomed) rmSync(entry, { recursive: true });
+      if (!existsSync(copyOf(index))) continue;
+      cpSync(copyOf(index), path, { recursive: true, preserveTimestamps: true });
+      rmSync(copyOf(index), { recursive: true });
     }
     await this.#startHosts();
   }

@@ -1,109 +1,126 @@
 /**
- * Random commands, edits to Compose files, moved and restored folders, and kills, in two unrelated checkouts of one name. The
- * model is only the set of rows that were written. It knows nothing of what a command may delete: each row must be
- * live, or come back by `undo` or `volume restore`.
+ * Random commands, edits to Compose files, moved and restored folders, kills, full disks, a jumping clock and an older
+ * release's services, in two unrelated checkouts of one name. The model is only the set of rows that were written.
+ * After each step every row must be in some file. At the end it must be live, or come back by `undo` or
+ * `volume restore`, with the login and the sort order that it was written under. `GROUNDWORK_SEEDS=7-9` picks the days.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import process from "node:process";
 import { Random } from "../../_internal/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { RedisClient } from "../../cache/redis_client/mod.ts";
-import { PostgresConnection } from "../../orm/postgres/mod.ts";
+import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { IS_SOAK, setting as variable } from "../../_internal/testing/settings.ts";
+import { systemClock } from "../../_internal/time.ts";
 import type { SnapshotInfo } from "../stack/snapshots.ts";
+import { override } from "../testing/projects.ts";
 import type { Outcome } from "./_test_commands.ts";
+import { TestDisk } from "./_test_disk.ts";
+import { Ledger } from "./_test_ledger.ts";
 import { otherDataIn, TestMachine } from "./_test_machine.ts";
+import {
+  contentsAt,
+  fileOf,
+  flushHighDatabase,
+  isOnTmpfs,
+  isPostgres,
+  LOGINS,
+  mountsOf,
+  POSTGRES_IMAGES,
+  REDIS_IMAGES,
+  rewriteLog,
+  type Setting,
+} from "./_test_setting.ts";
 
-const SEEDS = IS_SOAK ? 500 : 4;
+const [FIRST_SEED, LAST_SEED = FIRST_SEED] =
+  (variable("GROUNDWORK_SEEDS") ?? (IS_SOAK ? "1-500" : "1-4"))
+    .split("-").map(Number) as [number, number?];
+/** Each batch has a process of its own, in a mount namespace. */
+const BATCH_SIZE = 25;
 const STEPS = 24;
 /** PostgreSQL costs several times as much to start as Redis, so only every so many seeds have it. */
 const POSTGRES_EVERY = 4;
-const MAX_RESTORES = 60;
+const MAX_RESTORES = 100;
+
+const KIB = 1_024;
+/** The room during one command. */
+const TIGHT_ROOMS_BYTES = [0, 4 * KIB, 16 * KIB, 40 * KIB, 300 * KIB];
+/** The room on a disk that is nearly full all day. */
+const LOW_ROOM_BYTES = 10 * KIB * KIB;
+const JUMPS_IN_DAYS = [-400, -3, 0.1, 3, 6.9, 7.1, 40];
 
 const CHECKOUTS = ["x/app", "y/app"];
 const PROJECTS = ["app", "other"];
 const FOLDER = "state";
-const MOUNTS = ["none", "none", "anonymous", "tmpfs", "data", "data", "shared", `./${FOLDER}`];
-const REDIS_IMAGES = ["redis:7", "redis:7.2"];
-const POSTGRES_IMAGES = ["postgres:16", "postgres:17"];
+const MOUNTS = [
+  "none",
+  "anonymous",
+  "tmpfs",
+  "data",
+  "data",
+  "data",
+  "shared",
+  `./${FOLDER}`,
+  `./${FOLDER}`,
+];
 /** `SERVICE` and `PROJECT` stand for those of the file. */
 const REMOVALS = [
   ...["down", "down -v", "down -v --yes", "down SERVICE", "down --remove-orphans"],
   ...["compose down -v --yes", "compose rm -fsv", "reset --yes", "reset SERVICE --yes"],
   ...["up -d -V", "up -d --force-recreate", "up -d --remove-orphans", "fork --delete copy"],
+  ...["reset SERVICE --yes", "reset twin --yes", "down -v --yes twin"],
 ];
 const OTHER_COMMANDS = [
   ...["compose stop", "compose kill", "compose start", "restart", "up -d", "undo", "undo"],
   ...["docker rm -f PROJECT-SERVICE-1", "docker system prune -f", "docker volume prune -af"],
   ...["docker volume rm PROJECT_data", "volume rm PROJECT_data", "volume copy shared PROJECT_data"],
 ];
-const SNAPSHOT_COMMANDS = ["save seed --replace", "save seed", "restore seed", "delete seed"];
+const PURGES = ["down -v --yes --purge", "reset SERVICE --yes --purge", "volume purge --yes"];
+const SNAPSHOT_COMMANDS = [
+  "save seed --replace",
+  "save seed",
+  "restore seed",
+  "restore seed",
+  "delete seed",
+];
+/** The words by which a user asks to delete data. Only what such a command removes may expire. */
+const DELETION =
+  /(?:^| )(?:down|rm|reset|prune|delete|--delete|--replace|--remove-orphans|-V)(?: |$)/;
 /** The name in `volume ls` of a state that a restore has replaced. It is searched as a snapshot. */
 const REPLACED_STATE = /before-restore(?:-\d+)?(?:-[\da-f]{8})?$/;
 /** The reasons for which a random command may fail. */
 const REFUSALS = new RegExp(
   [
     ...["add --yes", "uses it", "is in use", "stop it first", "runs on the data", "nothing to"],
-    ...["There is no ", "no such", "has no ", "exists\\.", "has this name", "none runs"],
+    ...["There is no (?!room)", "no such", "has no ", "exists\\.", "has this name", "none runs"],
     ...["no server of its own", "Choose a PostgreSQL", "is not set aside", "has other data"],
-    ...["no service selected", "If you have moved it"],
+    ...["no service selected", "If you have moved it", "Move that folder back", "--databases 21"],
   ].join("|"),
   "i",
 );
+const NO_ROOM = /There is no room|No space left|ENOSPC|disk .*is full/i;
+const OLDER_RELEASE = "0.2.0";
 
-/** A checkout, and what its files say. */
-interface Setting {
-  readonly checkout: string;
-  /** The `name` in the file. */
-  readonly name: string | undefined;
-  readonly service: string;
-  readonly image: string;
-  readonly mount: string;
-  /** The mount that `compose.override.yaml` lays over the other. */
-  readonly override: string | undefined;
-  readonly hasProfile: boolean;
+/** A row, as it was written. */
+interface Row {
+  readonly setting: Setting;
+  readonly traits: string;
 }
 
-function isPostgres({ image }: Setting): boolean {
-  return POSTGRES_IMAGES.includes(image);
-}
-
-function mountsOf(setting: Setting, mount: string): unknown[] {
-  const target = isPostgres(setting) ? "/var/lib/postgresql/data" : "/data";
-  if (mount === "none") return [];
-  if (mount === "tmpfs") return [{ type: "tmpfs", target }];
-  return [mount === "anonymous" ? target : `${mount}:${target}`];
-}
-
-function fileOf(setting: Setting): string {
-  const { name, service, image, mount, hasProfile } = setting;
-  const server = isPostgres(setting)
-    ? { environment: ["POSTGRES_HOST_AUTH_METHOD=trust"], ports: ["5432"] }
-    : { command: "--appendonly yes --appendfsync always", ports: ["6379"] };
-  const profiles = hasProfile ? ["dev"] : [];
-  return JSON.stringify({
-    name,
-    services: { [service]: { image, ...server, volumes: mountsOf(setting, mount), profiles } },
-    volumes: { data: {}, shared: { name: "shared" } },
-  });
-}
-
-/** Adds a row to a server if one is given, and returns all of its rows. */
-async function rowsAt(url: string, added?: number): Promise<number[]> {
-  if (url.startsWith("redis")) {
-    await using client = await RedisClient.connect(url);
-    if (added !== undefined) await client.sadd("kept", `${added}`);
-    return [...await client.smembers("kept")].map(Number);
-  }
-  await using connection = await PostgresConnection.connect(`${url}?connect_timeout=0`);
-  await connection.query("CREATE TABLE IF NOT EXISTS kept (id int)");
-  if (added !== undefined) await connection.query(`INSERT INTO kept VALUES (${added})`);
-  return (await connection.query("TABLE kept")).rows.flatMap(Object.values);
+/** The surroundings of a day. */
+interface World {
+  readonly machine: TestMachine;
+  /** The disk of the store, if the test can mount one. */
+  readonly disk: TestDisk | undefined;
+  readonly isNearlyFull: boolean;
+  jump(days: number): void;
 }
 
 class Day {
   readonly history: string[] = [];
   readonly #machine: TestMachine;
+  readonly #world: World;
+  readonly #ledger: Ledger;
   readonly #random: Random;
   readonly #images: readonly string[];
   /** Whether a host may have several servers. PostgreSQL would then start a thread, which takes seconds. */
@@ -111,23 +128,29 @@ class Day {
   readonly #settings = new Map<string, Setting>();
   /** The folder that each checkout is in now. */
   readonly #folders = new Map(CHECKOUTS.map((checkout) => [checkout, checkout]));
-  /** The model: each row, with the setting under which it was written. */
-  readonly #rows = new Map<number, Setting>();
+  /** The model: each row that was written. */
+  readonly #rows = new Map<number, Row>();
   /** The user's copies of mounted folders, each with its checkout. */
   readonly #backups: { path: string; checkout: string }[] = [];
   /** The times at which they were saved. */
   readonly #searchedSnapshots = new Set<string>();
+  /** The further reasons for which a command may fail in this step. */
+  #excuse: RegExp | undefined;
 
-  constructor(machine: TestMachine, seed: number) {
-    this.#machine = machine;
-    this.#random = new Random(seed);
+  constructor(world: World, random: Random, seed: number) {
+    this.#world = world;
+    this.#machine = world.machine;
+    this.#ledger = new Ledger(world.machine);
+    this.#random = random;
     const hasPostgres = seed % POSTGRES_EVERY === 0;
     this.#allowsCompany = !hasPostgres;
     this.#images = hasPostgres ? [...POSTGRES_IMAGES, REDIS_IMAGES[0]!] : REDIS_IMAGES;
     for (const checkout of CHECKOUTS) {
       const [image, mount] = [this.#images[0]!, this.#random.pick(MOUNTS)];
       const plain = { name: undefined, override: undefined, hasProfile: false };
-      this.#write({ checkout, service: "db", image, mount, ...plain });
+      const drawn = { login: random.pick(LOGINS), databases: random.pick([16, 32] as const) };
+      const dataVolume = random.chance(0.2) ? "tmpfs" : "plain";
+      this.#write({ checkout, service: "db", image, mount, dataVolume, ...plain, ...drawn });
     }
   }
 
@@ -137,6 +160,7 @@ class Day {
     const work = () => this.#work(setting);
     const edit = () => this.#edit(setting);
     const command = () => this.#try(setting, random.pick([...REMOVALS, ...OTHER_COMMANDS]));
+    this.#leaveUsualRoom();
     await random.pick([
       ...[work, work, work, work, edit, edit, edit, command, command, command],
       () => this.#removeAndUndo(setting),
@@ -147,13 +171,21 @@ class Day {
       () => this.#restoreFolder(setting),
       () => this.#moveCheckout(setting),
       () => this.#kill(setting),
+      () => this.#removeAndUndo(setting),
+      () => this.#onFullDisk(setting),
+      () => this.#onFullDisk(setting),
+      () => this.#letTimePass(setting),
+      () => this.#underOlderRelease(setting),
+      () => random.chance(0.4) ? this.#purge(setting) : work(),
     ])();
+    this.#ledger.check();
   }
 
   /** Looks for each row as a user would: where it was written, in the backups, and in all that `volume ls` shows. */
   async findAllRows(): Promise<void> {
     this.history.push("-- looking for the rows");
-    const missing = new Map(this.#rows);
+    this.#world.disk?.leave(undefined);
+    const missing = new Map([...this.#rows].filter(([row]) => this.#ledger.isOwed(row)));
     await this.#search(missing);
 
     // The search itself moves forks to the bin, so what turns up later waits for its turn.
@@ -166,6 +198,8 @@ class Day {
       const [name] = queue;
       if (name === undefined) break;
       queue.delete(name);
+      searched.add(name);
+      if (!this.#ledger.mayHave(name, [...missing.keys()])) continue;
 
       await this.#machine.stopAll();
       const { stderr } = await this.#run(".", `volume restore ${name}`, /^$/);
@@ -180,19 +214,23 @@ class Day {
     assertEquals([...missing.keys()], [], "these rows are lost");
   }
 
-  async #search(missing: Map<number, Setting>): Promise<void> {
-    for (const setting of new Set(missing.values())) {
-      if (![...missing.values()].includes(setting)) continue;
+  async #search(missing: Map<number, Row>): Promise<void> {
+    const lacksRows = (setting: Setting) => missing.values().some((row) => row.setting === setting);
+    for (const setting of new Set(missing.values().map(({ setting }) => setting))) {
+      if (!lacksRows(setting)) continue;
       await this.#machine.stopAll();
-      this.#write(setting);
+      // Redis refuses data that has used more databases than it has.
+      this.#write({ ...setting, databases: 32 });
       const urls = await this.#up(setting);
       assert(urls !== undefined, "nothing else runs, so it starts");
       const cross = async (url: string) =>
-        (await rowsAt(url)).forEach((row) => missing.delete(row));
+        (await this.#read(url)).forEach((row) => missing.delete(row));
       for (const url of urls.values()) await cross(url);
-      if (!isPostgres(setting) || ![...missing.values()].includes(setting)) continue;
+      if (!isPostgres(setting) || !lacksRows(setting)) continue;
 
-      await this.#searchSnapshots(setting, () => cross(urls.get(setting.service)!));
+      // A snapshot may have another login.
+      const findUrl = async () => (await this.#up(setting))!.get(setting.service)!;
+      await this.#searchSnapshots(setting, async () => cross(await findUrl()));
     }
   }
 
@@ -228,9 +266,37 @@ class Day {
 
   async #run(checkout: string, line: string, refusals = REFUSALS): Promise<Outcome> {
     this.history.push(`${checkout}: ${line}`);
+    const before = this.#ledger.entries();
     const outcome = await this.#machine.run(this.#folders.get(checkout) ?? checkout, line);
-    if (outcome.code !== 0) assertMatch(outcome.stderr, refusals);
+    const { code, stderr } = outcome;
+    if (stderr !== "") this.history.push(stderr.replace(/^/gm, "    "));
+    if (code !== 0 && !this.#excuse?.test(stderr)) assertMatch(stderr, refusals);
+
+    // With this warning, a command hands its work to that release's host, which has no bin.
+    if (stderr.includes(`Warning: groundwork ${OLDER_RELEASE} runs`)) {
+      this.#ledger.dropEntries(before);
+    }
+    this.#ledger.noteEntries(before, DELETION.test(line), stderr);
     return outcome;
+  }
+
+  /** Returns the rows of a server, which must have the login and the sort order that each was written under. */
+  async #read(url: string, added?: number): Promise<readonly number[]> {
+    const { rows, traits } = await contentsAt(url, added);
+    for (const row of rows.filter((row) => this.#rows.has(row))) {
+      assertEquals(
+        traits,
+        this.#rows.get(row)!.traits,
+        `the login or the sort order of row ${row}`,
+      );
+    }
+    return rows;
+  }
+
+  #leaveUsualRoom(): void {
+    const { disk, isNearlyFull } = this.#world;
+    disk?.leave(isNearlyFull ? LOW_ROOM_BYTES : undefined);
+    this.#excuse = isNearlyFull ? /There is no room/ : undefined;
   }
 
   #try({ checkout, name = "app", service }: Setting, line: string): Promise<Outcome> {
@@ -251,14 +317,20 @@ class Day {
   async #addRow(url: string, setting: Setting): Promise<void> {
     const row = this.#rows.size;
     this.history.push(`row ${row}`);
-    await rowsAt(url, row);
-    this.#rows.set(row, setting);
+    const { traits } = await contentsAt(url, row);
+    this.#rows.set(row, { setting, traits });
+    this.#ledger.add(row);
+    await this.#read(url);
   }
 
   async #work(setting: Setting): Promise<void> {
     const url = (await this.#up(setting))?.get(setting.service);
-    const isTmpfs = (setting.override ?? setting.mount) === "tmpfs";
-    if (url !== undefined && !isTmpfs) await this.#addRow(url, setting);
+    if (url === undefined || isOnTmpfs(setting)) return;
+    await this.#addRow(url, setting);
+    if (isPostgres(setting)) return;
+
+    if (this.#random.chance(0.3)) await rewriteLog(url);
+    if (setting.databases === 32 && this.#random.chance(0.5)) await flushHighDatabase(url);
   }
 
   async #workInFork(setting: Setting): Promise<void> {
@@ -279,6 +351,15 @@ class Day {
         { service: this.#allowsCompany ? random.pick(["db", "store"]) : "db" },
         { image: random.pick(this.#images) },
         { hasProfile: !setting.hasProfile },
+        { dataVolume: random.pick(["plain", "plain", "tmpfs", "renamed"] as const) },
+        { dataVolume: setting.dataVolume === "plain" ? "tmpfs" : "plain" },
+        ...Array.from(
+          { length: 3 },
+          (): Partial<Setting> =>
+            isPostgres(setting)
+              ? { login: random.pick(LOGINS) }
+              : { databases: random.pick([16, 32] as const) },
+        ),
       ]),
     };
     this.#write(edited);
@@ -289,7 +370,7 @@ class Day {
   async #removeAndUndo(setting: Setting): Promise<void> {
     const visible = async (): Promise<number[] | undefined> => {
       const urls = await this.#up(setting);
-      const rows = urls && await Promise.all(urls.values().map((url) => rowsAt(url)));
+      const rows = urls && await Promise.all(urls.values().map((url) => this.#read(url)));
       return rows && [...new Set(rows.flat())].sort();
     };
     const before = await visible();
@@ -299,13 +380,69 @@ class Day {
     const after = await visible();
     if (!/Moved to the bin|Set aside/.test(stderr) || after === undefined) return;
 
-    await this.#run(setting.checkout, "undo", /^$/);
+    if ((await this.#run(setting.checkout, "undo", /^$/)).code !== 0) return;
     const restored = await visible();
-    const isOwn = (row: number) => this.#rows.get(row) === setting;
+    const isOwn = (row: number) => this.#rows.get(row)?.setting === setting;
     assertEquals(before.filter((row) => isOwn(row) && !restored!.includes(row)), []);
     if (this.#random.chance(0.5)) return;
-    await this.#run(setting.checkout, "undo", /^$/);
+    if ((await this.#run(setting.checkout, "undo", /^$/)).code !== 0) return;
     assertEquals(await visible(), after);
+  }
+
+  /** Runs one command on a disk that is full, or nearly. If it finds no room for the data, it changes nothing. */
+  async #onFullDisk(setting: Setting): Promise<void> {
+    const line = this.#random.pick([
+      ...REMOVALS,
+      ...OTHER_COMMANDS,
+      "reset --yes",
+      "undo",
+      "up -d",
+    ]);
+    const freeBytes = this.#random.pick(TIGHT_ROOMS_BYTES);
+    const keptBefore = await this.#keptNames();
+    this.history.push(`only ${freeBytes} bytes are free`);
+    this.#world.disk?.leave(freeBytes);
+    this.#excuse = NO_ROOM;
+    const { code, stderr } = await this.#try(setting, line);
+
+    this.#leaveUsualRoom();
+    await this.#machine.stopAll();
+    if (code === 0 || !/There is no room to (?!bring)/.test(stderr)) return;
+    assertMatch(stderr, /volume purge.* --purge/);
+    // A prune is a request for each container and volume.
+    if (!line.includes("prune")) assertEquals(await this.#keptNames(), keptBefore);
+  }
+
+  /** `up` is when the bin expires, in any project. */
+  async #letTimePass(setting: Setting): Promise<void> {
+    const days = this.#random.pick(JUMPS_IN_DAYS);
+    this.history.push(`the clock jumps by ${days} days`);
+    this.#world.jump(days);
+    this.#ledger.noteTime();
+    await this.#up(setting);
+  }
+
+  /** `up` would replace the older services by a process of its own, so it comes before. */
+  async #underOlderRelease(setting: Setting): Promise<void> {
+    await this.#work(setting);
+    const line = this.#random.pick([
+      ...REMOVALS.filter((line) => !line.startsWith("up")),
+      ...isPostgres(setting)
+        ? SNAPSHOT_COMMANDS.map((words) => `snapshot ${words} --service SERVICE`)
+        : [],
+      ...["undo", "volume rm PROJECT_data"],
+    ]);
+    this.history.push(`the services are those of ${OLDER_RELEASE}`);
+    this.#excuse = /runs these services|There is no room/;
+    await this.#machine.underRelease(
+      OLDER_RELEASE,
+      async () => void await this.#try(setting, line),
+    );
+  }
+
+  async #purge(setting: Setting): Promise<void> {
+    const line = this.#random.pick(PURGES);
+    await this.#ledger.purging(() => this.#try(setting, line));
   }
 
   async #useSnapshots(setting: Setting): Promise<void> {
@@ -370,21 +507,55 @@ class Day {
     const forks = this.#allowsCompany ? ["fork SERVICE copy"] : [];
     const line = this.#random.pick([...REMOVALS, ...forks, "undo", "compose ps"]);
     const changes = this.#random.pick([0, 1, 2, 3]);
+    // A kill is played by a copy of all data.
+    this.#world.disk?.leave(undefined);
     const folders = CHECKOUTS.map((checkout) => join(this.#folders.get(checkout)!, FOLDER));
     await this.#machine.kill(folders, { changes, run: () => this.#try(setting, line) });
     this.history.push(`killed after ${changes} changes`);
   }
 }
 
-for (let seed = 1; seed <= SEEDS; seed++) {
-  Deno.test(`each row is live, or comes back by \`undo\` or \`volume restore\`, seed ${seed}`, async () => {
-    await using machine = await TestMachine.start(PROJECTS);
-    const day = new Day(machine, seed);
-    try {
-      for (let count = 0; count < STEPS; count++) await day.step();
-      await day.findAllRows();
-    } catch (cause) {
-      throw new Error(`seed ${seed}, after:\n${day.history.join("\n")}`, { cause });
-    }
-  });
+/** @param namespace A folder in a mount namespace of the test's own. Without one, no disk is ever full. */
+async function liveDay(seed: number, namespace: string | undefined): Promise<void> {
+  await using resources = new AsyncDisposableStack();
+  const random = new Random(seed);
+  const isNearlyFull = random.chance(0.25);
+  const layout = random.pick(["one disk", "a bind mount of one disk", "two disks"]);
+  const disk = namespace === undefined
+    ? undefined
+    : resources.use(new TestDisk(namespace, isNearlyFull));
+  if (disk !== undefined) {
+    const ofCheckouts = layout === "two disks" ? resources.use(new TestDisk(namespace!)) : disk;
+    resources.defer(override(process.env, { TMPDIR: ofCheckouts.path }));
+  }
+
+  const { now } = systemClock;
+  let leadMs = 0;
+  systemClock.now = () => now() + leadMs;
+  resources.defer(() => void (systemClock.now = now));
+  const jump = (days: number): void => void (leadMs += Math.round(days * 86_400_000));
+
+  const mountHome = disk && layout !== "one disk"
+    ? (path: string) => disk.mountAt(path)
+    : undefined;
+  const machine = resources.use(await TestMachine.start(PROJECTS, {}, mountHome));
+  resources.defer(() => disk?.leave(undefined));
+  const day = new Day({ machine, disk, isNearlyFull, jump }, random, seed);
+  try {
+    for (let count = 0; count < STEPS; count++) await day.step();
+    await day.findAllRows();
+  } catch (cause) {
+    const world = `${layout}${isNearlyFull ? ", nearly full" : ""}`;
+    throw new Error(`seed ${seed} (${world}), after:\n${day.history.join("\n")}`, { cause });
+  }
+}
+
+for (let first = FIRST_SEED; first <= LAST_SEED; first += BATCH_SIZE) {
+  const last = Math.min(first + BATCH_SIZE - 1, LAST_SEED);
+  const name =
+    `each row is live, or comes back with its login and order, seeds ${first} to ${last} (Deno)`;
+  const liveDays = async (namespace?: string): Promise<void> => {
+    for (let seed = first; seed <= last; seed++) await liveDay(seed, namespace);
+  };
+  Deno.test(name, () => canMountSmallDisk() ? onSmallDisk(name, liveDays) : liveDays());
 }

@@ -10,12 +10,13 @@ import { Projects } from "./projects.ts";
 export async function startProjectHost(
   dataDir: string,
   resources: AsyncDisposableStack,
+  onStop: () => void = () => {},
 ): Promise<Host> {
   const lock = resources.use((await FolderLock.take(dataDir))!);
   const host = resources.use(await openFolderHost({ dataDir, isTemporary: false }));
   const refuse = () => Promise.reject(new Error("This host is that of a project"));
   const control = resources.use(
-    new ControlServer(host, { backup: refuse, reset: refuse }, () => {}),
+    new ControlServer(host, { backup: refuse, reset: refuse }, onStop),
   );
 
   const publish = (paths: readonly string[]) =>
