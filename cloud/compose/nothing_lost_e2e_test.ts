@@ -11,10 +11,10 @@ import process from "node:process";
 import { Random } from "../../_internal/random.ts";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
 import { IS_SOAK, setting as variable } from "../../_internal/testing/settings.ts";
-import { systemClock } from "../../_internal/time.ts";
 import type { SnapshotInfo } from "../stack/snapshots.ts";
 import { override } from "../testing/projects.ts";
 import type { Outcome } from "./_test_commands.ts";
+import { TestClock } from "./_test_clock.ts";
 import { TestDisk } from "./_test_disk.ts";
 import { Ledger } from "./_test_ledger.ts";
 import { otherDataIn, TestMachine } from "./_test_machine.ts";
@@ -113,7 +113,7 @@ interface World {
   /** The disk of the store, if the test can mount one. */
   readonly disk: TestDisk | undefined;
   readonly isNearlyFull: boolean;
-  jump(days: number): void;
+  readonly clock: TestClock;
 }
 
 class Day {
@@ -417,7 +417,7 @@ class Day {
   async #letTimePass(setting: Setting): Promise<void> {
     const days = this.#random.pick(JUMPS_IN_DAYS);
     this.history.push(`the clock jumps by ${days} days`);
-    this.#world.jump(days);
+    this.#world.clock.jump(days);
     this.#ledger.noteTime();
     await this.#up(setting);
   }
@@ -529,18 +529,13 @@ async function liveDay(seed: number, namespace: string | undefined): Promise<voi
     resources.defer(override(process.env, { TMPDIR: ofCheckouts.path }));
   }
 
-  const { now } = systemClock;
-  let leadMs = 0;
-  systemClock.now = () => now() + leadMs;
-  resources.defer(() => void (systemClock.now = now));
-  const jump = (days: number): void => void (leadMs += Math.round(days * 86_400_000));
-
+  const clock = resources.use(new TestClock());
   const mountHome = disk && layout !== "one disk"
     ? (path: string) => disk.mountAt(path)
     : undefined;
   const machine = resources.use(await TestMachine.start(PROJECTS, {}, mountHome));
   resources.defer(() => disk?.leave(undefined));
-  const day = new Day({ machine, disk, isNearlyFull, jump }, random, seed);
+  const day = new Day({ machine, disk, isNearlyFull, clock }, random, seed);
   try {
     for (let count = 0; count < STEPS; count++) await day.step();
     await day.findAllRows();

@@ -111,3 +111,30 @@ Deno.test(`a release without a user's folder hides no data in it${NEEDS}`, {
   await released(project, "up --no-start -p other", LOCAL_ONLY);
   assertEquals(await visitAll(await project.ok("up -d")), [2]);
 });
+
+Deno.test(`the release's bin comes back, and its services cannot touch ours${NEEDS} (Deno)`, {
+  ignore,
+}, async () => {
+  const file =
+    `name: shop\nservices:\n  db: { ${REDIS}, volumes: ["data:/data"] }\nvolumes: { data: }`;
+  await using project = projectWith({ "compose.yaml": file });
+  assertEquals(await visitAll(await released(project, "up -d")), [1]);
+  await released(project, "reset --yes");
+
+  const info = join(project.store, "shop/stack.json");
+  writeFileSync(
+    info,
+    JSON.stringify({ ...JSON.parse(readFileSync(info, "utf8")), build: "0.1.0" }),
+  );
+  assertStringIncludes((await project.gw("reset --yes")).stderr, "runs these services");
+  await project.ok("down");
+  await project.ok("undo");
+  assertEquals(await visitAll(await project.ok("up -d")), [2]);
+
+  // This is what its host does every minute on a disk that is nearly full.
+  await project.ok("down -v");
+  const { BIN_LIMITS, expire } = await import(`${LATEST}/cloud/stack/bin.ts`);
+  if (BIN_LIMITS) expire(project.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
+  await project.ok("undo");
+  assertEquals(await visitAll(await project.ok("up -d")), [3]);
+});

@@ -5,7 +5,9 @@ import { join } from "node:path";
 import process from "node:process";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
-import { BIN_LIMITS, describeBinned, expire, listBin } from "../stack/bin.ts";
+import { listBin } from "../stack/bin.ts";
+import { describeBinned } from "../stack/bin_messages.ts";
+import { TestClock } from "./_test_clock.ts";
 import { override } from "../testing/projects.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
@@ -283,7 +285,9 @@ Deno.test("`undo` does not reach past expired data to data that is set aside", a
   await machine.ok("shop", `volume restore ${(await machine.binned())[0]}`);
   await machine.ok("shop", "down -v");
 
-  for (const _ of [1, 2]) expire(machine.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
+  using clock = new TestClock();
+  clock.jump(8);
+  await machine.up("shop");
   assertEquals(await machine.binned(), []);
   assertStringIncludes(await refusalOf(machine, "shop"), "deleted for good");
   await machine.ok(".", "volume purge --yes");

@@ -1,5 +1,13 @@
-import { assert, assertEquals, assertThrows } from "@std/assert";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import {
   canMountSmallDisk,
@@ -9,13 +17,26 @@ import {
 } from "../../_internal/testing/folders.ts";
 import { clearService } from "../commands/ownership.ts";
 import { undoServices } from "../commands/undo_services.ts";
-import { BIN_LIMITS, binOf, expire, listBin } from "./bin.ts";
-import { type Command, discard, newCommand, NO_ROOM } from "./deletion_gate.ts";
+import { systemClock } from "../../_internal/time.ts";
+import { binOf, DAY_MS, expire, listAllKept, listBin } from "./bin.ts";
+import { NO_ROOM, warnOfFullBin } from "./bin_room.ts";
+import { type Command, discard, exchange, newCommand } from "./deletion_gate.ts";
 import { listSetAside } from "./set_aside.ts";
 import { LOCK_FILE, makeIgnoredFolder } from "./stack_folder.ts";
-import { findUndoable } from "./undoable.ts";
+import { findUndoable, undoOf } from "./undoable.ts";
 
-const ROOMY = { ...BIN_LIMITS, minFreeBytes: 0 };
+/** Runs the expiry some days from now, and returns what it says. */
+function expireIn(root: string, days: number): string[] {
+  const { now } = systemClock;
+  const said: string[] = [];
+  systemClock.now = () => now() + days * DAY_MS;
+  try {
+    expire(root, (line) => said.push(line));
+  } finally {
+    systemClock.now = now;
+  }
+  return said;
+}
 
 function dataIn(root: string, name: string, sizeBytes = 1, parent = root) {
   const path = join(parent, name);
@@ -23,7 +44,12 @@ function dataIn(root: string, name: string, sizeBytes = 1, parent = root) {
   return { root, path, stem: name, description: name, users: [] };
 }
 
-function remove(root: string, name: string, sizeBytes = 1, command: Command = newCommand()): void {
+function remove(
+  root: string,
+  name: string,
+  sizeBytes = 1,
+  command: Command = newCommand("reset"),
+): void {
   discard(dataIn(root, name, sizeBytes), "named", () => {}, command);
 }
 
@@ -35,8 +61,8 @@ Deno.test("`discard()` renames data into the bin, unless the user orders a purge
   using root = temporaryFolder();
   const data = dataIn(root.path, "a");
   const { ino } = statSync(data.path);
-  assert(discard(data, "named", () => {}, newCommand()));
-  remove(root.path, "b", 1, newCommand(undefined, true));
+  assert(discard(data, "named", () => {}, newCommand("reset")));
+  remove(root.path, "b", 1, newCommand("reset", undefined, true));
 
   assertEquals(listBin(root.path).map(({ path }) => statSync(path).ino), [ino]);
   assertEquals(readdirSync(root.path), [".bin"]);
@@ -44,7 +70,7 @@ Deno.test("`discard()` renames data into the bin, unless the user orders a purge
 
 Deno.test("`expire()` deletes what is seven days old, and nothing that is set aside", () => {
   using root = temporaryFolder();
-  discard(dataIn(root.path, "aside"), "none", () => {}, newCommand());
+  discard(dataIn(root.path, "aside"), "none", () => {}, newCommand("reset"));
   for (const name of ["old", "recent", "later"]) remove(root.path, name);
 
   const hours = { old: 7 * 24 + 1, recent: 7 * 24 - 1, later: 1_000 };
@@ -56,25 +82,71 @@ Deno.test("`expire()` deletes what is seven days old, and nothing that is set as
     writeFileSync(path, JSON.stringify(note));
   }
 
-  expire(root.path, undefined, ROOMY);
+  expireIn(root.path, 0);
   assertEquals(listBin(root.path).map(({ name }) => name.split("-")[0]), ["later", "recent"]);
-  expire(root.path, undefined, { ...ROOMY, maxAgeMs: -1 });
+  expireIn(root.path, 1_000);
   assertEquals(listSetAside(root.path).length, 1);
 });
 
-Deno.test("`expire()` deletes whole commands, oldest first, and spares the latest for its size", () => {
-  using root = temporaryFolder();
-  const first = newCommand();
-  for (const name of ["z", "y"]) remove(root.path, name, 30, first);
-  remove(root.path, "x", 50);
-  remove(root.path, "huge", 1_000);
+Deno.test(
+  "a large bin gets a warning, and loses nothing",
+  { ignore: Deno.build.os === "windows" },
+  () => {
+    using root = temporaryFolder();
+    const huge = dataIn(root.path, "huge");
+    truncateSync(huge.path, 11 * 2 ** 30);
+    discard(huge, "named", () => {}, newCommand("down --volumes"));
+    remove(root.path, "small");
 
-  expire(root.path, undefined, { ...ROOMY, maxBytes: 110 });
-  assertEquals(binned(root.path), ["z", "y", "x", "huge"]);
-  expire(root.path, undefined, { ...ROOMY, maxBytes: 109 });
-  assertEquals(binned(root.path), ["x", "huge"]);
-  expire(root.path, undefined, { ...ROOMY, maxBytes: 0 });
-  assertEquals(binned(root.path), ["huge"]);
+    const said = expireIn(root.path, 6.9);
+    warnOfFullBin(root.path, (line) => said.push(line));
+    assertEquals(binned(root.path), ["huge", "small"]);
+    assertMatch(said.join("|"), /^Warning: the bin has 11 GiB.* volume purge" empties it\.$/);
+  },
+);
+
+Deno.test("an expiry is logged, and `undo` tells of it until its note goes", () => {
+  using root = temporaryFolder();
+  remove(root.path, "db");
+  const line = `Expired from the bin after 7 days: db (${listBin(root.path)[0]!.name})`;
+
+  assertEquals(expireIn(root.path, 40), [line]);
+  assertEquals(readFileSync(join(root.path, ".bin.log"), "utf8").replace(/^\S+ /, ""), `${line}\n`);
+  expireIn(root.path, 69);
+  const { message } = assertThrows(() => findUndoable(root.path, undefined), Error);
+  assertMatch(
+    message,
+    /"reset" of [\d: -]+, and db has been deleted for good: it expired after 7 days/,
+  );
+  expireIn(root.path, 71);
+  assertEquals(listAllKept(root.path), []);
+});
+
+Deno.test("an `undo` that was killed is finished by the next, and reversed whole by the third", async () => {
+  const names = ["a", "b", "c"];
+  for (
+    const [done, isHalfMoved] of [[0, true], [1, false], [1, true], [2, false], [2, true]] as const
+  ) {
+    using root = temporaryFolder();
+    const reset = newCommand("reset");
+    for (const name of names) remove(root.path, name, 1, reset);
+    for (const name of names) dataIn(root.path, name, 2);
+
+    const pieces = findUndoable(root.path, undefined);
+    const removal = { command: undoOf(root.path, pieces, newCommand("undo")), say() {} };
+    const placeOf = (index: number) => ({ root: root.path, path: pieces[index]!.from!, users: [] });
+    for (let index = 0; index < done; index++) exchange(pieces[index]!, placeOf(index), removal);
+    if (isHalfMoved) {
+      discard({ ...placeOf(done), stem: "x", description: "x" }, "none", () => {}, removal.command);
+    }
+
+    for (const sizeBytes of [1, 2, 1]) {
+      await undoServices(root.path, undefined, newCommand("undo"));
+      const sizes = names.map((name) => statSync(join(root.path, name)).size);
+      assertEquals(sizes, names.map(() => sizeBytes), `${done} ${isHalfMoved}`);
+      assertEquals(binned(root.path), []);
+    }
+  }
 });
 
 Deno.test("data that an earlier release has set aside is listed, and `undo` passes over it", () => {
@@ -98,34 +170,38 @@ Deno.test("`undo` exchanges only a service's own files in a folder that has othe
   writeFileSync(join(folder, "notes.txt"), "");
   writeFileSync(join(folder, "INVENTORY"), "before");
 
-  clearService(dataDir, "sql", newCommand());
+  clearService(dataDir, "sql", newCommand("reset"));
   assertEquals(readdirSync(folder), ["notes.txt"]);
   writeFileSync(join(folder, "INVENTORY"), "after");
 
   for (const expected of ["before", "after"]) {
-    assertEquals(await undoServices(dataDir, undefined, newCommand()), ["the data of postgres"]);
+    assertEquals(await undoServices(dataDir, undefined, newCommand("reset")), [
+      "the data of postgres",
+    ]);
     assertEquals(readFileSync(join(folder, "INVENTORY"), "utf8"), expected);
     assertEquals(readdirSync(folder).sort(), ["INVENTORY", "notes.txt"]);
   }
 });
 
-const SMALL = "the bin copies from another disk if there is room, and yields to a full disk (Deno)";
+const SMALL =
+  "the bin copies from another disk if there is room, and deletes nothing if not (Deno)";
 Deno.test(SMALL, { ignore: !canMountSmallDisk() }, () =>
   onSmallDisk(SMALL, (root) => {
     using other = temporaryFolder();
     const said: string[] = [];
     const discardOther = (name: string, command: Command) =>
       discard(dataIn(root, name, 1, other.path), "named", (line) => said.push(line), command);
-    discardOther("fits", newCommand());
+    discardOther("fits", newCommand("reset"));
     assertEquals([binned(root), readdirSync(other.path)], [["fits"], []]);
 
     using _ballast = fillDisk(root);
-    const error = assertThrows(() => discardOther("large", newCommand()), Error, "no room");
+    const error = assertThrows(() => discardOther("large", newCommand("reset")), Error, "no room");
     assertEquals((error as { code?: string }).code, NO_ROOM);
     assert(existsSync(join(other.path, "large")));
-    assertEquals(readdirSync(binOf(root).folder), []);
+    expireIn(root, 6);
+    assertEquals([binned(root), readdirSync(binOf(root).folder).length], [["fits"], 1]);
 
-    discardOther("large", { ...newCommand(), purges: "oversized" });
-    assertEquals(said, ["Deleted large for good, since the disk of the bin is full"]);
+    discardOther("large", newCommand("reset", undefined, true));
+    assertEquals([said, binned(root), readdirSync(other.path)], [[], ["fits"], []]);
     return Promise.resolve();
   }));

@@ -1,0 +1,379 @@
+/** The three rules of the bin, and what its commands say. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { override } from "../testing/projects.ts";
+import { TestClock } from "./_test_clock.ts";
+import { TestDisk } from "./_test_disk.ts";
+import { redisWith, TestMachine } from "./_test_machine.ts";
+import { countVisit } from "./_test_project.ts";
+import { contentsAt, LOGINS } from "./_test_setting.ts";
+
+const MIB = 2 ** 20;
+const TIME = String.raw`\d{4}-\d\d-\d\d \d\d:\d\d`;
+const WITH_VOLUME = redisWith("data:/data");
+const WITH_FOLDER = redisWith("./state:/data");
+const [, APP, APP_WITH_OTHER_PASSWORD, WEB] = LOGINS as [string, string, string, string];
+
+function shopWith(file: string, mountHome?: (path: string) => Disposable): Promise<TestMachine> {
+  return TestMachine.start(["shop", "blog"], {
+    "shop/compose.yaml": file,
+    "blog/compose.yaml": redisWith(""),
+  }, mountHome);
+}
+
+function postgresWith(login: string): string {
+  const keys = `environment: ${JSON.stringify(login.split(" "))}, ports: ["5432"]`;
+  const mount = "data:/var/lib/postgresql/data";
+  return `services:\n  db: { image: postgres:16, ${keys}, volumes: [${mount}] }\nvolumes: { data: }`;
+}
+
+async function visit(machine: TestMachine, folder = "shop"): Promise<number> {
+  return await countVisit(await machine.up(folder));
+}
+
+/** Returns what a command says on standard error, which must end with an exit code. */
+async function said(
+  machine: TestMachine,
+  line: string,
+  code = 0,
+  folder = "shop",
+): Promise<string> {
+  const outcome = await machine.run(folder, line);
+  assertEquals(outcome.code, code, `${line}: ${outcome.stderr}`);
+  return outcome.stderr;
+}
+
+/** Returns the folder of the Redis in `./state`. */
+function dataInState(machine: TestMachine): string {
+  return machine.at("shop/state/groundwork-data/_/redis");
+}
+
+Deno.test("what `undo` and `up` displace is set aside, and never expires", async () => {
+  using clock = new TestClock();
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  for (const _ of [1, 2, 3]) await visit(machine);
+  assertMatch(await said(machine, "undo"), /^Set aside the data of db; ".* volume restore /m);
+  await machine.ok("shop", "fork db scratch");
+  assertStringIncludes(await said(machine, "up -d --force-recreate"), "Set aside the fork scratch");
+  assertEquals(await machine.binned(), []);
+
+  clock.jump(400);
+  await machine.up("shop");
+  await machine.stopAll();
+  await machine.ok("shop", `volume restore ${(await machine.setAside()).join(" ")}`);
+  assertEquals(await visit(machine), 4);
+  assertMatch(await machine.ok("shop", "compose ps"), /^scratch /m);
+});
+
+const NO_ROOM = "a lack of room stops a command, and deletes nothing (Deno)";
+Deno.test(
+  NO_ROOM,
+  { ignore: !canMountSmallDisk() },
+  () =>
+    onSmallDisk(NO_ROOM, async (namespace) => {
+      for (const isBindMount of [true, false]) {
+        using disk = new TestDisk(namespace, !isBindMount);
+        using variables = new DisposableStack();
+        if (isBindMount) variables.defer(override(process.env, { TMPDIR: disk.path }));
+        const file = WITH_FOLDER.replace("services:", "services:\n  cache: { image: redis:7 }");
+        await using machine = await shopWith(file, (path) => disk.mountAt(path));
+        await visit(machine);
+        await machine.ok("shop", "reset db --yes");
+        await visit(machine);
+        await visit(machine);
+        writeFileSync(join(dataInState(machine), "work"), new Uint8Array(26 * MIB));
+        const binned = await machine.binned();
+
+        disk.leave(20 * MIB);
+        assertMatch(
+          await said(machine, "reset --yes", 2),
+          /no room to copy .* volume purge.* --purge/,
+        );
+        for (const line of ["undo --dry-run", "undo"]) {
+          assertMatch(
+            await said(machine, line, 1),
+            /no room to set aside .* volume purge.* --purge/,
+          );
+        }
+        assertEquals([await visit(machine), await machine.binned()], [3, binned]);
+
+        disk.leave(MIB);
+        assertMatch(
+          await said(machine, "up -d", 0, "blog"),
+          /Warning: the bin has .* only .* free/,
+        );
+        assertEquals(await machine.binned(), binned);
+        disk.leave(undefined);
+      }
+    }),
+);
+
+const FULL = "on a full disk, only `--purge` removes data (Deno)";
+Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
+  onSmallDisk(FULL, async (namespace) => {
+    using disk = new TestDisk(namespace);
+    await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
+    await visit(machine);
+    disk.leave(0);
+    assertStringIncludes(await said(machine, "down -v", 2), "--purge");
+    assertMatch(await machine.ok("shop", "compose ps"), / Up /);
+
+    disk.leave(undefined);
+    await machine.ok("shop", "down");
+    disk.leave(0);
+    for (const line of ["docker volume rm shop_data", "volume rm shop_data"]) {
+      assertMatch(await said(machine, line, 1), /no room .* volume purge.* --purge/);
+    }
+    assertEquals(await machine.ok(".", "volume ls -q"), "shop_data");
+    await machine.ok("shop", "volume rm shop_data --purge");
+    assertEquals(await machine.ok(".", "volume ls -q"), "");
+  }));
+
+Deno.test("data comes back with its login and its sort order", async () => {
+  await using machine = await shopWith(postgresWith(APP));
+  const read = async (added?: number) => await contentsAt(await machine.up("shop"), added);
+  const first = await read(1);
+  await machine.ok("shop", "snapshot save seed");
+  await machine.stopAll();
+  await machine.ok("shop", "volume export shop_data shop.tar");
+
+  for (const login of [WEB, APP_WITH_OTHER_PASSWORD]) {
+    machine.write("shop/compose.yaml", postgresWith(login));
+    await machine.up("shop");
+    await machine.ok("shop", "reset --yes");
+    const second = await read(2);
+    assert(second.traits !== first.traits);
+
+    const steps = [
+      ["undo", first],
+      ["undo", second],
+      ["snapshot restore seed", first],
+      ["restart", first],
+      ["snapshot restore before-restore", second],
+      ["snapshot restore seed", first],
+    ] as const;
+    for (const [line, expected] of steps) {
+      await machine.ok("shop", line);
+      assertEquals(await read(), expected, line);
+    }
+  }
+
+  assertEquals(await contentsAt(await machine.ok("shop", "fork db scratch")), first);
+  await machine.ok("shop", "down -v");
+  await machine.ok("shop", "volume import shop_data shop.tar");
+  assertEquals(await read(), first);
+});
+
+Deno.test("an entry of version 1 comes back, with the login that has stayed behind", async () => {
+  await using machine = await shopWith(postgresWith(APP));
+  const first = await contentsAt(await machine.up("shop"), 1);
+  await machine.stopAll();
+
+  // This is what `reset` of 0.3.0 has left.
+  const from = "shop/volumes/data/_/sql";
+  const entry = join(machine.store, ".bin/shop-db-20270101T120000");
+  const stamp = { command: "c", project: "shop", sequence: 1, timeMs: Date.now(), sizeBytes: 1 };
+  const note = { version: 1, description: "the data of db", from, users: [], stamp };
+  const reset = () => {
+    mkdirSync(entry, { recursive: true });
+    writeFileSync(join(entry, "bin.json"), JSON.stringify(note));
+    renameSync(join(machine.store, from), join(entry, "data"));
+  };
+  reset();
+  machine.write("shop/compose.yaml", postgresWith(WEB));
+  assertMatch(await said(machine, "undo"), new RegExp(`^Undoing the command of ${TIME}\\.$`));
+  assertEquals(await contentsAt(await machine.up("shop")), first);
+
+  // A first start has replaced that login, so only the Compose file can tell it.
+  await machine.stopAll();
+  stamp.sequence = 9;
+  stamp.command = "d";
+  reset();
+  await machine.up("shop");
+  machine.write("shop/compose.yaml", postgresWith(APP));
+  await machine.up("shop");
+  assertStringIncludes(await said(machine, "undo"), "has not kept the login and locale");
+  assertEquals(await contentsAt(await machine.up("shop")), first);
+});
+
+Deno.test("no command has an older release's services remove data", async () => {
+  await using machine = await shopWith(postgresWith(APP));
+  await visit(machine);
+  await machine.ok("shop", "snapshot save seed");
+  await machine.underRelease("0.2.0", async () => {
+    const lines = [
+      ...[
+        "reset --yes",
+        "down -v db",
+        "compose rm -fs",
+        "fork db scratch",
+        "fork --delete scratch",
+      ],
+      ...["snapshot save seed --replace", "snapshot restore seed"],
+    ];
+    for (const line of lines) {
+      assertMatch(await said(machine, line, 1), /0\.2\.0 runs these services.* up --detach/, line);
+    }
+    assertMatch(await said(machine, "snapshot delete seed"), /^Moved to the bin: the snapshot/);
+  });
+  assertEquals(await visit(machine), 2);
+});
+
+Deno.test("`undo` names its command, and `--dry-run` changes nothing", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  assertMatch(
+    await said(machine, "reset db --yes"),
+    new RegExp(`brings it back until ${TIME}\\.$`),
+  );
+  await visit(machine);
+  await visit(machine);
+
+  const printed = await machine.ok("shop", "undo --dry-run");
+  assertEquals(printed.replace(new RegExp(TIME), "TIME").replace(/\(.*\)/, "(SIZE)").split("\n"), [
+    'Would undo "reset db" of TIME.',
+    "Would restore the data of db.",
+    "Would set aside the data of db as it is now (SIZE).",
+  ]);
+  assertEquals(await visit(machine), 3);
+
+  // Without a terminal, nobody is asked about an old command.
+  using clock = new TestClock();
+  clock.jump(3);
+  assertMatch(await said(machine, "undo"), new RegExp(`^Undoing "reset db" of ${TIME}\\.$`, "m"));
+  assertEquals(await visit(machine), 2);
+});
+
+Deno.test("`up` and `volume ls` point to the bin, and an expiry is told of", async () => {
+  using clock = new TestClock();
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  const date = new RegExp(TIME).exec(await said(machine, "down -v"))![0];
+  const [name] = await machine.binned();
+  assertMatch(
+    await machine.ok(".", "volume ls"),
+    new RegExp(`shop_data +down --volumes +${date}$`),
+  );
+  const [{ Command, Expires }] = JSON.parse(await machine.ok(".", "volume ls --bin --json"));
+  assertEquals([Command, Math.floor(Date.parse(Expires) / 60_000)], [
+    "down --volumes",
+    Date.parse(date) / 60_000,
+  ]);
+
+  clock.jump(6.99);
+  const hint = `^db starts empty: "down --volumes" .* Until ${date}, ".* volume restore ${name}"`;
+  assertMatch(await said(machine, "up -d"), new RegExp(hint));
+  clock.jump(0.02);
+  assertMatch(await said(machine, "up -d", 0, "blog"), /^Expired from the bin .* shop_data/);
+  assertMatch(await said(machine, "undo", 1), /"down --volumes" .* expired after 7 days/);
+});
+
+Deno.test("`undo` follows a mounted folder that was swapped, or refuses", async () => {
+  await using machine = await shopWith(WITH_FOLDER);
+  const move = (from: string, to: string) => renameSync(machine.at(from), machine.at(to));
+  for (const _ of [1, 2, 3]) await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  await machine.ok("shop", "down");
+  move("shop/state", "elsewhere");
+  await visit(machine);
+  assertStringIncludes(await said(machine, "undo", 1), "Move that folder back");
+
+  move("elsewhere", "shop/state-main");
+  assertStringIncludes(await machine.ok("shop", "undo"), machine.at("shop/state-main"));
+  assertEquals(await visit(machine), 2);
+  await machine.ok("shop", "down");
+  rmSync(machine.at("shop/state"), { recursive: true });
+  move("shop/state-main", "shop/state");
+  assertEquals(await visit(machine), 4);
+});
+
+Deno.test("`undo` does not reach past `snapshot restore`", async () => {
+  await using machine = await shopWith(postgresWith(APP));
+  await visit(machine);
+  for (const line of ["snapshot save seed", "reset --yes", "snapshot restore seed"]) {
+    await machine.ok("shop", line);
+  }
+  assertMatch(
+    await said(machine, "undo", 1),
+    /"snapshot restore" .* snapshot restore before-restore"/,
+  );
+});
+
+Deno.test("`undo` says what is still in the bin", async () => {
+  const mail = "services:\n  mail: { image: redis:7 }";
+  await using machine = await shopWith(WITH_VOLUME.replace("services:", mail));
+  await visit(machine);
+  for (const line of ["down -v", "up -d", "down"]) await machine.ok("shop", line);
+  const left = (await said(machine, "undo")).match(/^Still in the bin.*/gm)!;
+  assertMatch(left.join("|"), /^[^|]*"down --volumes" .*: the volume shop_data; [^|]*$/);
+});
+
+Deno.test("`undo` says how to reach the data of a container that is gone", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await machine.ok("shop", "docker run -d redis:7");
+  const name = await machine.ok("shop", "docker ps --format {{.Names}}");
+  await machine.ok("shop", `docker exec ${name} redis-cli set kept yes`);
+  await machine.ok("shop", `docker stop ${name}`);
+  await machine.ok("shop", `docker rm ${name}`);
+
+  assertStringIncludes(await said(machine, "undo"), `"docker run --name ${name}"`);
+  await machine.ok("shop", `docker run -d --name ${name} redis:7`);
+  await machine.ok("shop", `docker stop ${name}`);
+  const folder = join(machine.store, "shop/standalone", name, "_/redis");
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((file) =>
+    file.isFile()
+  );
+  assert(
+    files.some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes("kept")),
+  );
+});
+
+Deno.test("`undo` names the project that a renamed folder had", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.ok("shop", "down -v");
+  renameSync(machine.at("shop"), machine.at("store"));
+  assertStringIncludes(await said(machine, "undo", 1, "store"), 'undo --project-name shop"');
+  assertEquals(
+    await machine.ok("store", "undo --project-name shop"),
+    "Restored the volume shop_data.",
+  );
+});
+
+Deno.test("`up` names the subfolder that has the earlier data", async () => {
+  const fileWith = (folder: string) =>
+    redisWith("data:/data", undefined, `command: --dir ${folder}`);
+  await using machine = await shopWith(fileWith("/data/data"));
+  await visit(machine);
+  machine.write("shop/compose.yaml", fileWith("/data"));
+  assertStringIncludes(
+    await said(machine, "up -d"),
+    'though the volume data has data in its subfolder "data"',
+  );
+});
+
+Deno.test("`volume export` keeps the files that are in its way", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.stopAll();
+  machine.write("shop/backup.tar", "earlier");
+  for (const count of [1, 2]) {
+    const line = `Kept the earlier backup.tar as backup.tar.${count}.`;
+    assertEquals(await said(machine, "volume export shop_data backup.tar"), line);
+  }
+  assertEquals(readFileSync(machine.at("shop/backup.tar.1"), "utf8"), "earlier");
+  assert(existsSync(machine.at("shop/backup.tar")));
+});
