@@ -48,7 +48,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "store.containerPlace(fork": UNFINISHED,
   },
   "host/host.ts": { "this.filesOf(container": "a container's other files, such as those of /tmp" },
-  "host/run_host.ts": { "data.root": "the folder of forks, once they are in the bin" },
+  "host/run_host.ts": { "data.root": "the folder of forks, once they are set aside" },
   "services/denokv/_cluster.ts": { "backup": UNFINISHED },
   "services/denokv/service.ts": { "path": SCRATCH },
   "services/etcd/service.ts": { "dataDir": SCRATCH },
