@@ -17,6 +17,7 @@ import type { Host } from "./host.ts";
 import { HostError } from "./host_error.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 import { describeHidden, isSameMount, movesData } from "./_moved_storage.ts";
+import { refuseUnsaved } from "./_unsaved_writes.ts";
 import type {
   Caller,
   ContainerView,
@@ -189,6 +190,7 @@ export class Projects implements ProjectOperations {
     return this.#change(async () => {
       const containers = this.#select(request);
       const all = [...containers, ...this.#selectForks(request)];
+      await refuseUnsaved(this.#host.folders, all);
       this.#warnOfLostFolders(all, caller);
       await Promise.all(all.map((container) => container.stop(request.timeoutMs)));
       const spared = new Set(request.services);
