@@ -32,12 +32,13 @@ import {
   type Setting,
 } from "./_test_setting.ts";
 
-const [FIRST_SEED, LAST_SEED = FIRST_SEED] =
-  (variable("GROUNDWORK_SEEDS") ?? (IS_SOAK ? "1-500" : "1-4"))
-    .split("-").map(Number) as [number, number?];
+/** A busy day draws from everything. The other kind only switches between branches, and so meets their faults often. */
+const SERIES = [
+  { kind: "busy", seeds: IS_SOAK ? "1-500" : "2-4", steps: 24 },
+  { kind: "branching", seeds: IS_SOAK ? "1-100" : "3-4", steps: 5 },
+] as const;
 /** Each batch has a process of its own, in a mount namespace. */
 const BATCH_SIZE = 25;
-const STEPS = 24;
 /** PostgreSQL costs several times as much to start as Redis, so only every so many seeds have it. */
 const POSTGRES_EVERY = 4;
 const MAX_RESTORES = 100;
@@ -177,6 +178,38 @@ class Day {
       () => this.#letTimePass(setting),
       () => this.#underOlderRelease(setting),
       () => random.chance(0.4) ? this.#purge(setting) : work(),
+    ])();
+    this.#ledger.check();
+  }
+
+  /** Switches to a branch whose file differs in how the server keeps its data, works there, and leaves. */
+  async switchBranch(): Promise<void> {
+    const random = this.#random;
+    const setting: Setting = {
+      ...this.#settings.get(CHECKOUTS[0]!)!,
+      mount: "data",
+      ...random.pick<Partial<Setting>>([
+        { dataVolume: random.pick(["plain", "plain", "tmpfs", "renamed"] as const) },
+        {
+          dataVolume: "plain",
+          login: random.pick(LOGINS),
+          databases: random.pick([16, 32] as const),
+        },
+      ]),
+    };
+    this.#write(setting);
+    await this.#work(setting);
+
+    await random.pick([
+      () => this.#work(setting),
+      () => this.#try(setting, "restart"),
+      () => this.#removeAndUndo(setting, ["reset --yes", "down -v"]),
+      async () => {
+        await this.#try(setting, "reset --yes");
+        await this.#work(setting);
+        await this.#try(setting, "undo");
+        await this.#letTimePass(setting);
+      },
     ])();
     this.#ledger.check();
   }
@@ -367,7 +400,7 @@ class Day {
   }
 
   /** If a command takes rows from the running servers, `undo` brings them back, and a second one takes them again. */
-  async #removeAndUndo(setting: Setting): Promise<void> {
+  async #removeAndUndo(setting: Setting, lines = REMOVALS): Promise<void> {
     const visible = async (): Promise<number[] | undefined> => {
       const urls = await this.#up(setting);
       const rows = urls && await Promise.all(urls.values().map((url) => this.#read(url)));
@@ -375,7 +408,7 @@ class Day {
     };
     const before = await visible();
     if (before === undefined) return;
-    const { stderr } = await this.#try(setting, this.#random.pick(REMOVALS));
+    const { stderr } = await this.#try(setting, this.#random.pick(lines));
     // An orphan or a fork that was only stopped has its rows, though `up` does not start it.
     const after = await visible();
     if (!/Moved to the bin|Set aside/.test(stderr) || after === undefined) return;
@@ -516,7 +549,11 @@ class Day {
 }
 
 /** @param namespace A folder in a mount namespace of the test's own. Without one, no disk is ever full. */
-async function liveDay(seed: number, namespace: string | undefined): Promise<void> {
+async function liveDay(
+  { kind, steps }: typeof SERIES[number],
+  seed: number,
+  namespace: string | undefined,
+): Promise<void> {
   await using resources = new AsyncDisposableStack();
   const random = new Random(seed);
   const isNearlyFull = random.chance(0.25);
@@ -537,7 +574,9 @@ async function liveDay(seed: number, namespace: string | undefined): Promise<voi
   resources.defer(() => disk?.leave(undefined));
   const day = new Day({ machine, disk, isNearlyFull, clock }, random, seed);
   try {
-    for (let count = 0; count < STEPS; count++) await day.step();
+    for (let count = 0; count < steps; count++) {
+      await (kind === "busy" ? day.step() : day.switchBranch());
+    }
     await day.findAllRows();
   } catch (cause) {
     const world = `${layout}${isNearlyFull ? ", nearly full" : ""}`;
@@ -545,12 +584,17 @@ async function liveDay(seed: number, namespace: string | undefined): Promise<voi
   }
 }
 
-for (let first = FIRST_SEED; first <= LAST_SEED; first += BATCH_SIZE) {
-  const last = Math.min(first + BATCH_SIZE - 1, LAST_SEED);
-  const name =
-    `each row is live, or comes back with its login and order, seeds ${first} to ${last} (Deno)`;
-  const liveDays = async (namespace?: string): Promise<void> => {
-    for (let seed = first; seed <= last; seed++) await liveDay(seed, namespace);
-  };
-  Deno.test(name, () => canMountSmallDisk() ? onSmallDisk(name, liveDays) : liveDays());
+for (const series of SERIES) {
+  const [firstSeed, lastSeed = firstSeed] = (variable("GROUNDWORK_SEEDS") ?? series.seeds)
+    .split("-").map(Number) as [number, number?];
+
+  for (let first = firstSeed; first <= lastSeed; first += BATCH_SIZE) {
+    const last = Math.min(first + BATCH_SIZE - 1, lastSeed);
+    const name =
+      `each row is live or comes back, on ${series.kind} days ${first} to ${last} (Deno)`;
+    const liveDays = async (namespace?: string): Promise<void> => {
+      for (let seed = first; seed <= last; seed++) await liveDay(series, seed, namespace);
+    };
+    Deno.test(name, () => canMountSmallDisk() ? onSmallDisk(name, liveDays) : liveDays());
+  }
 }

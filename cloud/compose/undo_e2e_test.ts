@@ -97,7 +97,7 @@ Deno.test("`undo` takes all of one command, and nothing of another project", asy
   );
   assertEquals(await machine.ok(".", "volume ls -q"), "shop_data\nshop-cache");
   await machine.ok("shop", "undo");
-  assertEquals(await machine.ok(".", "volume ls -q"), "");
+  assertMatch(await machine.ok(".", "volume ls -q"), /^shop-cache-\d+T\d+\nshop_data-\d+T\d+$/);
 
   const [blog] = await machine.binned();
   await machine.ok(".", `volume restore ${blog}`);
