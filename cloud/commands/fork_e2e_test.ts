@@ -88,6 +88,8 @@ Deno.test("the services of `start` are containers of a host", async (t) => {
 
     await cleanUp.disposeAsync();
     assertEquals(existsSync(`${data}/.forks`), false);
-    assertMatch((await groundwork("volume ls --bin")).stdout, /(?:the fork copy[^]*){2}/);
+    const { stdout } = await groundwork("volume ls");
+    assertMatch(stdout, /the fork copy +fork --delete copy +\d/);
+    assertMatch(stdout, /the fork copy +stop +never/);
   });
 });

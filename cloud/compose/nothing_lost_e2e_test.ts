@@ -185,27 +185,21 @@ class Day {
   /** Switches to a branch whose file differs in how the server keeps its data, works there, and leaves. */
   async switchBranch(): Promise<void> {
     const random = this.#random;
-    const setting: Setting = {
-      ...this.#settings.get(CHECKOUTS[0]!)!,
-      mount: "data",
-      ...random.pick<Partial<Setting>>([
-        { dataVolume: random.pick(["plain", "plain", "tmpfs", "renamed"] as const) },
-        {
-          dataVolume: "plain",
-          login: random.pick(LOGINS),
-          databases: random.pick([16, 32] as const),
-        },
-      ]),
-    };
+    const earlier = this.#settings.get(CHECKOUTS[0]!)!;
+    const databases = earlier.databases === 16 ? 32 : 16;
+    const changes: Partial<Setting> = random.chance(0.25)
+      ? { dataVolume: random.pick(["tmpfs", "renamed"] as const) }
+      : { dataVolume: "plain", login: random.pick(LOGINS), databases };
+    const setting = { ...earlier, mount: "data", ...changes };
     this.#write(setting);
     await this.#work(setting);
 
     await random.pick([
       () => this.#work(setting),
       () => this.#try(setting, "restart"),
-      () => this.#removeAndUndo(setting, ["reset --yes", "down -v"]),
+      () => this.#removeAndUndo(setting, ["reset SERVICE --yes", "down -v"]),
       async () => {
-        await this.#try(setting, "reset --yes");
+        await this.#try(setting, "reset SERVICE --yes");
         await this.#work(setting);
         await this.#try(setting, "undo");
         await this.#letTimePass(setting);

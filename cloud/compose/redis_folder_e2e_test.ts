@@ -173,7 +173,13 @@ Deno.test("`reset` takes the server's dump.rdb along with its data", async () =>
     assertEquals(filesWith("CONFIDENTIAL").filter((path) => !path.includes(".bin")), [], mount);
 
     await machine.ok(".", "undo");
-    assertEquals([await visit(machine), await machine.setAside()], [2, []], mount);
+    // Only the data of a server that `reset` has restarted is in the way.
+    const setAside = (await machine.setAside()).map((name) => name.replace(/-\d+T[\d-]+$/, ""));
+    assertEquals(
+      [await visit(machine), setAside],
+      [2, line === "status" ? ["shop-db"] : []],
+      mount,
+    );
     await machine.ok(".", "compose cp db:/data/dump.rdb copy.rdb");
     assertStringIncludes(readFileSync("copy.rdb", "latin1"), "CONFIDENTIAL");
     rmSync("copy.rdb");
