@@ -15,7 +15,7 @@ async function serverIn(root: string) {
   const snapshots = new Snapshots(join(root, "snapshots"), {
     scope: { root },
     folder,
-    options: {},
+    optionsFor: () => ({}),
     engine: () => engine,
     suspend: () => engine.close(),
     async resume() {
