@@ -300,6 +300,19 @@ Deno.test("`undo` follows a mounted folder that was swapped, or refuses", async 
   assertEquals(await visit(machine), 4);
 });
 
+Deno.test("data follows a moved checkout, also if a restart has made its old path anew", async () => {
+  await using machine = await shopWith(`name: shop\n${WITH_FOLDER}`);
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  await machine.stopAll();
+  renameSync(machine.at("shop"), machine.at("moved"));
+  await machine.ok("moved", "restart");
+  assert(existsSync(machine.at("shop/state")));
+
+  await machine.ok("moved", "undo");
+  assertEquals(await visit(machine, "moved"), 2);
+});
+
 Deno.test("`undo` does not reach past `snapshot restore`", async () => {
   await using machine = await shopWith(postgresWith(APP));
   await visit(machine);

@@ -26,8 +26,10 @@ export function homeOf(
 ): string {
   if (from === undefined) throw new Error(`Cannot restore ${name}: its origin is unknown`);
   if (mount === undefined) return from;
-  if (existsSync(dirname(mount.path))) {
-    return join(findRenamed(mount) ?? mount.path, relative(mount.path, from));
+  const inSameParent = () => join(findRenamed(mount) ?? mount.path, relative(mount.path, from));
+  const parentIdentity = identityOf(dirname(mount.path));
+  if (parentIdentity !== undefined && parentIdentity === mount.parentIdentity) {
+    return inSameParent();
   }
 
   const projects = projectsIn(store.root);
@@ -39,6 +41,8 @@ export function homeOf(
     [resolve("."), ...projects.flatMap((folder) => readOrigin(folder).folders)],
   );
   if (moved !== undefined) return join(moved, relative(mount.path, from));
+  // The start of a container makes its old path anew, so that path comes only after the folder that has moved.
+  if (parentIdentity !== undefined) return inSameParent();
   throw new Error(
     `Cannot restore ${name}: ${dirname(mount.path)} is gone. If you have moved it, run this ` +
       "there; otherwise create it again",
