@@ -30,6 +30,7 @@ import { findServerApart, servedError } from "./_served_folders.ts";
 import { SnapshotFile, snapshotUseOf } from "./_snapshot_file.ts";
 import { LOCAL_NAMES } from "./surroundings.ts";
 import { describeUnusedData } from "./unused_data.ts";
+import { prepareData } from "./prepare_data.ts";
 
 /** Options of {@linkcode openFolderHost}. */
 export interface FolderOptions extends Pick<HostOptions, "gatekeeper"> {
@@ -194,7 +195,7 @@ export class FolderServers implements Servers {
       throw new Error(`Cannot fork ${original.spec.name}: it needs data and a port of its own`);
     }
 
-    const folder = this.data.prepare(spec, spec.server!, () => {});
+    const folder = prepareData(this.data, spec, spec.server!, () => {});
     const serverFolder = join(folder, idOf(definition));
     const member = this.#members.get(original);
     // The copy has the login that the original has kept.
@@ -232,7 +233,7 @@ export class FolderServers implements Servers {
     const user = findServerApart(this.#host, server);
     if (user !== undefined) throw servedError(user, spec, server);
 
-    const folder = this.data.prepare(spec, server, say);
+    const folder = prepareData(this.data, spec, server, say);
     const serverFolder = join(folder, idOf(definition));
     const snapshotFile = await SnapshotFile.load(container, this.data, serverFolder, say);
     const isFirstStart = !existsSync(serverFolder);

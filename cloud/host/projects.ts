@@ -4,7 +4,7 @@ import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { newCommand, type Removal } from "../stack/deletion_gate.ts";
 import { hasData } from "../stack/kept_data.ts";
-import { findUndoable } from "../stack/undoable.ts";
+import { findUndoable, undoOf } from "../stack/undoable.ts";
 import {
   type ContainerSpec,
   describeAddress,
@@ -37,6 +37,22 @@ import { describeMarkers } from "./set_up.ts";
 import { packSnapshotFile } from "./_snapshot_file.ts";
 import { startInOrder } from "./start_in_order.ts";
 import type { Peer, Surroundings } from "./surroundings.ts";
+import {
+  findUserOfVolume,
+  hasDataAt,
+  noteUse,
+  refuseIfRunningOn,
+  refuseIfServed,
+} from "./data_users.ts";
+import { upgradeData } from "./prepare_data.ts";
+import {
+  checkRoomToRemove,
+  removeContainerData,
+  removeFilesOf,
+  removeVolumeOf,
+  resetData,
+} from "./remove_data.ts";
+import { describeAt, homeForUndo, putBack } from "./restore_data.ts";
 
 /** The parts of the operations that the process around a host supplies. */
 export interface ProjectHooks {
@@ -87,8 +103,8 @@ function notesFor({ tell }: Caller): (text: string) => void {
   return (text) => tell({ type: "note", text });
 }
 
-function removalOf(request: RemovingRequest, caller: Caller): Removal {
-  const { project, checkout, confirmed, command = newCommand(project) } = request;
+function removalOf(request: RemovingRequest, caller: Caller, title: string): Removal {
+  const { project, checkout, confirmed, command = newCommand(title, project) } = request;
   return { consent: { checkout, confirmed }, command, say: notesFor(caller) };
 }
 
@@ -118,13 +134,14 @@ export class Projects implements ProjectOperations {
   up(request: UpRequest, caller: Caller): Promise<void> {
     return this.#change(async () => {
       const spared = this.#runningIn(request.project);
-      const removal = removalOf(request, caller);
+      const removal = removalOf(request, caller, "up");
       const containers = await this.#mutex.run(async () => {
+        this.#checkRoomToRecreate(request, removal);
         const made: HostedContainer[] = [];
         for (const spec of request.specs) {
           const container = await this.#bringUpToDate(spec, request, removal, caller);
           made.push(container);
-          this.#host.folders.data.noteUse(spec, storagesOf(container.spec), request.checkout);
+          noteUse(this.#host.folders.data, spec, storagesOf(container.spec), request.checkout);
         }
         return made;
       });
@@ -186,30 +203,30 @@ export class Projects implements ProjectOperations {
   remove(request: RemoveRequest, caller: Caller): Promise<string[]> {
     const { project, services, stopped, storages, volumesOf } = request;
     const { data } = this.#host.folders;
-    const removal = removalOf(request, caller);
+    const removal = removalOf(request, caller, "down");
     // Nobody is asked about the data that a container has in no mount.
     const unasked = { ...removal, consent: { checkout: request.checkout } };
     const deleteData = async (): Promise<string[]> => {
       const deleted = new Set<string>();
       // What an earlier version has stored must be in its new place before anything is deleted.
       for (const [service, kept] of Object.entries(storages)) {
-        if (!findServerApart(this.#host, kept)) data.upgrade(ownerOf(project, service), kept);
+        if (!findServerApart(this.#host, kept)) upgradeData(data, ownerOf(project, service), kept);
       }
 
       for (const service of services) {
         const [container] = this.#select({ project, services: [service] });
         await container?.remove({ isForced: true, keepsData: true, removal });
         if (container) caller.tell({ type: "change", name: container.spec.name, word: "Removed" });
-        if (data.removeContainer(ownerOf(project, service), unasked)) deleted.add(service);
+        if (removeContainerData(data, ownerOf(project, service), unasked)) deleted.add(service);
       }
 
       const left = this.#host.containers().map(({ spec }) => spec);
       for (const service of volumesOf.filter((service) => Object.hasOwn(storages, service))) {
         const [owner, kept] = [ownerOf(project, service), storages[service]!];
-        const user = data.findUserOfVolume(owner, kept.storage, left);
+        const user = findUserOfVolume(data, owner, kept.storage, left);
         if (user !== undefined) {
           removal.say(`The volume ${kept.storage.name} stays: ${user} uses it`);
-        } else if (data.removeVolumeOf(owner, kept, removal)) {
+        } else if (removeVolumeOf(data, owner, kept, removal)) {
           deleted.add(service);
           const name = volumeNameOf(project, kept.storage);
           caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
@@ -222,6 +239,7 @@ export class Projects implements ProjectOperations {
     };
 
     return this.#change(async () => {
+      this.#checkRoomToRemove(request, removal);
       await this.stop({ ...request, services: [...services, ...stopped] }, caller);
       return await this.#mutex.run(deleteData);
     });
@@ -230,13 +248,17 @@ export class Projects implements ProjectOperations {
   reset(request: ResetRequest, caller: Caller): Promise<string[]> {
     const { project, services, storages } = request;
     const { data } = this.#host.folders;
-    const removal = removalOf(request, caller);
+    const removal = removalOf(request, caller, "reset");
     return this.#change(async () => {
       for (const [service, kept] of Object.entries(storages)) {
-        if (services.includes(service)) data.refuseIfServed(ownerOf(project, service), kept);
+        if (services.includes(service)) refuseIfServed(data, ownerOf(project, service), kept);
       }
 
       const shared = this.#findSharers(request);
+      this.#checkRoomToReset({
+        ...request,
+        services: services.filter((name) => !shared.includes(name)),
+      }, removal);
 
       // Afterwards, a marker may be one that the set-up has just written.
       const markers = await this.#describeMarkers({ project, services });
@@ -265,14 +287,19 @@ export class Projects implements ProjectOperations {
 
   undo(request: UndoRequest, caller: Caller): Promise<string[]> {
     const { data } = this.#host.folders;
-    const removal = removalOf(request, caller);
+    const { command, say } = removalOf(request, caller, "undo");
     const known = Object.values(request.storages).map(({ storage }) => storage);
 
     const bringBack = async (): Promise<string[]> => {
       const pieces = findUndoable(data.root, request.project, request.command?.checkout);
-      const homes = pieces.map((piece) => data.homeOf(piece, known));
+      const homes = pieces.map((piece) => homeForUndo(data, piece, known));
+      const removal: Removal = {
+        consent: "none",
+        command: undoOf(data.root, pieces, command!),
+        say,
+      };
       const users = this.#host.containers()
-        .filter(({ spec }) => homes.some((home) => data.hasDataAt(spec, home)));
+        .filter(({ spec }) => homes.some((home) => hasDataAt(data, spec, home)));
       const forks = users.filter(({ spec }) => spec.forkOf !== undefined);
       const running = users.filter((user) => user.isActive && !forks.includes(user));
 
@@ -280,15 +307,16 @@ export class Projects implements ProjectOperations {
       for (const fork of forks) await fork.remove({ isForced: true, keepsData: true, removal });
       await Promise.all(running.map((container) => container.stop()));
       try {
-        for (const home of homes) data.refuseIfRunningOn(home, "undo");
-        for (const [index, piece] of pieces.entries()) data.putBack(piece, homes[index]!, removal);
+        for (const home of homes) refuseIfRunningOn(data, home, "undo");
+        for (const [index, piece] of pieces.entries()) putBack(data, piece, homes[index]!, removal);
       } finally {
         const servers = running.filter(({ spec }) => spec.server !== undefined);
         await Promise.all(servers.map((server) => server.start(removal.say)));
       }
       await this.#resumeForks(this.#containersOf(request.project), caller);
+      this.#pointOutContainerless(homes, say);
       return pieces.flatMap((piece, index) =>
-        hasData(piece) ? data.describeAt(piece, homes[index]!) : []
+        hasData(piece) ? describeAt(data, piece, homes[index]!) : []
       )
         .reverse();
     };
@@ -376,6 +404,55 @@ export class Projects implements ProjectOperations {
     return this.#change(async () => this.#viewOf(await this.#host.fork(original, name)));
   }
 
+  #forkSpecsOf(selection: Selection): ContainerSpec[] {
+    return this.#select(selection).flatMap((container) => this.#host.forksOf(container))
+      .map(({ spec }) => spec);
+  }
+
+  #checkRoomToRecreate(request: UpRequest, { command }: Removal): void {
+    const { project, specs, renewsData } = request;
+    const olds = specs.flatMap((spec) =>
+      this.#select({ project, services: [spec.service!] }).map((old) => old.spec)
+        .filter((old) => mustRecreate(old, spec, request))
+    );
+    const forks = this.#forkSpecsOf({ project, services: olds.map(({ service }) => service!) });
+    const containers = [...forks, ...renewsData ? olds : []];
+    checkRoomToRemove(this.#host.folders.data, command, { containers });
+  }
+
+  #checkRoomToRemove(request: RemoveRequest, { command }: Removal): void {
+    const { project, services, storages, volumesOf, volumes = [] } = request;
+    const ofServers = volumesOf.flatMap((service) => storages[service]?.storage ?? []);
+    const owners = services.map((service) => ownerOf(project, service));
+    checkRoomToRemove(this.#host.folders.data, command, {
+      containers: [...this.#forkSpecsOf(request), ...owners],
+      mounts: [...ofServers, ...volumes].map((storage) => [{ name: project, project }, storage]),
+    });
+  }
+
+  #checkRoomToReset({ project, services, storages }: ResetRequest, { command }: Removal): void {
+    const servers = services.flatMap((service) => {
+      const [container] = this.#select({ project, services: [service] });
+      const own = container?.spec.server;
+      const server = container?.isActive ? own : storages[service] ?? own;
+      return server ? [[ownerOf(project, service), server] as const] : [];
+    });
+    checkRoomToRemove(this.#host.folders.data, command, { servers });
+  }
+
+  /** `undo` brings back the data of a container of `docker run`, but not that container. */
+  #pointOutContainerless(homes: readonly string[], say: Removal["say"]): void {
+    for (
+      const { owner: { name, project }, folder, fork } of this.#host.folders.data.listContainers()
+    ) {
+      const hasContainer = this.#host.containers().some(({ spec }) => spec.name === name);
+      if (project !== undefined || fork || hasContainer || !homes.includes(folder)) continue;
+      say(
+        `The container ${name} is not back. To reach its data, run its image with "docker run --name ${name}"`,
+      );
+    }
+  }
+
   #describeLostFolder(container: HostedContainer): string | undefined {
     const { name, service = name } = container.spec;
     const folder = this.#host.folders.lostFolderOf(container);
@@ -435,7 +512,7 @@ export class Projects implements ProjectOperations {
     const isOnData = server?.kind === kept.kind &&
       data.serverFolderOf(owner, server) === data.serverFolderOf(owner, kept);
     packSnapshotFile(owner, kept, data, isOnData ? container : undefined);
-    return data.reset(owner, kept, removal);
+    return resetData(data, owner, kept, removal);
   }
 
   async #describeMarkers(selection: Selection): Promise<string[]> {
@@ -471,8 +548,8 @@ export class Projects implements ProjectOperations {
     const left = this.#host.containers().map(({ spec }) => spec);
 
     for (const volume of volumes) {
-      const isUsed = data.findUserOfVolume(owner, volume, left) !== undefined;
-      if (isUsed || !data.removeFilesOf(owner, volume, removal)) continue;
+      const isUsed = findUserOfVolume(data, owner, volume, left) !== undefined;
+      if (isUsed || !removeFilesOf(data, owner, volume, removal)) continue;
       const name = volumeNameOf(project, volume);
       caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
     }
@@ -567,8 +644,11 @@ export class Projects implements ProjectOperations {
 
     if (old) this.#warnOfLostFolders([old], caller);
     await old?.stop();
-    await old?.remove({ isForced: true, keepsData: true, removal });
-    if (old && request.renewsData) this.#host.folders.data.removeContainer(old.spec, removal);
+    // A new container ends the forks of the old one, which nobody has asked to delete.
+    const isAsked = request.renewsData || removal.command?.purges !== undefined;
+    const ofForks: Removal = isAsked ? removal : { ...removal, consent: "none" };
+    await old?.remove({ isForced: true, keepsData: true, removal: ofForks });
+    if (old && request.renewsData) removeContainerData(this.#host.folders.data, old.spec, removal);
 
     const [before, now] = [old?.spec, spec].map((one) => one?.server?.storage);
     const isGone = request.renewsData && before?.type === "anonymous";
