@@ -30,12 +30,14 @@ function userName(): string | undefined {
 
 /** Returns the port of this machine that an address means. Nothing listens on a socket, so its port counts. */
 function localPortOf(
-  { services }: MachineSettings,
+  { services, detours = [] }: MachineSettings,
   host: string | undefined,
   port: number | undefined,
 ): number | undefined {
   if (port === undefined) throw new Unsupported("a Unix socket");
-  if (host === undefined || LOCAL_NAMES.test(host)) return port;
+  if (host === undefined || LOCAL_NAMES.test(host)) {
+    return detours.find(({ from }) => from === port)?.to ?? port;
+  }
 
   const service = services.find(({ hostnames }) => hostnames.includes(host));
   // A real client would use TLS there if it could.

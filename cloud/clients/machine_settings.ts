@@ -1,3 +1,5 @@
+import type { Detour } from "../parallel/preload/detours.ts";
+
 /** A service of a run, which scripts that were written for a container name as they would there. */
 export interface ServiceAddress {
   readonly hostnames: readonly string[];
@@ -12,4 +14,5 @@ export interface MachineSettings {
   readonly services: readonly ServiceAddress[];
   /** The folder of a parallel run, through which a worker's client finds its fork. */
   readonly runFolder?: string | undefined;
+  readonly detours?: readonly Detour[];
 }

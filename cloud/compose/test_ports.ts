@@ -90,7 +90,7 @@ export async function claimPorts(
   const claim = async (name: string, target: number): Promise<number | undefined> => {
     const { expected } = ports.find((port) => port.service === name && port.target === target)!;
     if (expected === undefined || await probe(expected) === "free") return expected;
-    notes.push(`${name}: port ${expected} is in use, so only its variables lead to it`);
+    notes.push(`${name}: port ${expected} is in use, so it gets another`);
   };
 
   for (const server of servers) {

@@ -20,9 +20,10 @@ function isExecutable(path: string): boolean {
 
 /** The preload's script in a private folder, and the ways to load it. */
 export class Preload {
+  /** The words of `NODE_OPTIONS` that load it. */
+  readonly nodeOption: string;
   readonly #folder: string;
   readonly #script: string;
-  readonly #nodeOption: string;
 
   constructor(folder: string, settings: Omit<PreloadSettings, "nodeOption">) {
     this.#folder = folder;
@@ -30,13 +31,13 @@ export class Preload {
 
     // Some tools take the variable apart carelessly, so only a path that needs quotes has them.
     const path = isWindows() ? this.#script.replaceAll("\\", "/") : this.#script;
-    this.#nodeOption = `--require=${/^[\w./:~+-]+$/.test(path) ? path : JSON.stringify(path)}`;
-    writeFileSync(this.#script, preloadScript({ ...settings, nodeOption: this.#nodeOption }));
+    this.nodeOption = `--require=${/^[\w./:~+-]+$/.test(path) ? path : JSON.stringify(path)}`;
+    writeFileSync(this.#script, preloadScript({ ...settings, nodeOption: this.nodeOption }));
   }
 
   /** Returns the variables that bring it into a command, given those that the command has. */
   variablesFor(env: Env): Record<string, string> {
-    const nodeOptions = { NODE_OPTIONS: withPreload(env["NODE_OPTIONS"], this.#nodeOption) };
+    const nodeOptions = { NODE_OPTIONS: withPreload(env["NODE_OPTIONS"], this.nodeOption) };
     const path = isWindows() ? undefined : env["PATH"];
     const node = path?.split(delimiter).map((folder) => join(folder, "node")).find(isExecutable);
     if (node === undefined) return nodeOptions;
@@ -51,7 +52,7 @@ export class Preload {
   /** Many scripts set `NODE_OPTIONS` themselves. A `node` of ours adds the preload again. */
   #writeNodeWrapper(node: string): string {
     const folder = join(this.#folder, "bin");
-    const option = shellWord(this.#nodeOption);
+    const option = shellWord(this.nodeOption);
     const script = [
       "#!/bin/sh",
       `case "$NODE_OPTIONS" in *${option}*) ;;`,

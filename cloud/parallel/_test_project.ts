@@ -88,6 +88,8 @@ export function twoFiles(extension: string, textOf: (name: string) => string) {
 
 /** Whether this line appears depends on the machine's speed. `_summary_test.ts` checks it. */
 const WAIT_FOR_FORK = /^groundwork: \d+ workers? waited up to .*\n/gm;
+/** This one depends on the machine's own servers. */
+const TAKEN_PORT = /^groundwork: Port (?:5432|6379) belongs to .*\n/gm;
 
 /**
  * Runs `groundwork run OPTIONS -- sh -c SCRIPT` in a new project.
@@ -119,6 +121,7 @@ export async function runProject(
   const decoder = new TextDecoder();
   const texts = reads.filter((name) => existsSync(join(folder.path, name)))
     .map((name) => [name, Deno.readTextFileSync(join(folder.path, name))]);
-  const output = decoder.decode(stdout) + decoder.decode(stderr).replaceAll(WAIT_FOR_FORK, "");
+  const output = decoder.decode(stdout) +
+    decoder.decode(stderr).replaceAll(WAIT_FOR_FORK, "").replaceAll(TAKEN_PORT, "");
   return { code, output, texts: Object.fromEntries(texts) };
 }

@@ -31,6 +31,10 @@ export interface ParallelOptions {
   fresh?: readonly string[] | undefined;
   /** Makes it one of the two runs of `--reuse-workers=check`. */
   check?: RunSettings["check"];
+  /** In the second of those, the test files that run last. */
+  lastFiles?: RunSettings["lastFiles"];
+  /** The file of a `DetourTable`, which its preload then follows too. */
+  detours?: string | undefined;
 }
 
 /** The folder and the preload of one parallel run. Hosts take part through its `settings`. */
@@ -44,16 +48,16 @@ export class ParallelRun implements Disposable {
 
   constructor(options: ParallelOptions) {
     const { workers = availableParallelism(), isolate = "worker", reuseWorkers = false } = options;
-    const { fresh = [], check } = options;
+    const { fresh = [], check, lastFiles, detours } = options;
     const folder = mkdtempSync(join(tmpdir(), "groundwork-parallel-"));
     this.#guard = removeAfterKill(folder);
     for (const part of PARTS) mkdirSync(join(folder, part));
     writeFileSync(join(folder, "events"), "");
 
     const root = globalThis.process.cwd();
-    this.settings = { folder, root, workers, isolate, reuseWorkers, fresh, check };
+    this.settings = { folder, root, workers, isolate, reuseWorkers, fresh, check, lastFiles };
     const pipes = globalThis.process.env[PIPES_VARIABLE];
-    this.preload = new Preload(folder, { parallel: this.settings, pipes });
+    this.preload = new Preload(folder, { parallel: this.settings, pipes, detours });
   }
 
   /** Tunes V8 for the run. It is for a process that runs nothing else. */

@@ -23,12 +23,12 @@ export interface Comparison {
 
 /** Runs the command on fresh services. There are no events if it was interrupted, or another process has checked it. */
 type Run = (
-  check: NonNullable<RunSettings["check"]>,
+  round: Pick<RunSettings, "check" | "lastFiles">,
 ) => Promise<{ code: number; events: readonly RunEvent[] | undefined }>;
 
 type Pair = readonly [plain: TestResult | undefined, reused: TestResult | undefined];
 
-function resultsOf({ events }: CheckedRun): TestResult[] {
+function resultsOf(events: readonly RunEvent[]): TestResult[] {
   return eventsOf(events, "results").flatMap(({ results }) => results);
 }
 
@@ -63,7 +63,7 @@ function describePair([plain, reused]: Pair): string {
 
 /** Compares two runs. The exit code is 1 if they differ, and otherwise theirs. */
 export function compareRuns(plain: CheckedRun, reused: CheckedRun): Comparison {
-  const pairs = pairResults(resultsOf(plain), resultsOf(reused));
+  const pairs = pairResults(resultsOf(plain.events), resultsOf(reused.events));
   const lines = pairs.filter(([one, other]) => verbOf(one) !== verbOf(other)).map(describePair)
     .sort();
   if (plain.code !== reused.code) {
@@ -88,11 +88,14 @@ export function compareRuns(plain: CheckedRun, reused: CheckedRun): Comparison {
 /** Makes both runs, prints their differences, and returns the exit code. */
 export async function checkReuse(run: Run): Promise<number> {
   // The exact mode comes first, so that any new snapshots are its own.
-  const plain = await run("plain");
+  const plain = await run({ check: "plain" });
   if (plain.events === undefined) return plain.code;
 
   console.error("groundwork: That was the run without --reuse-workers. The run with it follows.");
-  const reused = await run("reused");
+  // Only the state that other files have left can turn a failure into a pass.
+  const failures = resultsOf(plain.events).filter(({ state }) => state === "fail");
+  const lastFiles = [...new Set(failures.flatMap(({ file }) => file ?? []))];
+  const reused = await run({ check: "reused", lastFiles });
   if (reused.events === undefined) return reused.code;
 
   const { lines, code } = compareRuns(

@@ -10,14 +10,13 @@ import { expandWord } from "../compose/shell_commands.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { isEnvFile, readEnvFiles } from "./_env_files.ts";
 import { readShared } from "./shared.ts";
+import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../runtime/allowed_ports.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 import { portsOf, specOfWanted, type Wanted } from "./_wanted.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;
 
-/** It has the values of `--allow-port`, with commas between them. */
-const VARIABLE = "GROUNDWORK_ALLOW_PORTS";
 const MAX_PORT = 65_535;
 const MAX_REASONS = 8;
 
@@ -148,19 +147,34 @@ function listLeads(intent: Intent): Lead[] {
   return [...leads, ...assumed];
 }
 
+/** Returns the words that tell how to let tests reach other programs. */
+export function adviseAllowing(ports: readonly number[], isCommand: boolean): string {
+  return isCommand
+    ? `add ${ports.map((port) => `--allow-port ${port}`).join(" ")}`
+    : `set ${VARIABLE}=${ports.join(",")}`;
+}
+
+function fixedPortsOf(wanted: readonly Wanted[]): (number | undefined)[] {
+  return wanted.flatMap((service) => Object.values(portsOf(service)));
+}
+
+/** Returns the ports that the servers will have, and those that tests may reach. */
+export function listHarmlessPorts(wanted: readonly Wanted[]): Set<number | undefined> {
+  // Those of an enclosing run are servers for tests too.
+  const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
+  return new Set([0, ...fixedPortsOf(wanted), ...shared, ...readAllowed()]);
+}
+
 function refusalOf(leads: readonly Lead[], isCommand: boolean): TestServiceError {
   const ports = [...new Set(leads.map(({ port }) => port))];
   const reasons = [...new Set(leads.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS);
-  const permission = isCommand
-    ? `add ${ports.map((port) => `--allow-port ${port}`).join(" ")}`
-    : `set ${VARIABLE}=${ports.join(",")}`;
 
   const listed = ports.join(" or ");
   const lines = [
     `Cannot run the tests: they could reach the program that listens on port ${listed}.`,
     ...reasons,
     "Stop that program, or let the tests read the service's address from its variables.",
-    `If they never connect to it, or are meant to, ${permission}`,
+    `If they never connect to it, or are meant to, ${adviseAllowing(ports, isCommand)}`,
   ];
   return new TestServiceError("failed", lines.join("\n"));
 }
@@ -175,17 +189,14 @@ export async function refuseRealServers(
   intent: Intent,
   probe: Probe = probePort,
 ): Promise<string[]> {
-  const fixed = intent.wanted.flatMap((service) => Object.values(portsOf(service)));
-  // Those of an enclosing run are servers for tests too.
-  const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
-  const harmless = new Set([0, ...fixed, ...shared, ...readAllowed()]);
+  const harmless = listHarmlessPorts(intent.wanted);
 
   const states = new Map<number, ReturnType<Probe>>();
   const isInUse = async (port: number) =>
     await getOrInsert(states, port, () => probe(port)) === "in_use";
 
   // A server could start beside a program on ::1, and `localhost` would then lead to that one.
-  for (const port of fixed) {
+  for (const port of fixedPortsOf(intent.wanted)) {
     if (!port || !await isInUse(port)) continue;
     throw new TestServiceError("failed", `Cannot listen on localhost:${port}: it is in use`);
   }

@@ -64,6 +64,7 @@ function addressOf(container: HostedContainer, { definition }: Wanted): Partial<
   container.update({ ...container.spec, published: container.ports });
   return {
     port,
+    ...secondPort && { secondPort },
     ...describeAddress(definition, { settings: container.spec.server!.settings }, port, secondPort),
   };
 }

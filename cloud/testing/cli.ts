@@ -36,6 +36,7 @@ import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { adviseLogins } from "./_login_advice.ts";
+import { createDetourTable, findLostPorts, withPorts } from "./_lost_ports.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
 import { exportAllowedPorts, refuseRealServers } from "./_real_servers.ts";
@@ -61,7 +62,7 @@ const MAX_WORKERS = 256;
 
 /** One of the two runs of `--reuse-workers=check`. It gets its events when the command has ended. */
 interface CheckRound {
-  readonly check: ParallelOptions["check"];
+  readonly options: Pick<ParallelOptions, "check" | "lastFiles">;
   events?: readonly RunEvent[];
 }
 
@@ -268,8 +269,8 @@ async function run(given: Given): Promise<number> {
   const { checkReuse }: typeof import("../parallel/reuse_check.ts") = await import(
     REUSE_CHECK.href
   );
-  return await checkReuse(async (check) => {
-    const round: CheckRound = { check };
+  return await checkReuse(async (options) => {
+    const round: CheckRound = { options };
     const code = await runOnce(given, round);
     return { code, events: isInterruption(code) ? undefined : round.events };
   });
@@ -341,17 +342,23 @@ async function runServices(
     overriding: { [owner]: planned, "your environment": kept },
     command: lineOf(child),
   });
-  for (const line of [...describeReplaced(planned, kept), ...warnings]) console.error(line);
+  const lost = await findLostPorts(wanted, plan?.ports, true);
+  for (const line of [...describeReplaced(planned, kept), ...warnings, ...lost.warnings]) {
+    console.error(line);
+  }
 
+  using table = lost.detours.length > 0 ? await createDetourTable() : undefined;
   using parallel = parallelOptions &&
-    await startParallel({ ...parallelOptions, check: round?.check });
+    await startParallel({ ...parallelOptions, ...round?.options, detours: table?.path });
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;
   const services = await startShared(wanted, plan?.others, parallel?.settings);
-  lastLines.push(...plan?.missing ?? [], ...services.missing ?? []);
+  lastLines.push(...plan?.missing ?? [], ...services.missing ?? [], ...lost.warnings);
   try {
     await using clock = time &&
       await startClock(time, Object.values(services.servers), parallel !== undefined);
     const running = portsByService(wanted, services.servers);
+    const detours = withPorts(lost.detours, services.servers);
+    table?.set(lost, detours);
     const variables = {
       ...services.env,
       ...plan?.variablesFor?.(running),
@@ -361,11 +368,18 @@ async function runServices(
     removeOverriding(services.env, kept);
     using clients = addClientsToPath(
       docker?.env["PATH"] ?? globalThis.process.env["PATH"],
-      { services: listAddresses(wanted, services.servers), runFolder: parallel?.settings.folder },
+      {
+        services: listAddresses(wanted, services.servers),
+        runFolder: parallel?.settings.folder,
+        detours,
+      },
       docker?.folder,
     );
     const env = { ...variables, ...clients.env, ...clock && { GROUNDWORK_CLOCK_URL: clock.url } };
-    const preload = parallel?.preload.variablesFor({ ...globalThis.process.env, ...env });
+    const preload = (parallel ?? table)?.preload.variablesFor({
+      ...globalThis.process.env,
+      ...env,
+    });
     parallel?.warnOfUnforked(lineOf(child));
     const code = await runChild(child, { ...env, ...preload }, docker);
 
@@ -406,7 +420,7 @@ export const COMMANDS: Command<void> = command<void, Options>({
       "Without SERVICE: use a matrix entry of the job that has this value.",
     "--keep-env <name>...":
       "Keep your value of this variable, in place of the job's or a service's.",
-    "--allow-port <port>...": "Run even if the tests could reach another program on this port.",
+    "--allow-port <port>...": "Let the tests reach another program that has a service's port.",
     "--docker": "Stand in for Docker: docker, docker compose and Testcontainers use our servers.",
     "--parallel[=N]": "Run test files in N workers (one for each core), each with its own forks.",
     "--isolate <unit>":

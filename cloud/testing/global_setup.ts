@@ -11,6 +11,8 @@ import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { waitForGuard } from "../runtime/remove_after_kill.ts";
 import { explainAtExit } from "./_refusal_log.ts";
 import { refuseRealServers } from "./_real_servers.ts";
+import { findLostPorts } from "./_lost_ports.ts";
+import { SetUpDetours } from "./_setup_detours.ts";
 import { projectOf, publish, refuseOverlap } from "./projects.ts";
 import { notStartedError, parallelForkOf, readShared } from "./shared.ts";
 import {
@@ -167,7 +169,8 @@ function configuredVariablesOf(runner: unknown): Variables {
  * anew when its migrations or other files have changed.
  *
  * The set-up fails with a `TestServiceError` if a variable or an env file leads from a service to
- * another program on this machine. `GROUNDWORK_ALLOW_PORTS` lists the ports for which it does not.
+ * another program on this machine. A port that only the tests' code has leads to the service from then on.
+ * `GROUNDWORK_ALLOW_PORTS` lists the ports for which neither happens.
  *
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */
@@ -185,13 +188,14 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     using request = new DisposableStack();
     if (options.real) request.defer(askForInstalled(options.real));
     const plan = files.use(selection && await readCompose(selection));
-    const wanted = await chooseInstalled(listWanted(named, plan?.servers), options.docker ?? false);
-    refuseOverlap(project, wanted.map(({ key }) => key));
+    const chosen = await chooseInstalled(listWanted(named, plan?.servers), options.docker ?? false);
+    refuseOverlap(project, chosen.map(({ key }) => key));
     for (const line of plan?.omissions ?? []) console.warn(line);
 
     const overriding = { "Vitest's test.env": configuredVariablesOf(runner[0]) };
-    const warnings = await refuseRealServers({ wanted, declared: plan?.ports, overriding });
+    const warnings = await refuseRealServers({ wanted: chosen, declared: plan?.ports, overriding });
     for (const line of warnings) console.warn(line);
+    const lost = await findLostPorts(chosen, plan?.ports, false);
 
     // Under `run --parallel`, its workers need forks of these services too.
     const setup: typeof import("./_parallel_setup.ts") | undefined =
@@ -205,6 +209,8 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     using kept = options.docker ? request.move() : new DisposableStack();
     request.dispose();
     kept.defer(explainAtExit());
+    const detours = kept.use(await SetUpDetours.start(lost));
+    const wanted = chosen.map((service) => detours.whileStarting(service));
 
     const releaseDocker = options.docker ? await useDocker(parallel) : undefined;
     const started = setup?.startOnThread(wanted, plan?.others, parallel!) ??
@@ -216,6 +222,7 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
       throw error;
     });
     for (const line of plan?.missing ?? []) console.warn(line);
+    detours.leadTo(servers);
     const withdraw = publish(project, servers);
 
     // A restart reads the plan's files again.

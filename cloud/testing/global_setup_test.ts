@@ -3,7 +3,8 @@
 import { assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
-import { claimForks, PROJECT_VARIABLE } from "./shared.ts";
+import { PROJECT_VARIABLE } from "../parallel/preload/variables.ts";
+import { claimForks } from "./shared.ts";
 import { folderWith } from "./_test_folder.ts";
 import { globalSetup, sharedService, TestServiceError } from "./mod.ts";
 

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { overridingNames } from "../host/variables.ts";
-import { type Descriptors, envOf, PROJECT_VARIABLE, readShared, variablesOf } from "./shared.ts";
+import { PROJECT_VARIABLE } from "../parallel/preload/variables.ts";
+import { type Descriptors, envOf, readShared, variablesOf } from "./shared.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.

@@ -1,16 +1,13 @@
 /** Services that several processes use. An environment variable tells those where they are. */
+import { currentDetours } from "../parallel/preload/current_detours.ts";
 import { currentRun } from "../parallel/preload/current_run.ts";
+import { PROJECT_VARIABLE, SERVICES_VARIABLE } from "../parallel/preload/variables.ts";
 import { renamed } from "../stack/renamed.ts";
 import { type Descriptor, send } from "../runtime/control.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;
-
-const VARIABLE = "GROUNDWORK_TEST_SERVICES";
-
-/** The services of one project of a run, which come before the others. */
-export const PROJECT_VARIABLE = "GROUNDWORK_TEST_PROJECT_SERVICES";
 
 /** Servers by the names of their services. A further one of a kind has a longer key. */
 export type Descriptors = Record<string, Descriptor>;
@@ -23,13 +20,13 @@ export function variablesOf(servers: Descriptors): Record<string, string> {
 
 /** Returns those, and the variable by which {@linkcode readShared} finds them. */
 export function envOf(servers: Descriptors): Record<string, string> {
-  return { [VARIABLE]: JSON.stringify(servers), ...variablesOf(servers) };
+  return { [SERVICES_VARIABLE]: JSON.stringify(servers), ...variablesOf(servers) };
 }
 
 /** Returns the services that this process has been told of. */
 export function readShared(): Descriptors {
   const read = (name: string): Descriptors => JSON.parse(process.env[name] || "{}");
-  return { ...read(VARIABLE), ...read(PROJECT_VARIABLE) };
+  return { ...read(SERVICES_VARIABLE), ...read(PROJECT_VARIABLE) };
 }
 
 /** In a worker of a parallel run, returns its fork of a server. */
@@ -63,4 +60,5 @@ export async function claimForks(workerVariable: string): Promise<void> {
   );
   delete process.env[PROJECT_VARIABLE];
   Object.assign(process.env, envOf(Object.fromEntries(forks)));
+  currentDetours()?.leadTo(Object.fromEntries(forks));
 }

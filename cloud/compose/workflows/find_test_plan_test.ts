@@ -79,7 +79,7 @@ Deno.test("`findTestPlan()` says so if a published port is in use", async () => 
   const { ports, lines } = await choose(files, "npm test", { taken: [7_000] });
 
   assertEquals(ports, { cache: 40_000 });
-  assertEquals(lines[1], "cache: port 7000 is in use, so only its variables lead to it");
+  assertEquals(lines[1], "cache: port 7000 is in use, so it gets another");
 });
 
 Deno.test("`findTestPlan()` names what it cannot read", async () => {

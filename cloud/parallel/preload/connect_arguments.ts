@@ -1,4 +1,7 @@
 /** The arguments of a socket's `connect()`, which come in several forms. */
+import type { Socket } from "node:net";
+
+const { nextTick } = globalThis.process;
 
 const THIS_MACHINE = /^(?:localhost\.?|(?:::ffff:)?127(?:\.\d+){3}|0\.0\.0\.0|::1?)$/i;
 
@@ -26,4 +29,10 @@ export function withTarget(args: unknown[], target: Target): unknown[] {
 export function localPortOf({ port, host, path }: Target): number | undefined {
   const isLocal = !path && (!host || THIS_MACHINE.test(host));
   return isLocal && Number(port) > 0 ? Number(port) : undefined;
+}
+
+/** Fails as a refused connection does, once the client has added its listeners. */
+export function refuseConnection(socket: Socket, error: Error): Socket {
+  nextTick(() => socket.destroy(error));
+  return Object.assign(socket, { connecting: true });
 }

@@ -4,14 +4,20 @@ import { Socket } from "node:net";
 import { basename } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
 import { ask } from "./ask.ts";
-import { localPortOf, type Target, targetOf, withTarget } from "./connect_arguments.ts";
+import {
+  localPortOf,
+  refuseConnection,
+  type Target,
+  targetOf,
+  withTarget,
+} from "./connect_arguments.ts";
+import { currentDetours } from "./current_detours.ts";
 import { areFilesMocked } from "./real_files.ts";
 import { Requests } from "./requests.ts";
 import type { Answer, Route, RunFolder, ServicePort } from "./run_folder.ts";
 import { RUNNER_VARIABLE } from "./variables.ts";
 
 const { process } = globalThis;
-const { nextTick } = process;
 
 const LOOPBACK = "127.0.0.1";
 
@@ -69,20 +75,21 @@ export class Connections {
     const redirect = (socket: Socket, target: Target) => this.#redirect(socket, target);
     const watchWrites = (socket: Socket, target: Target) => this.#watchWrites(socket, target);
 
-    function connectToFork(this: Socket, ...args: unknown[]): Socket {
+    function connectToFork(this: Socket, ...written: unknown[]): Socket {
+      // A detour leads to a published port, so it comes first, in whichever order the preloads have loaded.
+      const detour = currentDetours()?.follow(targetOf(written));
+      if (detour instanceof Error) return refuseConnection(this, detour);
+
+      const args = detour === undefined ? written : withTarget(written, detour);
       const given = targetOf(args);
       const target = redirect(this, given);
       if (target === undefined) return connect.apply(this, args);
-      if (!(target instanceof Error)) {
-        connect.apply(this, withTarget(args, target));
-        // Connecting restores a socket's own `write()`.
-        watchWrites(this, given);
-        return this;
-      }
+      if (target instanceof Error) return refuseConnection(this, target);
 
-      // As with a refused connection, the client hears of it once it has added its listeners.
-      nextTick(() => this.destroy(target));
-      return Object.assign(this, { connecting: true });
+      connect.apply(this, withTarget(args, target));
+      // Connecting restores a socket's own `write()`.
+      watchWrites(this, given);
+      return this;
     }
     Socket.prototype.connect = connectToFork;
   }

@@ -5,8 +5,10 @@
  */
 import { isMainThread, threadId } from "node:worker_threads";
 import { followChildren } from "./children.ts";
+import { keepResultsCache, runLast } from "./check_order.ts";
 import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
+import { followDetours } from "./detours.ts";
 import { prepareForksEarly } from "./early_forks.ts";
 import { honourEnvFiles } from "./env_files.ts";
 import { findPackage, findRunner, type FoundRunner, type Package } from "./find_runner.ts";
@@ -116,6 +118,8 @@ export interface PreloadSettings {
   readonly parallel?: RunSettings;
   /** The folder of the pipes that stand in for sockets, where those are refused. */
   readonly pipes?: string | undefined;
+  /** The file with the detours, in a run beside another program that has a service's port. */
+  readonly detours?: string | undefined;
 }
 
 function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package | undefined): void {
@@ -149,7 +153,11 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
     if (found) connections.clientName = `${found.runner.name}'s own process`;
     followChildren({ nodeOption, worker, slots });
     if (settings.reuseWorkers) run.reuseWorkers(settings.fresh);
-    if (settings.check && slots && canReuse(found!)) recordResults(files, testFiles);
+    if (settings.check && slots && canReuse(found!)) {
+      recordResults(files, testFiles);
+      keepResultsCache();
+      if (settings.lastFiles?.length) runLast(settings.lastFiles, testFiles);
+    }
     return;
   }
 
@@ -170,7 +178,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
 }
 
 export function install(settings: PreloadSettings): void {
-  const { nodeOption, parallel, pipes } = settings;
+  const { nodeOption, parallel, pipes, detours } = settings;
   if (process.versions["deno"] || process.versions["bun"]) return;
   const own = isMainThread ? findPackage() : undefined;
   if (isMainThread) {
@@ -179,6 +187,7 @@ export function install(settings: PreloadSettings): void {
   }
 
   if (pipes !== undefined) usePipes(pipes);
+  if (detours !== undefined) followDetours(detours);
   if (parallel !== undefined) joinRun(parallel, settings, own);
   else followChildren({ nodeOption, worker: undefined, slots: undefined });
 }

@@ -54,6 +54,8 @@ export interface RunSettings {
   readonly fresh?: readonly string[];
   /** In `--reuse-workers=check`, which run this is. It records each result, and `plain` reuses no worker. */
   readonly check?: "plain" | "reused" | undefined;
+  /** In its second run, the names of the files that have failed in the first. They run last. */
+  readonly lastFiles?: readonly string[] | undefined;
   /** The folder to which the names of test files are relative. */
   readonly root: string;
 }
@@ -221,6 +223,8 @@ export interface TestResult {
   readonly id: string;
   /** Its file, its suites and its title. */
   readonly name: string;
+  /** The name of its file alone. */
+  readonly file?: string;
   /** Vitest's word, such as `pass`, `fail` or `skip`. */
   readonly state: string;
 }

@@ -8,6 +8,11 @@ export const RUNNER_VARIABLE = "GROUNDWORK_RUNNER";
 /** Is set for a worker of Vitest that may get further files. */
 export const KEPT_VARIABLE = "GROUNDWORK_KEPT";
 
+/** Has the descriptors of the services that several processes use. */
+export const SERVICES_VARIABLE = "GROUNDWORK_TEST_SERVICES";
+/** Has those of one project of a run, which come before the others. */
+export const PROJECT_VARIABLE = "GROUNDWORK_TEST_PROJECT_SERVICES";
+
 /** The variable that names the folder of the pipes, in a run that has no sockets. */
 export const PIPES_VARIABLE = "GROUNDWORK_PIPES";
 

@@ -67,12 +67,13 @@ export class Results {
   list(nameOfPath: (path: string) => string): TestResult[] {
     return this.#files.flatMap((file) => {
       const project = file.projectName ? `[${file.projectName}] ` : "";
-      const fileName = project + nameOfPath(file.filepath);
-      const results = this.#listBelow(file, fileName);
-      if (this.#unhandled.length === 0) return results;
-
-      const name = `${fileName} > (unhandled error)`;
-      return [...results, { id: `${file.id} unhandled`, name, state: "fail" }];
+      const fileName = nameOfPath(file.filepath);
+      const results = this.#listBelow(file, project + fileName);
+      if (this.#unhandled.length > 0) {
+        const name = `${project}${fileName} > (unhandled error)`;
+        results.push({ id: `${file.id} unhandled`, name, state: "fail" });
+      }
+      return results.map((result) => ({ ...result, file: fileName }));
     });
   }
 

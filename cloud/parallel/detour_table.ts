@@ -1,0 +1,45 @@
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { Preload } from "./_preload.ts";
+import type { Detour } from "./preload/detours.ts";
+import { PIPES_VARIABLE } from "./preload/variables.ts";
+
+/** The file from which preloads read their detours, in a private folder. */
+export class DetourTable implements Disposable {
+  readonly path: string;
+  readonly #folder = mkdtempSync(join(tmpdir(), "groundwork-detours-"));
+  readonly #guard = removeAfterKill(this.#folder);
+  readonly #detours = new Map<object, readonly Detour[]>();
+  #preload: Preload | undefined;
+
+  constructor() {
+    this.path = join(this.#folder, "detours.json");
+    this.#write();
+  }
+
+  /** A preload that does nothing else. That of a parallel run can read the file too. */
+  get preload(): Preload {
+    const pipes = globalThis.process.env[PIPES_VARIABLE];
+    return this.#preload ??= new Preload(this.#folder, { detours: this.path, pipes });
+  }
+
+  /** Replaces the detours of one owner, such as the set-up of one project. */
+  set(owner: object, detours: readonly Detour[]): void {
+    if (detours.length > 0) this.#detours.set(owner, detours);
+    else this.#detours.delete(owner);
+    this.#write();
+  }
+
+  #write(): void {
+    const draft = `${this.path}.draft`;
+    writeFileSync(draft, JSON.stringify([...this.#detours.values()].flat()));
+    renameSync(draft, this.path);
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
+    this.#guard[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,29 @@
+import { Socket } from "node:net";
+import type { Target } from "./connect_arguments.ts";
+
+/** Jest hides the real `globalThis` and `process.env` from tests, but not the built-in modules. */
+const KEY: unique symbol = Symbol.for("groundwork.detours") as never;
+const holder = Socket as { [KEY]?: CurrentDetours };
+
+/** The ports of servers, by their keys. */
+export type PortsByKey = Readonly<
+  Record<string, { readonly port: number; readonly secondPort?: number | undefined }>
+>;
+
+/** The detours of all runs that have preloaded this thread. */
+export interface CurrentDetours {
+  /** Adds the file of a further run. */
+  add(path: string): void;
+  /** Returns where a connection goes instead, or why it is refused. */
+  follow(target: Target): Target | Error | undefined;
+  /** Leads this thread to the forks that it has claimed. */
+  leadTo(forks: PortsByKey): void;
+}
+
+export function currentDetours(): CurrentDetours | undefined {
+  return holder[KEY];
+}
+
+export function announceDetours(detours: CurrentDetours): void {
+  holder[KEY] = detours;
+}

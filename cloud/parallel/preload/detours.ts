@@ -1,0 +1,150 @@
+/** Leads connections from a port that a service has not got to the port that it has. */
+import dns from "node:dns";
+import { isIP, Socket } from "node:net";
+import { networkInterfaces } from "node:os";
+import {
+  localPortOf,
+  refuseConnection,
+  type Target,
+  targetOf,
+  withTarget,
+} from "./connect_arguments.ts";
+import {
+  announceDetours,
+  type CurrentDetours,
+  currentDetours,
+  type PortsByKey,
+} from "./current_detours.ts";
+import { readFileSync } from "./real_files.ts";
+import { PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
+
+const { process } = globalThis;
+const { lookup } = dns;
+
+const LOOPBACK = "127.0.0.1";
+/** PostgreSQL's socket is named after its port. */
+const POSTGRES_SOCKET = /\.s\.PGSQL\.(?<port>\d+)$/;
+
+/** A port at which tests may expect a server that listens elsewhere. A run's file has a list of them as JSON. */
+export interface Detour {
+  readonly from: number;
+  /** The server's key among the shared services. */
+  readonly key: string;
+  /** Which of the server's ports answers. */
+  readonly part: "port" | "secondPort";
+  /** That port, once the server has started. */
+  readonly to?: number | undefined;
+  /** Whether the server is being migrated, so that no variable has its port yet. */
+  readonly isStarting?: boolean;
+}
+
+function portOf({ port, path }: Target): number {
+  return Number(path ? POSTGRES_SOCKET.exec(path)?.groups!["port"] : port);
+}
+
+function isOwnAddress(host: string): boolean {
+  if (localPortOf({ host, port: 1 }) !== undefined) return true;
+  try {
+    return Object.values(networkInterfaces()).flat().some((own) => own?.address === host);
+  } catch {
+    // Some sandboxes refuse to list them.
+    return false;
+  }
+}
+
+/** Returns the servers that this process's variables lead to, which may be a project's or a worker's own. */
+function readServers(): PortsByKey {
+  const read = (name: string): PortsByKey => JSON.parse(process.env[name] || "{}");
+  return { ...read(SERVICES_VARIABLE), ...read(PROJECT_VARIABLE) };
+}
+
+class Detours implements CurrentDetours {
+  /** The latest contents of each file. A process may outlive its run, and must still avoid the other server. */
+  readonly #files = new Map<string, readonly Detour[]>();
+  #forks: PortsByKey = {};
+
+  add(path: string): void {
+    this.#files.set(path, []);
+    this.#list();
+  }
+
+  leadTo(forks: PortsByKey): void {
+    this.#forks = forks;
+  }
+
+  follow(target: Target): Target | Error | undefined {
+    const detours = this.#listFor(target);
+    if (detours.length === 0) return undefined;
+    if (!target.path && !isOwnAddress(target.host || LOOPBACK)) return undefined;
+
+    const servers = { ...readServers(), ...this.#forks };
+    const port = [
+      ...detours.map(({ isStarting, to }) => isStarting ? to : undefined),
+      ...detours.map(({ key, part }) => servers[key]?.[part]),
+      ...detours.map(({ to }) => to),
+    ].find(Boolean);
+    if (port === undefined) {
+      const { from, key } = detours[0]!;
+      return new Error(`Cannot connect to port ${from}: it leads to ${key}, which has not started`);
+    }
+
+    const { path: _, ...options } = target;
+    return { ...options, host: LOOPBACK, port };
+  }
+
+  /** Tells whether a target has the port of a detour, and a name that may stand for this machine. */
+  needsLookup(target: Target): boolean {
+    const { host, path } = target;
+    return !path && typeof host === "string" && !isIP(host) && this.#listFor(target).length > 0;
+  }
+
+  #listFor(target: Target): Detour[] {
+    const port = portOf(target);
+    return port > 0 ? this.#list().filter(({ from }) => from === port) : [];
+  }
+
+  #list(): Detour[] {
+    for (const path of this.#files.keys()) {
+      try {
+        this.#files.set(path, JSON.parse(readFileSync(path, "utf8")));
+      } catch {
+        // The run has ended, or Windows is replacing the file.
+      }
+    }
+    return [...this.#files.values()].flat();
+  }
+}
+
+function install(detours: Detours): void {
+  const connect = Socket.prototype.connect as (this: Socket, ...args: unknown[]) => Socket;
+
+  Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
+    const given = targetOf(args);
+    const target = detours.follow(given);
+    if (target instanceof Error) return refuseConnection(this, target);
+    if (target !== undefined) return connect.apply(this, withTarget(args, target));
+    if (!detours.needsLookup(given)) return connect.apply(this, args);
+
+    // A hosts file often has a line such as `127.0.0.1 db`.
+    const wasDestroyed = this.destroyed;
+    const resolve = (given as { lookup?: typeof lookup }).lookup ?? lookup;
+    resolve(given.host!, { all: true }, (error, found) => {
+      if (this.destroyed && !wasDestroyed) return;
+
+      const addresses = error ? [] : [found].flat().map((one) => one.address ?? one);
+      if (!addresses.some(isOwnAddress)) return void connect.apply(this, args);
+      Reflect.apply(Socket.prototype.connect, this, withTarget(args, { ...given, host: LOOPBACK }));
+    });
+    return Object.assign(this, { connecting: true });
+  };
+}
+
+/** Makes this thread's connections follow the detours in a file. */
+export function followDetours(path: string): void {
+  if (currentDetours() === undefined) {
+    const detours = new Detours();
+    announceDetours(detours);
+    install(detours);
+  }
+  currentDetours()!.add(path);
+}
