@@ -63,7 +63,7 @@ export interface Preparation {
   readonly commands: readonly string[];
   /** The names of the steps that have commands which are not safe or not possible here. */
   readonly leftOut: readonly string[];
-  /** Whether one of the job's steps resembles the user's command. */
+  /** Whether the job runs the very tests of the user's command. */
   readonly hasCommand: boolean;
 }
 

@@ -2,6 +2,7 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { ComposeError, leniently } from "./compose_error.ts";
 import type { Field } from "./field.ts";
 import { readRawEnvFile, VariableError } from "./variables.ts";
 
@@ -11,6 +12,9 @@ const WORD_PART =
   /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^ \t\r\n'"\\;&|<>()`]+)|([^])/g;
 const PORT = /^(?:(?:(?<address>.*):)?(?<outer>[^:]*):)?(?<inner>[^:/]*)(?:\/(?<protocol>.*))?$/s;
 const CONTROLS: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
+
+/** As in `.env.example`. */
+const TEMPLATE_ENDINGS = ["example", "sample", "template", "dist"];
 
 const CONDITIONS = [
   "service_started",
@@ -167,6 +171,15 @@ export function readLabels(owner: Field): Record<string, string> {
   return Object.fromEntries(pairs.map(({ name, read }) => [name, read() ?? ""]));
 }
 
+/** Fails for a missing env file if a template of it is there to copy. */
+function adviseTemplate(field: Field, path: string): void {
+  const stems = [path, path.replace(/[^\\/]*$/, ".env")];
+  const template = stems.flatMap((stem) => TEMPLATE_ENDINGS.map((ending) => `${stem}.${ending}`))
+    .find((name) => leniently(() => field.files.find(name, "file")));
+  if (template === undefined) return;
+  throw new ComposeError("not_found", `there is no file "${path}"; copy "${template}" to make it`);
+}
+
 /** Reads a service's `env_file` and `environment`, and returns the pair that wins for each name. */
 export function readEnvironment(service: Field): Pair[] {
   const values = new Map<string, string>();
@@ -177,7 +190,10 @@ export function readEnvironment(service: Field): Pair[] {
     const isRequired = keys?.required.optional((one) => one.boolean()) ?? true;
     const isRaw = keys?.format.optional((one) => one.oneOf("raw")) !== undefined;
     field.blame(() => {
-      if (!isRequired && field.files.find(path, "file") === undefined) return;
+      if (field.files.find(path, "file") === undefined) {
+        if (!isRequired) return;
+        adviseTemplate(field, path);
+      }
       if (isRaw) readRawEnvFile(field.files.readText(path), field.scope, values);
       else field.files.readVariables(path, field.scope, values);
     });

@@ -1,11 +1,16 @@
 /** The first start of an installed PostgreSQL: `initdb`, the databases, the init scripts and the migrations. */
+import { Buffer } from "node:buffer";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { NodeStream } from "../../_internal/net/byte_stream.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { DEFAULT_PREPARED_TRANSACTIONS } from "../../_internal/postgres_settings.ts";
 import { quote, quoteText } from "../../orm/internal.ts";
-import { type PostgresConnection, PostgresError } from "../../orm/postgres/mod.ts";
+import {
+  type PostgresConnection,
+  PostgresError,
+  type ServerSocket,
+} from "../../orm/postgres/mod.ts";
 import { HOSTNAME } from "../runtime/control.ts";
 import type { DriverContext } from "../runtime/driver.ts";
 import { TestServiceError } from "../runtime/test_service_error.ts";
@@ -28,7 +33,9 @@ import { majorOf } from "./_find_program.ts";
 import { confineStandIn } from "./_icu_stand_in.ts";
 import { listInitScripts } from "./_image_extensions.ts";
 import { initdb } from "./_initdb.ts";
+import { LinkFilter } from "./_link_filter.ts";
 import { admitGuardedLinks, guardVariables } from "./_link_guard.ts";
+import { confineLinks, type LinkRules } from "./_link_ports.ts";
 import { explainFailedLink } from "./_link_warnings.ts";
 import {
   FIRST_RULES,
@@ -39,6 +46,7 @@ import {
 } from "./_postgres_files.ts";
 import { Postmaster } from "./_postmaster.ts";
 import { offerFolders } from "./_readable_folders.ts";
+import { linkRulesOf } from "./_run_ports.ts";
 import { redirectStoredLinks } from "./_stored_links.ts";
 import { keepAsTemplate } from "./_unknown_names.ts";
 
@@ -100,15 +108,31 @@ class SetUpServer implements InitTarget, AsyncDisposable {
     this.postmaster = postmaster;
   }
 
-  connect(): NodeStream {
-    return new NodeStream(this.postmaster.dial(true));
+  get #linkRules(): LinkRules {
+    return linkRulesOf(this.#folders.workspace, this.postmaster, this.#context);
+  }
+
+  connect(): ServerSocket {
+    const stream = new NodeStream(this.postmaster.dial(true));
+    const filter = new LinkFilter(this.#linkRules, false);
+    return {
+      read: (buffer) => stream.read(buffer),
+      async write(bytes) {
+        const messages = filter.take(Buffer.from(bytes));
+        if (messages.length > 0) await stream.write(messages);
+        return bytes.length;
+      },
+      close: () => stream.close(),
+    };
   }
 
   session({ database }: { database: string }): ScriptSession {
     const connecting = this.postmaster.connectTo(database);
     return {
       query: (sql, _parameters, options) =>
-        connecting.then((connection) => runQuery(connection, sql, options?.copyData))
+        connecting.then((connection) =>
+          runQuery(connection, confineLinks(sql, this.#linkRules), options?.copyData)
+        )
           .catch((error) => {
             throw error instanceof PostgresError ? new StatementError(error.fields) : error;
           }),

@@ -1,17 +1,19 @@
 /**
- * Keeps the links of an installed PostgreSQL out of a server that has its container's port on this machine.
+ * Keeps the links of an installed PostgreSQL out of the servers outside its run, such as one that has its container's
+ * port on this machine, or takes that port later.
  *
  * libpq cannot be told to avoid one address, but it sends `PGOPTIONS` with each login. Ours name an alias of `heap`
  * that only our servers have, so any other ends the login before the first statement. That works for every role
- * and through TLS. A link with `options` of its own, as every subscription has, is not guarded.
+ * and through TLS. A link with `options` of its own, as every subscription has, is left to `_link_ports.ts`.
  */
-import { readFile } from "node:fs/promises";
-import { probePort } from "../host/probe_port.ts";
+import { findTakenPorts } from "../host/taken_ports.ts";
+import { isPortAllowed } from "../runtime/allowed_ports.ts";
 import type { DriverContext } from "../runtime/driver.ts";
 import { DEFAULT_NAME, POSTGRES } from "../services/postgres/definition.ts";
 import type { Copy, InstalledSettings } from "./_data_folders.ts";
 import type { Variables } from "./_environment.ts";
 import { majorOf, type Program } from "./_find_program.ts";
+import { REFUSED_PORT } from "./_link_ports.ts";
 import type { Postmaster } from "./_postmaster.ts";
 
 type Context = DriverContext<InstalledSettings, Copy>;
@@ -25,39 +27,24 @@ const CREATE_ALIAS = `INSERT INTO pg_am (oid, amname, amhandler, amtype)
 /** The second value counts, so that no table gets the alias. */
 const OPTIONS = [ALIAS.replaceAll(" ", "\\ "), "heap"]
   .map((method) => `-c default_table_access_method=${method}`).join(" ");
-/** A row of `/proc/net/tcp` in the state LISTEN. */
-const LISTENER = /^ *\d+: \w+:(?<port>\w+) \S+ 0A /gm;
-
-/** Tells whether a program listens on a port. Linux says so without a probe, which takes the port for a moment. */
-async function isPortTaken(port: number): Promise<boolean> {
-  const tables = await Promise.all(
-    ["tcp", "tcp6"].map((name) => readFile(`/proc/net/${name}`, "utf8").catch(() => "")),
-  );
-  const listeners = [...tables.join("").matchAll(LISTENER)];
-  if (listeners.length > 0) {
-    return listeners.some(({ groups }) => parseInt(groups!["port"]!, 16) === port);
-  }
-
-  // The first try may meet that of another fork.
-  return await probePort(port) === "in_use" && await probePort(port) === "in_use";
-}
 
 /** Tells whether the port that a server would have in its container leads to another program. */
 export async function isUsualPortTaken({ doors, settings }: Context): Promise<boolean> {
   const { port = POSTGRES.ports[0].default, publishedPorts = [] } = settings.installed ?? {};
   const isOwn = port === doors.portOf(POSTGRES.name) || publishedPorts.includes(port);
-  return !isOwn && await isPortTaken(port);
+  return !isOwn && (await findTakenPorts([port])).length > 0;
 }
 
-/** Returns the variables that guard the links of a server that is about to start, if it needs them. */
+/** Returns the variables that guard the links of a server that is about to start. */
 export async function guardVariables(program: Program, context: Context): Promise<Variables> {
-  const canGuard = majorOf(program) >= FIRST_WITH_TABLE_METHODS;
-  return canGuard && await isUsualPortTaken(context) ? { PGOPTIONS: OPTIONS } : {};
+  const { port = POSTGRES.ports[0].default } = context.settings.installed ?? {};
+  const needsGuard = !isPortAllowed(port) || await isUsualPortTaken(context);
+  return needsGuard && majorOf(program) >= FIRST_WITH_TABLE_METHODS ? { PGOPTIONS: OPTIONS } : {};
 }
 
-/** Tells whether a line of a server's log has another server's refusal of a guarded link. */
+/** Tells whether a line of a server's log has the refusal of a link that would leave the run. */
 export function showsRefusedLink(line: string): boolean {
-  return line.includes(`"${ALIAS}"`);
+  return line.includes(`"${ALIAS}"`) || line.includes(`value "${REFUSED_PORT}"`);
 }
 
 /** Lets guarded links into every database that a new server has or will have. */

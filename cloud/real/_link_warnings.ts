@@ -2,7 +2,6 @@
  * In a container, `localhost:5432` is the server itself. Here it is a port of the machine, and nothing short of a
  * network namespace would change where libpq dials. So the run says when a link may go astray, or has failed.
  */
-import type { Buffer } from "node:buffer";
 import type { DriverContext } from "../runtime/driver.ts";
 import { reportOnce } from "../runtime/server_exits.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
@@ -13,8 +12,6 @@ import type { Postmaster } from "./_postmaster.ts";
 type Context = DriverContext<InstalledSettings, Copy>;
 
 const ADVICE = "A link without a host and a port reaches the server that opens it.";
-const USES_LINKS =
-  /dblink(?:_exec|_connect|_connect_u)?"?\s*\(|(?:extension|not exists|wrapper)\s+"?(?:dblink|postgres_fdw)/i;
 /** libpq's messages, as they are from version 14 on. */
 const REFUSED =
   /server at "(?<host>localhost|127\.0\.0\.1|::1)".*, port (?<port>\d+) failed: Connection refused/;
@@ -25,22 +22,18 @@ function nameOf({ settings }: Context): string {
   return settings.installed?.name ?? POSTGRES.name;
 }
 
-/** Tells whether a client's bytes have a statement that sets up or opens a link. */
-export function usesLinks(request: Buffer): boolean {
-  return USES_LINKS.test(request.toString("latin1"));
-}
-
 /** Warns if a server that uses links would find another server at its container's port. */
 export async function warnOfTakenPort(postmaster: Postmaster, context: Context): Promise<void> {
   const { usualPort, guardsLinks } = postmaster;
-  if (!guardsLinks && !await isUsualPortTaken(context)) return;
+  if (!await isUsualPortTaken(context)) return;
 
   const effect = guardsLinks
-    ? "Servers outside this run will refuse its links, except subscriptions and links that set `options`."
+    ? "Its links are kept from that server, except a subscription or a link with `options` " +
+      "whose port is computed or sent over TLS."
     : `A link to localhost:${usualPort} can read and change that server's data.`;
   const name = nameOf(context);
   reportOnce(
-    `${name} uses dblink or postgres_fdw, and port ${usualPort} belongs to another server. ${effect} ${ADVICE}`,
+    `${name} uses links, and port ${usualPort} belongs to another server. ${effect} ${ADVICE}`,
   );
 }
 
@@ -57,8 +50,8 @@ export function explainFailedLink(line: string, postmaster: Postmaster, context:
   const name = nameOf(context);
   if (showsRefusedLink(line)) {
     return reportOnce(
-      `A link of ${name} was refused: while another program has port ${postmaster.usualPort}, ` +
-        `links reach only servers of the test run. ${ADVICE}`,
+      `A link of ${name} was refused: links reach only servers of the test run, ` +
+        `unless they have an empty \`options\`. ${ADVICE}`,
     );
   }
 

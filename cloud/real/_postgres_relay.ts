@@ -12,6 +12,7 @@ import {
   joinMessages,
   SSL_REQUEST,
 } from "../services/postgres/internal.ts";
+import type { LinkFilter } from "./_link_filter.ts";
 import type { Postmaster } from "./_postmaster.ts";
 import type { UnknownNames } from "./_unknown_names.ts";
 
@@ -28,8 +29,8 @@ export interface RelayOptions {
   readonly unknownNames: UnknownNames | undefined;
   /** Hears that bytes have passed. */
   readonly onUse: () => void;
-  /** Hears the bytes of clients. */
-  readonly onRequest: (chunk: Buffer) => void;
+  /** Returns the filter for a client that has sent its startup message. */
+  readonly createFilter: () => LinkFilter;
 }
 
 /** Returns nothing for a request to cancel. */
@@ -111,7 +112,7 @@ export class PostgresRelay {
 
     const server = this.#dial(isAuthenticated || isLocal, false);
     server.write(isChanged ? withParameters(given, parameters!) : given);
-    this.#join(link, server, messageCutter());
+    this.#join(link, server, messageCutter(), this.#options.createFilter());
   }
 
   /** Serves a client that has been told to begin its handshake, which the server then carries out itself. */
@@ -143,12 +144,21 @@ export class PostgresRelay {
     return server.once("close", () => this.#servers.delete(server));
   }
 
-  #join(client: Duplex, server: Socket, cut: (chunk: Buffer) => Buffer | undefined): void {
-    const { onUse, onRequest } = this.#options;
+  #join(
+    client: Duplex,
+    server: Socket,
+    cut: (chunk: Buffer) => Buffer | undefined,
+    filter?: LinkFilter,
+  ): void {
+    const { onUse } = this.#options;
     client.on("data", (chunk: Buffer) => {
       onUse();
-      if (!server.write(chunk)) client.pause();
-      onRequest(chunk);
+      try {
+        if (!server.write(filter?.take(chunk) ?? chunk)) client.pause();
+      } catch {
+        // The server would end a connection with such a message too.
+        client.destroy();
+      }
     });
     server.on("data", (chunk: Buffer) => {
       onUse();

@@ -11,8 +11,14 @@ const ADDRESSES = {
   redis: [6_379, "/run/redis/redis-server.sock", "/tmp/redis.sock"],
 };
 
-/** Starts both, which take any login. `visits` gets the address of each connection. */
-export async function startDecoys(): Promise<AsyncDisposable & { visits: (string | number)[] }> {
+/**
+ * Starts both, which take any login. `visits` gets the address of each connection.
+ *
+ * @param otherPorts The ports of further servers, which hang up.
+ */
+export async function startDecoys(
+  otherPorts: readonly number[] = [],
+): Promise<AsyncDisposable & { visits: (string | number)[] }> {
   await using resources = new AsyncDisposableStack();
   const visits: (string | number)[] = [];
 
@@ -31,6 +37,15 @@ export async function startDecoys(): Promise<AsyncDisposable & { visits: (string
       resources.defer(() => void door.close());
       if (isPath) chmodSync(address, 0o777);
     }
+  }
+
+  for (const port of otherPorts) {
+    const door = createServer((client) => {
+      visits.push(port);
+      client.destroy();
+    });
+    await once(door.listen({ host: "::", port }), "listening");
+    resources.defer(() => void door.close());
   }
   return Object.assign(resources.move(), { visits });
 }

@@ -28,8 +28,16 @@ const UNSHARE = [
   "sh",
 ];
 
-/** Defines a test of the installed programs, which starts its file again in namespaces of its own. */
-export function testInNamespaces(title: string, run: (t: Deno.TestContext) => Promise<void>): void {
+/**
+ * Defines a test of the installed programs, which starts its file again in namespaces of its own.
+ *
+ * @param prepare Does what needs the network, and returns variables for the test.
+ */
+export function testInNamespaces(
+  title: string,
+  run: (t: Deno.TestContext) => Promise<void>,
+  prepare?: () => Promise<Record<string, string>>,
+): void {
   if (Deno.env.has(INSIDE)) return Deno.test(title, run);
 
   const canIsolate = succeeds("unshare", ...UNSHARE, "true");
@@ -37,6 +45,8 @@ export function testInNamespaces(title: string, run: (t: Deno.TestContext) => Pr
     ["postgres", "redis"],
     canIsolate ? title : `${title} (needs root, unshare and ip)`,
   );
-  const options = { wrapper: ["unshare", ...UNSHARE], env: { [INSIDE]: "1", TMPDIR: "/tmp" } };
-  Deno.test(name, { ignore: ignore || !canIsolate }, () => runTestAgain(title, options));
+  Deno.test(name, { ignore: ignore || !canIsolate }, async () => {
+    const env = { ...await prepare?.(), [INSIDE]: "1", TMPDIR: "/tmp" };
+    await runTestAgain(title, { wrapper: ["unshare", ...UNSHARE], env });
+  });
 }

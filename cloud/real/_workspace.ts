@@ -36,6 +36,8 @@ export interface Account {
 /** `TERM` goes to the program alone, which lets its children finish. The others go to its whole group. */
 export type AbortSignalName = "TERM" | "QUIT" | "KILL";
 
+export const WORKSPACE_PREFIX = "groundwork-real-";
+
 const PIDS_FOLDER = "pids";
 /** The guard removes this folder before it ends any program. */
 const OPEN_MARK = "open";
@@ -139,7 +141,7 @@ export class Workspace implements AsyncDisposable {
 
   static async create(): Promise<Workspace> {
     const account = findAccount();
-    const root = mkdtempSync(join(chooseParent(account), "groundwork-real-"));
+    const root = mkdtempSync(join(chooseParent(account), WORKSPACE_PREFIX));
     try {
       mkdirSync(join(root, PIDS_FOLDER), { mode: 0o700 });
       mkdirSync(join(root, OPEN_MARK));

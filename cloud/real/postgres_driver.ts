@@ -17,11 +17,13 @@ import {
 } from "./_first_start.ts";
 import { explainFullDisk, sizeBytesOf } from "./_full_disk.ts";
 import { withImageLibrary } from "./_image_extensions.ts";
+import { LinkFilter } from "./_link_filter.ts";
 import { guardVariables } from "./_link_guard.ts";
-import { explainFailedLink, usesLinks, warnOfTakenPort } from "./_link_warnings.ts";
+import { explainFailedLink, warnOfTakenPort } from "./_link_warnings.ts";
 import { writeCertificate } from "./_postgres_files.ts";
 import { PostgresRelay } from "./_postgres_relay.ts";
 import { Postmaster } from "./_postmaster.ts";
+import { linkRulesOf, markPorts } from "./_run_ports.ts";
 import { redirectStoredLinks } from "./_stored_links.ts";
 import { keepAsTemplate, UnknownNames } from "./_unknown_names.ts";
 import { watch } from "./_watch.ts";
@@ -40,6 +42,7 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   readonly #context: PostgresContext;
   readonly #folders: DataFolders;
   #relay!: PostgresRelay;
+  #marks: Disposable | undefined;
   #needsTemplate = false;
   /** Present once a client has used a link. */
   #portCheck: Promise<void> | undefined;
@@ -52,6 +55,9 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   async start(): Promise<void> {
     const { settings, data, folder: hostFolder } = this.#context;
     const folders = this.#folders;
+    using marks = new DisposableStack();
+    marks.use(markPorts(folders.workspace, this.#context));
+
     let folder = await folders.takeExisting();
     let copy = data?.folder;
     if (folder === undefined) {
@@ -67,6 +73,7 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
       throw error;
     }
     if (copy !== undefined) folders.noteEqualTo(copy);
+    this.#marks = marks.move();
   }
 
   async #run(folder: string): Promise<PostgresRelay> {
@@ -90,16 +97,17 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
 
     const { migrations, prepare, init = [], initScripts = [] } = settings;
     const isMigrated = Boolean(migrations ?? prepare) || [init, initScripts].flat().length > 0;
+    const rules = linkRulesOf(this.#folders.workspace, postmaster, this.#context);
     return new PostgresRelay(postmaster, {
       localSecret: settings.localSecret,
       unknownNames: takesUnknownNames(this.#context)
         ? new UnknownNames(postmaster, isMigrated)
         : undefined,
       onUse: () => this.#folders.noteUse(),
-      onRequest: (chunk) => {
-        if (this.#portCheck !== undefined || !usesLinks(chunk)) return;
-        this.#portCheck = warnOfTakenPort(postmaster, this.#context);
-      },
+      createFilter: () =>
+        new LinkFilter(rules, true, () => {
+          this.#portCheck ??= warnOfTakenPort(postmaster, this.#context);
+        }),
     });
   }
 
@@ -171,6 +179,7 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
 
   async close(): Promise<void> {
     await using folders = this.#folders;
+    using _marks = this.#marks;
     const { postmaster } = this.#relay;
     const isKept = this.#context.folder !== undefined;
     const hidesRequests = this.#context.settings.tls !== undefined;

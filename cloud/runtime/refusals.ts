@@ -26,6 +26,12 @@ export type ServerNote =
   /** One of our servers, which `--real` would replace, has had a client. */
   | { readonly type: "client"; readonly title: string }
   | { readonly type: "unknownDatabase" | "refusedRole" } & Login
+  /** A login with a password has worked, or has been refused. `name` is that of its user. */
+  | {
+    readonly type: "rightPassword" | "wrongPassword";
+    readonly kind: string;
+    readonly name: string;
+  }
   /** A server has died or a fork has failed. The user has been told, and needs no guesses. */
   | { readonly type: "knownCause" }
   /** A login has worked after it had failed. */
@@ -58,4 +64,13 @@ export function tellRun(note: ServerNote): void {
 /** Tells the test run that a request is not supported. */
 export function noteRefusal({ title }: { readonly title: string }, message: string): void {
   tellRun({ type: "refusal", title, message: message.slice(0, MAX_MESSAGE_LENGTH) });
+}
+
+/** Tells the test run whether a server has taken a user's password. */
+export function notePassword(
+  { name: kind }: { readonly name: string },
+  name: string,
+  isRight: boolean,
+): void {
+  tellRun({ type: isRight ? "rightPassword" : "wrongPassword", kind, name });
 }

@@ -29,6 +29,14 @@ export function adviseReal({ own, child }: RunArguments): string[] {
   return line === undefined ? [`${advice}, add --real.`] : [`${advice}:`, `  ${line}`];
 }
 
+/** Suggests naming the services, if the Compose file that was found needs a file that is missing. */
+export function adviseNaming(error: Error, { own, child }: RunArguments): string[] {
+  if (!/\benv_file\b.*there is no file/.test(error.message)) return [];
+
+  const line = runLineOf({ own: ["postgres", "redis", ...own], child });
+  return [`To run without that Compose file, name the services${line ? `, as in: ${line}` : "."}`];
+}
+
 /** Suggests `--docker` to a project whose tests start their own containers. */
 export function adviseDocker({ own, child }: RunArguments): string[] {
   if (own.includes("--docker")) return [];

@@ -1,4 +1,4 @@
-/** The flags that create a database or a role which the tests expect, and which the project does not declare. */
+/** The flags that create a database or a role which the tests expect, or give a server their password. */
 import type { Login, ServerNote } from "../runtime/refusals.ts";
 import {
   isNamed,
@@ -8,6 +8,21 @@ import {
 } from "../services/postgres/definition.ts";
 import { lineOf } from "./_advice.ts";
 import type { Wanted } from "./_wanted.ts";
+
+const REDIS_USER = "default";
+
+/** Returns the logins that have failed for their database or their role, unless that has been created later. */
+function failuresOf(
+  notes: readonly ServerNote[],
+  type: "unknownDatabase" | "refusedRole",
+): Login[] {
+  const part = type === "unknownDatabase" ? "database" : "user";
+  const logins = notes.filter((note) => "user" in note);
+  const admitted = logins.filter(({ type }) => type === "admitted");
+  return logins.filter((login) =>
+    login.type === type && !admitted.some((other) => other[part] === login[part])
+  );
+}
 
 function adviseDatabases(logins: readonly Login[], settings: PostgresSettings): string[] {
   const { database } = loginOf(settings);
@@ -47,24 +62,59 @@ function adviseRole(logins: readonly Login[], settings: PostgresSettings): strin
   ];
 }
 
-export function adviseLogins(notes: readonly ServerNote[], wanted: readonly Wanted[]): string[] {
+function adviseNames(notes: readonly ServerNote[], wanted: readonly Wanted[]): string[] {
   // Flags apply to the first server of a kind. One without a named login creates unknown databases by itself.
   const [first, second] = wanted.filter(({ definition }) => definition.name === POSTGRES.name);
   if (first === undefined || !isNamed(first.options)) return [];
 
-  const logins = notes.filter((note) => "user" in note);
-  const admitted = logins.filter(({ type }) => type === "admitted");
-  const failuresOf = (type: ServerNote["type"], part: keyof Login): Login[] =>
-    logins.filter((login) =>
-      login.type === type && !admitted.some((other) => other[part] === login[part])
-    );
-
   const lines = [
-    ...adviseDatabases(failuresOf("unknownDatabase", "database"), first.options),
-    ...adviseRole(failuresOf("refusedRole", "user"), first.options),
+    ...adviseDatabases(failuresOf(notes, "unknownDatabase"), first.options),
+    ...adviseRole(failuresOf(notes, "refusedRole"), first.options),
   ];
   if (lines.length > 0 && second !== undefined) {
     lines.push(`Those flags apply only to ${first.server?.service}.`);
   }
-  return lines.map((line) => `groundwork: ${line}`);
+  return lines;
+}
+
+/**
+ * Returns the lines for the servers that have refused the password of their own user.
+ *
+ * @param isCommand Whether advice names flags, and not the options of `globalSetup()`.
+ */
+export function advisePasswords(
+  notes: readonly ServerNote[],
+  wanted: readonly Wanted[],
+  isCommand: boolean,
+): string[] {
+  return wanted.flatMap(({ key, definition: { name: kind, title }, options }) => {
+    const user = kind === POSTGRES.name ? loginOf(options).user : REDIS_USER;
+    const wasRefused = notes.some((note) =>
+      note.type === "wrongPassword" && note.kind === kind && note.name === user
+    );
+    if (key !== kind || !wasRefused) return [];
+
+    const flag = wanted.length === 1 ? "--password" : `--${kind}-password`;
+    const remedy = isCommand ? `add ${flag} PASSWORD` : `set the option password of ${kind}`;
+    return `groundwork: ${title} refused a password of ${JSON.stringify(user)}. ` +
+      `To use the one that the tests have, ${remedy}`;
+  });
+}
+
+export function adviseLogins(notes: readonly ServerNote[], wanted: readonly Wanted[]): string[] {
+  return [
+    ...adviseNames(notes, wanted).map((line) => `groundwork: ${line}`),
+    ...advisePasswords(notes, wanted, true),
+  ];
+}
+
+/** Tells whether a login has never worked. It would fail on the real servers, and in a serial run, too. */
+export function hasFailedLogin(notes: readonly ServerNote[]): boolean {
+  const passwords = notes.filter((note) => "kind" in note);
+  const hasNeverWorked = ({ kind, name }: { kind: string; name: string }) =>
+    !passwords.some((note) =>
+      note.type === "rightPassword" && note.kind === kind && note.name === name
+    );
+
+  return passwords.some(hasNeverWorked) || failuresOf(notes, "unknownDatabase").length > 0;
 }

@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { tryParseJson } from "../../_internal/is_json.ts";
 import { REFUSALS_VARIABLE, type ServerNote } from "../runtime/refusals.ts";
 import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { advisePasswords, hasFailedLogin } from "./_login_advice.ts";
 import { override } from "./projects.ts";
+import type { Wanted } from "./_wanted.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;
@@ -33,11 +35,12 @@ export class RefusalLog implements Disposable {
     return [heading, ...quoted, ...more, ...advice];
   }
 
-  /** Returns one line that offers the real servers, if ours have had a client and `explain()` has no lines. */
+  /** Returns one line that offers the real servers, if ours have had a client and no other cause is known. */
   offerReal(remedy: string): string[] {
     const notes = this.notes();
     const titles = notes.flatMap((note) => note.type === "client" ? note.title : []).sort();
-    if (titles.length === 0 || notes.some(({ type }) => type === "refusal")) return [];
+    const isExplained = notes.some(({ type }) => type === "refusal") || hasFailedLogin(notes);
+    if (titles.length === 0 || isExplained) return [];
     return [`groundwork: To rule out our own ${titles.join(" and ")} as the cause, ${remedy}.`];
   }
 
@@ -65,21 +68,22 @@ export class RefusalLog implements Disposable {
 /** That of the latest global set-up. Watch mode sets up again for each run. */
 let latest: { readonly onExit: (code: number) => void; hasKnownCause: boolean } | undefined;
 
-/** Once a global set-up has ended, tells whether one of its servers has died or a fork has failed. */
+/** Once a global set-up has ended, tells whether one of its servers has died, or a fork or a login has failed. */
 export function hadKnownCause(): boolean {
   return latest?.hasKnownCause ?? false;
 }
 
 /** Explains a failure of this process as it exits, unless an enclosing `run` does. Returns the teardown. */
-export function explainAtExit(): () => void {
+export function explainAtExit(wanted: readonly Wanted[]): () => void {
   if (process.env[REFUSALS_VARIABLE]) return () => {};
 
   const log = new RefusalLog();
   let lines: string[] | undefined;
   const end = (): void => {
     if (lines !== undefined) return;
-    setUp.hasKnownCause = log.hasKnownCause();
-    lines = setUp.hasKnownCause ? [] : [
+    setUp.hasKnownCause = log.hasKnownCause() || hasFailedLogin(log.notes());
+    lines = log.hasKnownCause() ? [] : [
+      ...advisePasswords(log.notes(), wanted, false),
       ...log.explain(["To run the tests on the real servers, set GROUNDWORK_REAL=1."]),
       ...log.offerReal("set GROUNDWORK_REAL=1"),
     ];

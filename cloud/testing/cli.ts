@@ -20,6 +20,7 @@ import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import {
   adviseDocker,
+  adviseNaming,
   advisePreparation,
   adviseReal,
   lineOf,
@@ -35,7 +36,7 @@ import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
-import { adviseLogins } from "./_login_advice.ts";
+import { adviseLogins, hasFailedLogin } from "./_login_advice.ts";
 import { createDetourTable, findLostPorts, withPorts } from "./_lost_ports.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
@@ -314,7 +315,11 @@ async function runServices(
     const isChosen = given.flags["compose"] || given.text["job"] !== undefined ||
       Object.keys(readProjectOptions(given)).length > 0;
     if (isOfFile && !isChosen) {
-      error.message = [error.message, ...adviseDocker({ own, child })].join("\n");
+      error.message = [
+        error.message,
+        ...adviseNaming(error, { own, child }),
+        ...adviseDocker({ own, child }),
+      ].join("\n");
     }
     throw error;
   });
@@ -385,11 +390,11 @@ async function runServices(
 
     const ending = {
       hasFailed: code !== 0 && !isInterruption(code),
-      hasKnownCause: refusals.hasKnownCause(),
+      hasKnownCause: refusals.hasKnownCause() || hasFailedLogin(refusals.notes()),
       wasInterrupted: isInterruption(code),
       serialCommand: serialCommandOf(own, child),
     };
-    if (ending.hasFailed && !ending.hasKnownCause) {
+    if (ending.hasFailed && !refusals.hasKnownCause()) {
       for (const line of adviseAfterFailure(plan, running, { own, child })) console.error(line);
       const canBeReal = !wantsInstalled() && !time && !globalThis.process.env[PIPES_VARIABLE];
       lastLines.unshift(

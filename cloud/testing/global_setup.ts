@@ -208,7 +208,7 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     // Docker's commands read the request for installed programs too. Otherwise it is for this project alone.
     using kept = options.docker ? request.move() : new DisposableStack();
     request.dispose();
-    kept.defer(explainAtExit());
+    kept.defer(explainAtExit(chosen));
     const detours = kept.use(await SetUpDetours.start(lost));
     const wanted = chosen.map((service) => detours.whileStarting(service));
 

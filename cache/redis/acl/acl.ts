@@ -26,6 +26,9 @@ export class Acl {
   readonly system: User;
   #users = new Map<string, User>();
 
+  /** Hears of each login, and whether its password is right. */
+  onLogIn: ((name: string, isRight: boolean) => void) | undefined;
+
   /** @param engine The server's state. */
   constructor(readonly engine: AclHost) {
     this.log = new AclLog(engine);
@@ -136,7 +139,9 @@ export class Acl {
   logIn(client: Client, name: string, password: string): void {
     // An unknown name costs the time of a hash too.
     const user = this.get(name) ?? this.system;
-    if (!user.accepts(password)) {
+    const isRight = user.accepts(password);
+    this.onLogIn?.(name, isRight);
+    if (!isRight) {
       this.log.add(client, "auth", this.engine.running.name.toUpperCase(), name);
       throw new CommandError("WRONGPASS invalid username-password pair or user is disabled.");
     }

@@ -53,6 +53,8 @@ export interface StepChoice {
   readonly main: StepCommand | undefined;
   /** Those for the further parts of a chain, such as its migrations. */
   readonly others: readonly StepCommand[];
+  /** Whether the job runs the very tests of the user's command, and not only similar ones. */
+  readonly hasCommand: boolean;
 }
 
 /** Returns the variables of a further command of a chain, without those that are set for it alone. */
@@ -109,7 +111,25 @@ export class StepChooser {
       .flatMap((part) =>
         bestOf(matches.filter((one) => one.isPart && one.counterpart === part), rankOf)[0] ?? []
       );
-    return { commands, main, others };
+    return { commands, main, others, hasCommand: this.#isCovered(commands) };
+  }
+
+  /** Another argument, such as `--config`, may choose other tests. */
+  #isCovered(commands: readonly StepCommand[]): boolean {
+    const ofJob = commands.flatMap(({ invocation, folder }) =>
+      this.#invocationsOf(invocation.command.text, folder)
+    );
+    const isInJob = (part: Invocation) =>
+      ofJob.some((own) => likenessOf(own, part) === LIKENESS.same);
+    // A script that gets no arguments is no more than its commands.
+    const isBareScript = ({ isManaged, words, command }: Invocation, index: number) =>
+      isManaged && words.length === 1 && command.assignments.length === 0 &&
+      this.#parts[index + 1]?.isInScript;
+
+    const tests = this.#parts.filter((part, index) =>
+      runsTests(part) && !isBareScript(part, index)
+    );
+    return tests.length > 0 ? tests.every(isInJob) : this.#parts.slice(0, 1).some(isInJob);
   }
 
   /** Returns the criteria that also count between jobs. */

@@ -80,6 +80,6 @@ export function preparationOf(
   return {
     commands: lines.filter((_, at) => !leftOut.has(earlier[at]!.step)) as string[],
     leftOut: [...leftOut].map(({ name }) => name),
-    hasCommand: Boolean(choice.main?.closeness),
+    hasCommand: choice.hasCommand,
   };
 }

@@ -1,7 +1,15 @@
 /** The parts that the driver of an installed PostgreSQL shares with ours. None of them loads the engine. */
 export type { InitTarget, ServerFiles } from "./_init_target.ts";
 export { PostgresSession, type SessionHost } from "./_lasting_session.ts";
-export { endOfMessage, HEADER_BYTES, joinMessages } from "./_messages.ts";
+export {
+  encodeMessage,
+  endOfMessage,
+  HEADER_BYTES,
+  joinMessages,
+  MessageReader,
+  stringAt,
+  typeOf,
+} from "./_messages.ts";
 export { migrate } from "./_migrations.ts";
 export { runInitScriptsOn } from "./_run_init_scripts.ts";
 export { ScriptError, type ScriptSession, StatementError } from "./_script.ts";

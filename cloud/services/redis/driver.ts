@@ -13,7 +13,7 @@ import {
 import type { RedisServer, RedisServerOptions } from "../../../cache/redis/mod.ts";
 import { HOSTNAME } from "../../runtime/control.ts";
 import { type Driver, settingsReader } from "../../runtime/driver.ts";
-import { noteRefusal, tellRun } from "../../runtime/refusals.ts";
+import { notePassword, noteRefusal, tellRun } from "../../runtime/refusals.ts";
 import { TestServiceError } from "../../runtime/test_service_error.ts";
 import { readScripts, runFirstStart, scriptError } from "../../stack/first_start.ts";
 import { APPEND_FILE } from "./append_set.ts";
@@ -146,6 +146,7 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
     else await fillInMemory(server, start);
 
     ENGINES.get(server)!.onRefusal = (message) => noteRefusal(REDIS, message);
+    ENGINES.get(server)!.acl.onLogIn = (name, isRight) => notePassword(REDIS, name, isRight);
     open = new OpenRedisServer(server, context, setup.password);
     open.tlsPort = tlsPort;
     if (settings.sentinel) {
