@@ -107,7 +107,7 @@ export async function runProject(
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [
       ...["run", "-A", "--no-check", "--no-config", `--import-map=${IMPORT_MAP}`, ENTRY, "run"],
-      ...[...options.split(" "), "--", "sh", "-ec", script],
+      ...[...options.split(" ").filter(Boolean), "--", "sh", "-ec", script],
     ],
     cwd: folder.path,
     stdin: "null",

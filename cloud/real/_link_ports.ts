@@ -80,7 +80,7 @@ function confineUrl({ start, addresses, rest }: Groups, rules: LinkRules): strin
     ...hostsIn(rest!, HOST_SETTING),
   ];
 
-  const ports = list.map((address) => URL_PORT.exec(address)?.groups!["port"] ?? "").join(",");
+  const ports = list.map((address) => URL_PORT.exec(address)?.groups?.["port"] ?? "").join(",");
   const fate = /\d/.test(ports) ? fateOf(hosts, ports, rules) : "keep";
   const refused = written.map((host) => `${host}:${REFUSED_PORT}`);
   const confined = { keep: list, self: written, refuse: refused }[fate].join(",");

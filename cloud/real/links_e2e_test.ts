@@ -5,6 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { listenSockets } from "../../_internal/net/listen.ts";
 import { Engine } from "../../orm/engine/mod.ts";
+import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { override } from "../testing/projects.ts";
 import { startPostgres } from "../testing/start.ts";
@@ -188,5 +189,108 @@ testInNamespaces("A server outside the run refuses an installed PostgreSQL's lin
     await using ours = await startPostgres({ port: 5_432 });
     await assertRejects(() => rowsOf(server.url, write(usual)));
     assertEquals(await valueOf(ours.url, isClean), true);
+  });
+});
+
+testInNamespaces("No form of link reaches a server outside the run", async (t) => {
+  const usual = "host=localhost port=5432";
+  const options = "options=-csearch_path=public";
+  const marks = (link) => `SELECT dblink_exec('${link}', 'CREATE TABLE IF NOT EXISTS mark ()')`;
+  const isMarked = "SELECT to_regclass('mark') IS NOT NULL";
+  await using project = projectWith({
+    ...FILES,
+    "marks/1.sql": `CREATE EXTENSION dblink; ${marks(`${usual} ${options}`)}`,
+  });
+  const psql = (flags, ...statements) =>
+    project.gw([
+      ..."run --real postgres --setting wal_level=logical".split(" "),
+      ...flags.split(" "),
+      ..."-- psql -qAt".split(" "),
+      ...statements.flatMap((sql) => ["-c", sql]),
+    ]);
+
+  await t.step("a server that starts later refuses a plain link", async () => {
+    await using server = await startInstalled("postgres", {
+      migrations: join(project.path, "sql"),
+    });
+    await using outsider = await startInstalled("postgres", { port: 5_432 });
+    await rowsOf(outsider.url, "DELETE FROM pg_am WHERE amtype = 't' AND amname <> 'heap'");
+    await assertRejects(() => rowsOf(server.url, marks(usual)));
+    assertEquals(await valueOf(outsider.url, isMarked), false);
+  });
+
+  await using server = await startInstalled("postgres", { migrations: join(project.path, "sql") });
+  await using decoys = await startDecoys([54_322]);
+
+  await t.step(
+    "each spelling of the usual address with options reaches the server itself",
+    async () => {
+      const fork = await server.fork();
+      const links = [
+        `${usual} ${options}`,
+        `${options} port = ''5432'' hostaddr=127.0.0.1`,
+        `host=localhost dbname=' || current_database() || ' port=5432 options=''-c geqo=off''`,
+        "postgres://localhost:5432/postgres?options=-cgeqo%3Doff",
+        "postgresql://postgres@127.0.0.1/?port=5432&options=%2Dcgeqo%3Doff",
+      ];
+      for (const link of links) assertEquals(await valueOf(fork.url, isSelf(link)), true, link);
+
+      const foreign = FILES["links.sql"].split("BEGIN;")[1];
+      const added = foreign.replace(
+        "CREATE USER",
+        "ALTER SERVER own OPTIONS (options '-cgeqo=off'); $&",
+      );
+      for (const sql of [foreign.replace("'5432'", "$&, options '-cgeqo=off'"), added]) {
+        assertEquals(await valueOf(fork.url, `BEGIN; ${sql}`), true, sql);
+      }
+
+      await using client = await PostgresConnection.connect(fork.url);
+      const sql = "SELECT port = current_setting('port') AS own, $2::text AS nothing " +
+        "FROM dblink($1, 'SHOW port') t (port text)";
+      const { rows } = await client.query(sql, [`${usual} ${options}`, null]);
+      assertEquals([rows, decoys.visits], [[{ own: true, nothing: null }], []]);
+    },
+  );
+
+  await t.step("so does one in migrations or in an init script", async () => {
+    for (const flags of ["--migrations marks", "--init-script marks/1.sql"]) {
+      const { stdout, stderr } = await psql(flags, isMarked);
+      assertEquals([stdout, decoys.visits], ["t\n", []], stderr);
+    }
+  });
+
+  await t.step(
+    "a subscription copies the server's own rows, and other ports are refused",
+    async () => {
+      const subscribe = (name, link) =>
+        `CREATE SUBSCRIPTION ${name} CONNECTION '${link}' PUBLICATION p`;
+      const { stdout, stderr } = await psql(
+        "--migrations sql",
+        "CREATE PUBLICATION p",
+        "SELECT FROM pg_create_logical_replication_slot('own', 'pgoutput')",
+        `${subscribe("own", usual)} WITH (create_slot = false)`,
+        `DO $$ BEGIN
+        WHILE NOT (SELECT active FROM pg_replication_slots) AND clock_timestamp() < now() + '1 min' LOOP
+          PERFORM pg_sleep(0.05);
+        END LOOP;
+      END $$`,
+        "SELECT active FROM pg_replication_slots",
+        subscribe("other", "host=localhost port=54322"),
+        subscribe("listed", "postgres://localhost:1,localhost:5432"),
+        marks(`host=127.0.0.1 port=54322 ${options}`),
+      );
+      assertEquals([stdout.trim(), decoys.visits], ["t", []], stderr);
+      assertEquals(stderr.match(/invalid integer value "groundwork_links/g)?.length, 3, stderr);
+      assertMatch(stderr, /A link of postgres was refused/);
+    },
+  );
+
+  await t.step("the run's other servers stay in reach, and so does an allowed port", async () => {
+    await using neighbor = await startInstalled("postgres");
+    await rowsOf(server.url, marks(`host=localhost port=${neighbor.port} ${options}`));
+    assertEquals(await valueOf(neighbor.url, isMarked), true);
+
+    await psql("--migrations sql --allow-port 5432", marks(`${usual} ${options}`));
+    assertEquals(decoys.visits, [5_432]);
   });
 });

@@ -131,13 +131,84 @@ for (const [mode, programs] of [["--compose", []], ["--compose --real=any", ["po
       /add --postgres-user tester --postgres-password PASSWORD --postgres-database other$/m,
     );
     assertNotMatch(output, /groundwork: .*made/);
-    assertEquals(output.includes("our own PostgreSQL as the cause"), programs.length === 0);
+    assertNotMatch(output, /add --real/);
 
     const options = `${mode} --postgres-databases shop_test`;
     const advised = await runProject({ options, script: `${login}; echo $PGDATABASE`, files });
     assertStringIncludes(advised.output, "shop_test\nshop\n");
   }, programs);
 }
+
+test("a refused password leads to its flag, and not to --real or a serial run", async () => {
+  const login = "PGPASSWORD=mine psql -c ''";
+  const cases = [
+    ["postgres --database shop", login, "--password"],
+    ["postgres redis --postgres-database shop", login, "--postgres-password"],
+    ["redis --password x", "redis-cli -p $REDIS_PORT AUTH mine | grep OK", "--password"],
+  ];
+  for (const [options, script, flag] of cases) {
+    const files = nodeTests(
+      `await kit.meet("begun", __filename.at(-9));
+      require("node:child_process").execSync(${JSON.stringify(script)});`,
+    );
+    const { output } = await runProject({
+      options: `--parallel=2 ${options}`,
+      script: "node --test test/*.js >/dev/null",
+      files,
+    });
+    assertMatch(output, new RegExp(`refused a password .* add ${flag} PASSWORD$`, "m"));
+    assertNotMatch(output, OTHER_CAUSES);
+    assertEquals(
+      (await runProject({
+        options: `${options.replace(" --password x", "")} ${flag} mine`,
+        script,
+      })).code,
+      0,
+    );
+  }
+
+  // The tests may have tried a wrong one on purpose.
+  const script = `psql -c ''; ${login}`;
+  const { output } = await runProject({ options: "postgres --database shop", script });
+  assertMatch(output, /add --password PASSWORD\n.*add --real/);
+});
+
+test("only a job that runs the very tests of the command hides the advice of --docker", async () => {
+  const integration = "vitest run --config vitest.integration.config.ts";
+  const scripts = { test: "vitest run", "test:ci": "vitest run", "test:integration": integration };
+  const cases = [
+    ["npm test", "npm run test:integration", true],
+    ["npm test", `npx ${integration}`, true],
+    ["npm test", "npm test -- --project integration", true],
+    ["turbo run test", "turbo run test:integration", true],
+    ["npm test", "npm test", false],
+    ["npm run test:ci", "npm test", false],
+    ["npm test && npm run test:integration", "npm run test:integration", false],
+  ];
+  for (const [step, command, isAdvised] of cases) {
+    const files = {
+      "package.json": JSON.stringify({ scripts, devDependencies: { testcontainers: "11" } }),
+      ".github/workflows/ci.yml": `jobs:
+        test:
+          services: { cache: { image: "redis:7", ports: ["6379"] } }
+          steps: [{ run: "${step}" }]`,
+    };
+    const { output } = await runProject({ options: "", script: `exit 1; ${command}`, files });
+    assertEquals(/uses Testcontainers.* --docker/.test(output), isAdvised, `${command}\n${output}`);
+  }
+});
+
+test("a missing env_file leads to its template, and to naming the services", async () => {
+  const files = { "compose.yaml": "services: { db: { image: postgres, env_file: .env } }" };
+  const outputWith = async (more) =>
+    (await runProject({ options: "", script: "true", files: { ...files, ...more } })).output;
+
+  assertMatch(
+    await outputWith({}),
+    /no file ".env"\n.*name the services.* run postgres redis -- sh/,
+  );
+  assertMatch(await outputWith({ ".env.example": "" }), /no file ".env"; copy ".env.example"/);
+});
 
 test("Testcontainers anywhere in a workspace leads to --docker", async () => {
   const db = { image: "postgres:16", environment: ["POSTGRES_USER=${DB_USER}"] };

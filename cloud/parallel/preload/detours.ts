@@ -39,7 +39,7 @@ export interface Detour {
 }
 
 function portOf({ port, path }: Target): number {
-  return Number(path ? POSTGRES_SOCKET.exec(path)?.groups!["port"] : port);
+  return Number(path ? POSTGRES_SOCKET.exec(path)?.groups?.["port"] : port);
 }
 
 function isOwnAddress(host: string): boolean {
