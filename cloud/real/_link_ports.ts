@@ -11,7 +11,7 @@ export const REFUSED_PORT = "groundwork_links_reach_only_servers_of_the_test_run
 
 const MENTIONS_LINKS =
   /dblink\w*"?\s*\(|\b(?:create|alter)\s+(?:subscription|server)\b|(?:extension|not exists|wrapper)\s+"?(?:dblink|postgres_fdw)/i;
-const SUBSCRIPTION = /\bsubscription\s+\S+\s+connection\b/i;
+const SUBSCRIPTION = /\bsubscription\s+(?:"[^"]*"|\S+)\s+connection\b/i;
 const FOREIGN_SERVER = /\b(?:create|alter)\s+server\b/i;
 /** Options begin with a dash, unless the statement computes them. */
 const OWN_OPTIONS = /\boptions(?:\s*=[\s'\\]*(?:[-%]|\|\|)|"?\s+(?:E?'[\s']*-|%))/i;
