@@ -10,29 +10,27 @@ const PACKAGES = {
   dayjs: 1,
   dotenv: 18,
   i18next: 27,
-  msw: 3,
+  msw: 2,
   "reflect-metadata": 0,
   tsyringe: 4,
   zod: 4,
 };
-/** msw needs it. */
-const OLDEST_NODE = 22;
 /** The cache is in the project, since other projects share its `node_modules`. */
 const CONFIG =
   "export default { cacheDir: 'cache', test: { globals: true, testTimeout: 200_000 } };";
 /** Without a cache, Vitest begins with the largest files. */
 const PADDING = `// ${"-".repeat(1_000)}`;
 
-const CALLS_MSW =
-  `import { http, HttpResponse } from "msw/http"; import { setupServer } from "msw/node";
+const CALLS_MSW = `import { http, HttpResponse } from "msw"; import { setupServer } from "msw/node";
+  const origin = "http://localhost:" + process.env.FIXED_PORT;
   async function call(path) {
     const server = setupServer(
-      http.get("http://shop.test/login", () => HttpResponse.text("", { headers: { "set-cookie": "user=ada" } })),
-      http.get("http://shop.test/me", ({ cookies }) => HttpResponse.text(cookies.user ?? "")),
+      http.get(origin + "/login", () => HttpResponse.text("", { headers: { "set-cookie": "user=ada" } })),
+      http.get(origin + "/me", ({ cookies }) => HttpResponse.text(cookies.user ?? "")),
     );
     await server.listen({ onUnhandledRequest: "error" });
     try {
-      return await (await fetch("http://shop.test" + path)).text();
+      return await (await fetch(origin + path)).text();
     } finally {
       await server.close();
     }
@@ -102,12 +100,11 @@ function filesOf(kind, passingCount) {
 }
 
 async function check(packages, workers, files, script = "vitest run") {
-  const node = Math.max(packages.node, OLDEST_NODE);
   const { code, output, texts } = await runProject({
     options: `--parallel=${workers} --reuse-workers=check redis`,
     script,
     files: { "vitest.config.mjs": CONFIG, ...files },
-    modules: await installations.modulesFor({ ...packages, node, ...PACKAGES }),
+    modules: await installations.modulesFor({ ...packages, ...PACKAGES }),
     reads: ["caches", "results.json"],
   });
   const named = output.match(/\w+(?=_bug.test.mjs > works fails in a new process, but passes)/g);
