@@ -4,6 +4,7 @@ import { join } from "@std/path";
 import { pinned } from "../../_internal/testing/pinned.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { findNode, NPM, NPX, run } from "../_programs.ts";
+import { checkSetupBesideServer } from "./_beside_own_server.ts";
 import { checkParallelSetup } from "./_in_parallel.ts";
 import { ROOT } from "../_project.ts";
 
@@ -110,6 +111,7 @@ export async function checkWithoutDocker(folder: string, tarball: string): Promi
   await checkFirstUse(folder, tarball);
   await checkTestcontainers(folder);
   await checkParallelSetup(folder);
+  await checkSetupBesideServer(folder);
   const canIsolate = await run(folder, [...ISOLATED, "ip link set lo up"]).then(
     () => true,
     () => false,

@@ -100,6 +100,13 @@ function scriptNamesOf(
   });
 }
 
+/** Returns the line that a command such as `sh -c LINE` runs. */
+export function shellLineOf(
+  { words: [program = "", flag = "", line] }: ShellCommand,
+): string | undefined {
+  return SHELL.test(basename(program)) && /^-\w*c$/.test(flag) ? line : undefined;
+}
+
 /** Returns the commands of a command line, each followed by those of the scripts that it runs. */
 export function listInvocations(line: string, manifest: Manifest): Invocation[] {
   const invocations: Invocation[] = [];
@@ -110,10 +117,8 @@ export function listInvocations(line: string, manifest: Manifest): Invocation[] 
       const invocation = { command, ...plainWordsOf(command), isInScript };
       invocations.push(invocation);
 
-      const [program = "", flag = "", inner] = command.words;
-      if (SHELL.test(basename(program)) && /^-\w*c$/.test(flag) && inner !== undefined) {
-        visit(inner, isInScript, depth + 1);
-      }
+      const inner = shellLineOf(command);
+      if (inner !== undefined) visit(inner, isInScript, depth + 1);
       for (const name of scriptNamesOf(invocation, manifest)) {
         if (seen.has(name)) continue;
         seen.add(name);

@@ -8,6 +8,7 @@ import {
   listInvocations,
   type Manifest,
   readManifest,
+  shellLineOf,
 } from "../package_scripts.ts";
 import { splitCommands } from "../shell_commands.ts";
 import { type CiJob, type CiStep, type Environment, knownOf } from "./ci_job.ts";
@@ -121,14 +122,13 @@ export class StepChooser {
     );
     const isInJob = (part: Invocation) =>
       ofJob.some((own) => likenessOf(own, part) === LIKENESS.same);
-    // A script that gets no arguments is no more than its commands.
-    const isBareScript = ({ isManaged, words, command }: Invocation, index: number) =>
+    // A shell's line, or a script that gets no arguments, is no more than its commands.
+    const isWrapper = ({ isManaged, words, command }: Invocation, index: number) =>
+      shellLineOf(command) !== undefined ||
       isManaged && words.length === 1 && command.assignments.length === 0 &&
-      this.#parts[index + 1]?.isInScript;
+        this.#parts[index + 1]?.isInScript;
 
-    const tests = this.#parts.filter((part, index) =>
-      runsTests(part) && !isBareScript(part, index)
-    );
+    const tests = this.#parts.filter((part, index) => runsTests(part) && !isWrapper(part, index));
     return tests.length > 0 ? tests.every(isInJob) : this.#parts.slice(0, 1).some(isInJob);
   }
 
