@@ -56,7 +56,7 @@ Deno.test("Every server that tests can start has a port to probe", () => {
 });
 
 for (const flags of ["", "--parallel=2", "--real", "--real --parallel=2"]) {
-  const isQuick = flags === "" || flags === "--real --parallel=2";
+  const isQuick = flags === "--real --parallel=2";
   if (!isQuick && !IS_SOAK) continue;
 
   const title = `A port in the code of any runner's tests leads to the service of \`${
@@ -133,21 +133,22 @@ testInNamespaces("Each way of choosing services leads their ports to them", asyn
     const compose = `services:
       db: { image: postgres, ports: ["5432:5432"], environment: [POSTGRES_PASSWORD=x] }
       other: { image: mysql, ports: ["9200:3306"] }`;
-    const output = await run("", "echo Begun >&2", { "compose.yaml": compose });
-    const [before, after] = output.split("Begun").map((text) => text.match(WARNING));
+    await using project = projectWith({ "compose.yaml": compose });
+    const { stderr } = await project.gw(["run", "--", "sh", "-c", "echo Begun >&2"]);
+    const [before, after] = stderr.split("Begun").map((text) => text.match(WARNING));
     assertEquals(before, after);
     assertMatch(before[0], new RegExp(`Port 5432 .*, process ${process.pid}\\).* our db .* psql`));
     assertMatch(before[1], /Port 9200 .* Nothing here serves that port of other/);
   });
 
   await t.step("--allow-port lets tests reach the other server", async () => {
-    const script = `node -e 'require("./probe.cjs").ask({ port: 6379, host: "127.0.0.1" }, 6379)'`;
-    const { output } = await runProject({
-      options: "redis --allow-port 6379",
-      script,
-      files: FILES,
-    });
-    assertEquals([output, decoys.visits.splice(0)], ["", [6_379]]);
+    await using project = projectWith(FILES);
+    const code = 'require("./probe.cjs").ask({ port: 6379, host: "127.0.0.1" }, 6379)';
+    const { stderr } = await project.gw([
+      ..."run redis --allow-port 6379 -- node -e".split(" "),
+      code,
+    ]);
+    assertEquals([stderr, decoys.visits.splice(0)], ["", [6_379]]);
   });
 
   await t.step("globalSetup() leads what its process starts, from the migrations on", async () => {
