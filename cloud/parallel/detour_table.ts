@@ -10,8 +10,8 @@ import { PIPES_VARIABLE } from "./preload/variables.ts";
 export class DetourTable implements Disposable {
   readonly path: string;
   readonly #folder = mkdtempSync(join(tmpdir(), "groundwork-detours-"));
-  readonly #guard = removeAfterKill(this.#folder);
   readonly #detours = new Map<object, readonly Detour[]>();
+  #guard: Disposable | undefined;
   #preload: Preload | undefined;
 
   constructor() {
@@ -23,6 +23,12 @@ export class DetourTable implements Disposable {
   get preload(): Preload {
     const pipes = globalThis.process.env[PIPES_VARIABLE];
     return this.#preload ??= new Preload(this.#folder, { detours: this.path, pipes });
+  }
+
+  /** Has the folder deleted after a kill too. That takes a child process, which `Deno.test()` calls a leak. */
+  guard(): this {
+    this.#guard ??= removeAfterKill(this.#folder);
+    return this;
   }
 
   /** Replaces the detours of one owner, such as the set-up of one project. */
@@ -40,6 +46,6 @@ export class DetourTable implements Disposable {
 
   [Symbol.dispose](): void {
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
-    this.#guard[Symbol.dispose]();
+    this.#guard?.[Symbol.dispose]();
   }
 }

@@ -352,7 +352,7 @@ async function runServices(
     console.error(line);
   }
 
-  using table = lost.detours.length > 0 ? await createDetourTable() : undefined;
+  using table = lost.detours.length > 0 ? (await createDetourTable()).guard() : undefined;
   using parallel = parallelOptions &&
     await startParallel({ ...parallelOptions, ...round?.options, detours: table?.path });
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;

@@ -3,7 +3,6 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import process from "node:process";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { projectWith } from "../compose/_test_project.ts";
