@@ -3,6 +3,14 @@
 /** A deeper value is left to `JSON.stringify()` with the replacer, which also finds cycles. */
 const MAX_SEARCH_DEPTH = 64;
 
+/** Lets `c.json()` write only what a route declares, so that the response need not be read again. */
+export interface DeclaredJson {
+  /** Returns the text for a status, or `undefined` to have the whole value written. */
+  write(value: unknown, status: number | ResponseInit): string | undefined;
+  /** The last response with such a text. */
+  response: Response | undefined;
+}
+
 /**
  * Like `JSON.stringify()`, but writes a `bigint` as a string of digits and a `Uint8Array` as Base64.
  * Searching the value for these costs less than a replacer does.

@@ -1,7 +1,7 @@
 import { isForeign, ownResponse } from "./_decoded_response.ts";
 import type { DisconnectWatch } from "./_disconnect.ts";
 import { addValue, isSharedField } from "./_headers.ts";
-import { jsonText } from "./_json_text.ts";
+import { type DeclaredJson, jsonText } from "./_json_text.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";
 import { linkRequest, middlewareParams } from "./_request_members.ts";
 import type { AppRequest } from "./app_request.ts";
@@ -258,6 +258,12 @@ export class Context<
    * @internal
    */
   features: Features;
+  /**
+   * Writes the JSON while the handler of a strict route runs.
+   *
+   * @internal
+   */
+  declaredJson: DeclaredJson | undefined;
 
   /** Made by {@linkcode App.fetch}; made by hand, `path` is taken from the request. */
   constructor(
@@ -846,9 +852,17 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): JsonResponse<Value> {
-    const text = jsonText(value);
+    const { declaredJson } = bound(this);
+    const declared = declaredJson?.write(value, status ?? this.#status);
+    const text = declared ?? jsonText(value);
     if (text === undefined) throw new TypeError("Cannot answer with JSON: the value has none");
-    return bound(this).#answer(text, status, JSON_TYPE, headers) as JsonResponse<Value>;
+
+    const response = this.#answer(text, status, JSON_TYPE, headers);
+    if (declared !== undefined) {
+      if (headers !== undefined) response.headers.delete("content-length");
+      declaredJson!.response = response;
+    }
+    return response as JsonResponse<Value>;
   }
 
   /** The application's response for what is not there: see {@linkcode App.notFound}. */

@@ -25,6 +25,9 @@ import { type SchemaOutput, strictOutput, typedOutput } from "./_schema_output.t
 import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
 import type { StrictInstance } from "./_schema_types.ts";
 import { show } from "./_schema_values.ts";
+import { compileChecker } from "./compiled/checker.ts";
+import { whenHot } from "./compiled/when_hot.ts";
+import { compileWriter } from "./compiled/writer.ts";
 import { JsonPointer } from "./pointer.ts";
 
 export { JsonSchemaError } from "./_schema_documents.ts";
@@ -161,6 +164,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
   readonly #checksFormats: boolean;
   /** The schema in the keywords of draft 2020-12, once it has been asked for. */
   #upgraded: Schema | undefined;
+  /** Gives the output of most values that satisfy a strict schema, and `undefined` for the rest. */
+  #quickOutputOf: ((value: unknown) => unknown) | undefined;
+  #standard: StandardSchema<Value, Output>["~standard"] | undefined;
 
   /**
    * Reads a schema.
@@ -243,6 +249,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
       const isBroken = keyword === "default" && !evaluation.satisfies(inner, inner.default);
       return isBroken ? "breaks its own schema" : undefined;
     }));
+    strict.#quickOutputOf = whenHot(() => compileChecker(strict.#documents));
     return strict;
   }
 
@@ -291,13 +298,32 @@ export class JsonSchema<Value = unknown, Output = Value> {
     } satisfies SchemaJudge;
   }
 
+  /**
+   * Returns a function that writes the declared part of a response as JSON, and `undefined` for a value
+   * that it leaves to `~judge`.
+   *
+   * @internal
+   */
+  "~writer"(
+    stringify: (value: unknown) => string | undefined,
+  ): (value: unknown) => string | undefined {
+    return whenHot(() => this["~strict"] ? compileWriter(this.#documents, stringify) : undefined);
+  }
+
   /** The schema as a Standard Schema, which `validate()` of `web` and the services of `rpc` take. */
   get "~standard"(): StandardSchema<Value, Output>["~standard"] {
+    return this.#standard ??= this.#newStandard();
+  }
+
+  #newStandard(): StandardSchema<Value, Output>["~standard"] {
     const source = () => {
       const root = this.#source;
       return typeof root === "object" ? root : root ? {} : { not: {} };
     };
     const validate = (input: unknown) => {
+      const quick = this.#quickOutputOf?.(input);
+      if (quick !== undefined) return { value: quick as Output };
+
       const { value, problems } = this.#outputOf(input);
       const issues = issuesOf(problems)
         .map(({ path, message }) => ({ message, path: new JsonPointer(path).tokens }));
@@ -322,6 +348,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * ```
    */
   isValid(value: unknown): boolean {
+    if (this.#quickOutputOf?.(value) !== undefined) return true;
     return this.#newEvaluation().satisfies(this.#documents.root, value);
   }
 
@@ -339,6 +366,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * ```
    */
   validate(value: unknown): SchemaIssue[] {
+    if (this.#quickOutputOf?.(value) !== undefined) return [];
     return issuesOf(this.#newEvaluation().problemsOf(this.#documents.root, value));
   }
 
@@ -360,6 +388,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * @throws {JsonSchemaError} For a reference that cannot be resolved or is circular.
    */
   parse(value: unknown): Output {
+    const quick = this.#quickOutputOf?.(value);
+    if (quick !== undefined) return quick as Output;
+
     const output = this.#outputOf(value);
     if (output.problems.length > 0) throw new SchemaValidationError(issuesOf(output.problems));
     return output.value as Output;

@@ -14,7 +14,7 @@ import {
 import { messageOf } from "../../_internal/message_of.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
-import { jsonText } from "../_json_text.ts";
+import { type DeclaredJson, jsonText } from "../_json_text.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
 import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
@@ -22,15 +22,39 @@ import { validatedOutput } from "./_validated_output.ts";
 /** Returns the declared part of a parsed body, or throws if that cannot be told. */
 type Filter = (body: unknown) => unknown;
 
+type Writer = (value: unknown) => string | undefined;
+type Schemas = Readonly<
+  Record<string, StandardSchema & { "~writer"?(whole: Writer): Writer } | null | undefined>
+>;
+
 const JSON_TYPE = /^[^;]*[/+]json\s*(?:;|$)/i;
+
+/** The key under which a route declares a status. */
+function keyOf(status: number, declared: ReadonlyMap<string, unknown>): string {
+  const keys = [String(status), `${String(status)[0]}XX`];
+  return keys.find((key) => declared.has(key)) ?? "default";
+}
+
+/** Makes the function with which `c.json()` writes a route's responses, where their schemas can. */
+export function responseWriter(schemas: Schemas): DeclaredJson["write"] {
+  const writers = new Map<string, Writer | undefined>();
+  for (const [status, schema] of Object.entries(schemas)) {
+    writers.set(status, schema?.["~writer"]?.(jsonText));
+  }
+
+  const byStatus = new Map<number, Writer | undefined>();
+  return (value, status) => {
+    if (typeof status !== "number") return undefined;
+    if (!byStatus.has(status)) byStatus.set(status, writers.get(keyOf(status, writers)));
+    return byStatus.get(status)?.(value);
+  };
+}
 
 /**
  * Makes the function that filters a route's responses. It throws a `TypeError` for a body that
  * cannot be reduced, and for a successful JSON response whose status has no schema.
  */
-export function responseFilter(
-  schemas: Readonly<Record<string, StandardSchema | null | undefined>>,
-): (response: Response) => Promise<Response> {
+export function responseFilter(schemas: Schemas): (response: Response) => Promise<Response> {
   const filters = new Map<string, Filter | undefined>();
   for (const [status, schema] of Object.entries(schemas)) {
     filters.set(status, schema ? filterOf(schema) : undefined);
@@ -42,8 +66,7 @@ export function responseFilter(
       return response;
     }
 
-    const keys = [String(status), `${String(status)[0]}XX`];
-    const filter = filters.get(keys.find((key) => filters.has(key)) ?? "default");
+    const filter = filters.get(keyOf(status, filters));
     if (filter === undefined && !response.ok) return response;
 
     try {

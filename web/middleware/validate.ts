@@ -9,10 +9,11 @@ import {
 import { toBodyError } from "../_body_error.ts";
 import { responseOf } from "../_compose.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
+import type { DeclaredJson } from "../_json_text.ts";
 import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
-import { responseFilter } from "./_declared_responses.ts";
+import { responseFilter, responseWriter } from "./_declared_responses.ts";
 import { fromText } from "./_from_text.ts";
 import { mayBeOptional } from "./optional_body.ts";
 
@@ -460,6 +461,7 @@ export function validate(
   }
   if (typeof handler !== "function") throw new TypeError("Cannot use validate() without a handler");
   const filter = filterOf(description);
+  const write = filter && responseWriter(description.responses!);
   const headerNames = capitalizedNames(description.headers);
 
   const validated = async (c: Context) => {
@@ -482,8 +484,17 @@ export function validate(
     }
     if (issues.length > 0) throw new ValidationError(issues);
 
-    const response = await handler(c, valid as never);
-    return filter === undefined ? response : await filter(responseOf(c, response));
+    if (write === undefined) return await handler(c, valid as never);
+
+    const outer = c.declaredJson;
+    const declared: DeclaredJson = c.declaredJson = { write, response: undefined };
+    let response: Response;
+    try {
+      response = responseOf(c, await handler(c, valid as never));
+    } finally {
+      c.declaredJson = outer;
+    }
+    return response === declared.response ? response : await filter!(response);
   };
   return Object.assign(validated, { "~description": description });
 }
