@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { minifySync, parseSync, transformSync } from "npm:rolldown@1.6.0/utils";
 import ts from "npm:typescript@5.9.3";
 import { deno, ROOT } from "../_project.ts";
+import { withShortMediaTable } from "./_media_table.ts";
 import { NODE_FOLDER, redirectBuiltIns, relativeSpecifier } from "./rewrite.ts";
 
 /** Holds what the next build can use again. It may be deleted at any time. */
@@ -141,7 +142,8 @@ export async function vendorStd(
     const texts = [...Deno.readDirSync(target)].map(({ name }) => {
       // The bundler's comments give each part's path on this machine.
       const code = Deno.readTextFileSync(join(target, name)).replaceAll(/^\/\/ \S*\/\S*\n/gm, "");
-      return [`${stdFolder}/${name}`, redirectBuiltIns(code, `${stdFolder}/${name}`)] as const;
+      const path = `${stdFolder}/${name}`;
+      return [path, redirectBuiltIns(withShortMediaTable(code), path)] as const;
     });
     return new Map(texts.sort(([one], [other]) => one < other ? -1 : 1));
   } finally {
