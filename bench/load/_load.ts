@@ -50,6 +50,8 @@ export interface WrkOptions {
   pipeline?: number;
   /** The `Host` of the requests. */
   host?: string;
+  /** A body of JSON to post. */
+  json?: string | undefined;
 }
 
 /** Loads a URL and returns the requests a second; fails on answers other than 2xx and on errors. */
@@ -73,8 +75,12 @@ export async function runWrk(
         `r[i] = wrk.format("GET") end req = table.concat(r) end\n` +
         `request = function() return req end\n`,
     );
-    args.push("-s", script);
+  } else if (options.json !== undefined) {
+    script = await Deno.makeTempFile({ suffix: ".lua" });
+    await Deno.writeTextFile(script, `wrk.method = "POST"\nwrk.body = [==[${options.json}]==]\n`);
+    args.push("-H", "Content-Type: application/json");
   }
+  if (script !== undefined) args.push("-s", script);
   const { stdout } = await new Deno.Command("wrk", { args: [...args, url] }).output();
   if (script !== undefined) await Deno.remove(script);
   const output = new TextDecoder().decode(stdout);
