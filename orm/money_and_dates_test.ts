@@ -338,3 +338,8 @@ databaseTest("A decimal times a double is read as a decimal, as its type says", 
     cost: "30.3",
   }]);
 });
+
+Deno.test("The advice for subtracting timestamps is not the one for dates", () => {
+  const shifts = orm.table("shifts", { start: orm.timestamp(), end: orm.timestamp() });
+  assertThrows(() => orm.subtract(shifts.end, shifts.start), orm.DatabaseError, "unixepoch()");
+});

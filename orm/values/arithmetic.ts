@@ -62,9 +62,11 @@ function asNumber(expression: Sql): Sql {
 function checkKind(kind: ValueKind | undefined, operator: ArithmeticOperator): void {
   if (kind === undefined || NUMBERS.includes(kind)) return;
   if (kind === "interval" && (operator === "+" || operator === "-")) return;
+  const difference = kind === "date"
+    ? "for the days between dates, sql`${end} - ${start}`"
+    : "for the time between two, SQLite's unixepoch() or PostgreSQL's extract() in sql";
   const advice = isDated(kind)
-    ? ": to add or subtract an interval, use dateAdd() or dateSubtract(); " +
-      "for the days between dates, sql`${end} - ${start}`"
+    ? `: to add or subtract an interval, use dateAdd() or dateSubtract(); ${difference}`
     : "";
   throw new DatabaseError("bad_query", `Cannot calculate with values of kind ${kind}${advice}`);
 }
