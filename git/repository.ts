@@ -97,7 +97,7 @@ export class Repository {
   onWarning: ((message: ByteString) => void) | undefined;
   /** Receives the blobs that are checked out as LFS pointers because their objects are not here. */
   onMissingLfsObjects: ((pointerBlobs: readonly ObjectId[]) => void) | undefined;
-  /** The folder that a command started in, from the top and with a final slash. It is never removed. */
+  /** The user's current folder, from the top and with a final slash. It is never removed. */
   currentFolder: ByteString = "";
 
   private constructor(paths: RepositoryPaths, options: OpenOptions) {

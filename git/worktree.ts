@@ -292,6 +292,8 @@ export interface SwitchOptions {
    * entry stays the same. Where the entry of a marked file would change, no force is enough.
    */
   discardAssumed?: boolean | undefined;
+  /** With `force`, also discards a folder in the place of a tracked file, and the reverse. */
+  discardReplacements?: boolean;
   /** Refuses to pass over a changed file even where the worktree is not updated. */
   checkWorktree?: boolean;
   /** Default: submodules stay as they are. */
@@ -338,6 +340,13 @@ function planSwitch(
   for (const [path, { mode }] of after) ensureSafePath(path, mode);
   const comparer = new WorktreeComparer(repository, index);
   const guard = (path: ByteString, mode: number) => update && gate.losesUntracked(path, mode);
+  const guardWrite = (path: ByteString, mode: number, entry: IndexEntry | undefined) => {
+    if (!guard(path, mode)) return false;
+    const isDiscarded = force && options.discardReplacements && entry !== undefined &&
+      !entry.skipWorktree && !isGitlinkMode(entry.mode);
+    if (isDiscarded) gate.forfeitReplacement(entry);
+    return !isDiscarded;
+  };
   const conflicts: SwitchConflicts = { changed: [], untracked: [], removed: [] };
   const plan: WorktreePlan = { write: [], remove: [], keep: [] };
   const paths = new Set<ByteString>([...before.keys(), ...after.keys()]);
@@ -355,7 +364,7 @@ function planSwitch(
         (submodules && isGitlinkMode(entry.mode)
           ? discards
           : force && comparer.state(compared) !== "clean");
-      if (rewrites && guard(path, entry.mode)) conflicts.untracked.push(path);
+      if (rewrites && guardWrite(path, entry.mode, entry)) conflicts.untracked.push(path);
       else if (rewrites) plan.write.push(entry);
       else plan.keep.push(entry);
       continue;
@@ -382,7 +391,9 @@ function planSwitch(
       }
       plan.remove.push(path);
     } else {
-      if (includes?.(path) !== false && guard(path, next.mode)) conflicts.untracked.push(path);
+      if (includes?.(path) !== false && guardWrite(path, next.mode, entry)) {
+        conflicts.untracked.push(path);
+      }
       plan.write.push({ path, ...next });
     }
   }

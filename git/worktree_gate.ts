@@ -67,6 +67,8 @@ export class WorktreeGate {
   readonly #force: ReadonlySet<Work>;
   /** The files whose bytes are known to be stored. A checkout may change their filters later. */
   readonly #stored = new Set<ByteString>();
+  /** The untracked files that go with a discarded change. */
+  readonly #forfeited = new Set<ByteString>();
   #knownIndex: GitIndex | undefined;
   #comparer: WorktreeComparer | undefined;
   #rules: IgnoreRules | undefined;
@@ -118,6 +120,13 @@ export class WorktreeGate {
     return this.#inTheWay(path, mode).some((file) =>
       this.#entriesOf(file).length === 0 && !this.#force.has(this.#workIn(file))
     );
+  }
+
+  /** Lets the files go that the user has put in the place of an entry's file, or of its folder. */
+  forfeitReplacement({ path, mode }: IndexEntry): void {
+    for (const file of this.#inTheWay(path, mode)) {
+      if (this.#entriesOf(file).length === 0) this.#forfeited.add(file);
+    }
   }
 
   /** Throws if removing or replacing some paths would destroy work. Nothing is changed. */
@@ -277,7 +286,7 @@ export class WorktreeGate {
 
   /** Throws unless a file may go. */
   #admit(path: ByteString): void {
-    if (this.#stored.has(path) || this.#coversAll) return;
+    if (this.#stored.has(path) || this.#forfeited.has(path) || this.#coversAll) return;
     if (this.#force.has(this.#workIn(path))) return;
     if (!this.#isStored(path)) {
       throw new GitError(

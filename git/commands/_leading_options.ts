@@ -24,7 +24,14 @@ interface LeadingOption {
   readonly apply?: (global: GlobalOptions, value: ByteString) => void;
 }
 
-function enterFolder(_: GlobalOptions, folder: ByteString): void {
+function enterFolder(global: GlobalOptions, folder: ByteString): void {
+  try {
+    global.launchDirectory ??= encodeText(currentProcess().cwd());
+  } catch {
+    // The user's folder is gone, so there is none to spare.
+    global.launchDirectory = "/";
+  }
+
   try {
     currentProcess().chdir(nativePath(folder || "."));
   } catch {

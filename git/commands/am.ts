@@ -266,16 +266,24 @@ function stagePatch(job: Job): Outcome | void {
   const args = [...splitWords(queue.read("apply-opt")), ...o.forward("reject")];
 
   const direct = ["--index", mayMerge ? "--quiet" : "--no-quiet", ...args];
-  if (applyText(cli, patch, direct, ".git/rebase-apply/patch") === 0) return;
+  const code = applyText(cli, patch, direct, ".git/rebase-apply/patch");
+  if (code === 0) return;
 
   const trees = mayMerge ? treesOfPatch(cli, patch, args, cli.treeOf(cli.repo.head())) : undefined;
   return typeof trees === "object"
-    ? stageMerge(job, trees.before, trees.after)
+    ? stageMerge(job, trees, code === PATCH_OBSTRUCTED)
     : misfit(job, trees);
 }
 
+/** The exit code of `apply` for a patch that fits, where a file or folder is in the way. */
+const PATCH_OBSTRUCTED = 128;
+
 /** Stages the change between two trees as a cherry-pick would. */
-function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void {
+function stageMerge(
+  job: Job,
+  { before, after }: { before: ObjectId; after: ObjectId },
+  sparesIgnored: boolean,
+): Outcome | void {
   const { cli, cli: { repo }, o, queue } = job;
   const ours = cli.treeOf(repo.head());
   const labels = { ours: "HEAD", base: "constructed merge base", theirs: titleOf(queue) };
@@ -297,7 +305,12 @@ function stageMerge(job: Job, before: ObjectId, after: ObjectId): Outcome | void
     );
   if (edited) return misfit(job, `Cannot merge ${edited.new.path}: it has local changes`);
 
-  repo.updateIndex((index) => applyMerge(cli, index, ours, merge));
+  repo.updateIndex((index) => {
+    if (sparesIgnored) {
+      switchTree(repo, index, ours, merge.tree, { overwriteIgnored: false, dry: true });
+    }
+    applyMerge(cli, index, ours, merge);
+  });
   say(job, [
     "Merging the patch, since it was made for other versions of these files:",
     ...diverged.map((pair) => `${pair.status}\t${pair.new.path}`),

@@ -111,6 +111,8 @@ export interface GlobalOptions {
   gitDir?: ByteString;
   workTree?: ByteString;
   bare?: boolean;
+  /** The user's current directory, if `-C` has left it. */
+  launchDirectory?: ByteString;
   overrides: [ByteString, ByteString | undefined][];
   noPager: boolean;
   paginate: boolean;
@@ -137,6 +139,8 @@ export class Context {
   prefix: ByteString = "";
   /** The directory in which the command was started. */
   readonly startDirectory: ByteString;
+  /** Like `prefix`, but before any `-C`. */
+  #currentFolder: ByteString = "";
   #out: Uint8Array | undefined;
   #outSize = 0;
   #repository: Repository | undefined;
@@ -331,17 +335,19 @@ export class Context {
     const start = realPath(this.startDirectory);
     const prefix = prefixWithin(workTree, start);
     const isExcluded = asked === undefined && prefixWithin(gitDir, start) !== undefined;
+    const launch = global.launchDirectory === undefined ? start : realPath(global.launchDirectory);
+    this.#currentFolder = prefixWithin(workTree, launch) ?? "";
+    this.#repository!.currentFolder = this.#currentFolder;
     if (prefix === undefined || isExcluded) return;
 
     this.prefix = prefix;
-    this.#repository!.currentFolder = prefix;
     if (isDirectory(workTree)) currentProcess().chdir(nativePath(workTree));
   }
 
   /** Connects the repository to standard error, to its remotes and to the hook that sees refs change. */
   #attach(): void {
     commandPromisor(this);
-    this.#repository!.currentFolder = this.prefix;
+    this.#repository!.currentFolder = this.#currentFolder;
     this.#repository!.onWarning = (message) => this.warn(message);
     this.#repository!.onMissingLfsObjects = (blobs) =>
       this.missingLfsBlobs = this.missingLfsBlobs.concat(blobs);

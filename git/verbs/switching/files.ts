@@ -172,7 +172,8 @@ const POLICIES = {
 function cross(crossing: Crossing, policy: Policy): void {
   const { context: { repo }, request, index, from, to, submodules } = crossing;
   try {
-    switchTree(repo, index, from, to, { ...request, submodules, discardAssumed: true });
+    const reach = { discardAssumed: true, discardReplacements: true };
+    switchTree(repo, index, from, to, { ...request, submodules, ...reach });
   } catch (error) {
     if (!(error instanceof SwitchError)) throw error;
     policy(error, crossing);
