@@ -80,6 +80,19 @@ export function reencode(text: ByteString, from: string, to: string): ByteString
   return decoded === undefined ? undefined : encode(decoded, to);
 }
 
+/** The well-formed sequences of several bytes, as in RFC 3629, section 4. */
+const UTF8_SEQUENCES = [
+  String.raw`[\xc2-\xdf][\x80-\xbf]`,
+  String.raw`(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]`,
+  String.raw`(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}`,
+];
+
+/** Text as valid UTF-8: each byte that is not part of a character is taken for Latin-1. */
+export function repairUtf8(text: ByteString): ByteString {
+  const beyondAscii = new RegExp(String.raw`${UTF8_SEQUENCES.join("|")}|[\x80-\xff]`, "g");
+  return text.replace(beyondAscii, (bytes) => bytes.length > 1 ? bytes : encode(bytes, "UTF-8")!);
+}
+
 /** The fields of a commit that are in its encoding. */
 const TEXT_FIELDS = ["author", "committer", "message"] as const;
 

@@ -58,6 +58,7 @@ import { Context, Exit, type GlobalOptions } from "./verbs/context.ts";
 import { fetchRefs } from "./verbs/fetch.ts";
 import { init } from "./verbs/init.ts";
 import { endMerge, mergeRevisions } from "./verbs/merge.ts";
+import { commitText } from "./verbs/commit_encoding.ts";
 import { cleanupMessage, commentCharacter } from "./verbs/message.ts";
 import { pull } from "./verbs/pull.ts";
 import { rebase, resumeRebase } from "./verbs/rebase.ts";
@@ -667,9 +668,9 @@ export class Git {
           ...rest,
           date: date && dateOf(date),
           gpgSign: sign,
-          author: author && encodeText(author),
+          author: author && commitText(context, author),
           edit: false,
-          message: message == null ? [] : [encodeText(message)],
+          message: message == null ? [] : [commitText(context, message)],
           quiet: true,
         }, paths && literal(paths)),
       );
@@ -686,8 +687,8 @@ export class Git {
    * made on top of theirs. The later version of a file wins, unless you pass `base`.
    *
    * @throws {GitError} With the code `conflict` if a file has changed since `base`, or has the name
-   * of a folder; `unsafe` for a path such as `../a`; `usage` for a branch that is checked out;
-   * `locked` if the branch stays locked; or with the reason `nothing_to_commit`.
+   * of a folder or a submodule; `unsafe` for a path such as `../a`; `usage` for a branch that is
+   * checked out; `locked` if the branch stays locked; or with the reason `nothing_to_commit`.
    *
    * @example
    * ```ts
@@ -1121,12 +1122,14 @@ export class Git {
         const { message, squash } = request;
         const code = await mergeRevisions(context, [nameOf(revision)], {
           squash,
-          message: message === undefined ? [] : [encodeText(message)],
+          message: message === undefined ? [] : [commitText(context, message)],
           fastForward: fastForwardOf(request, context.config.entry("merge.ff")?.value),
         });
 
         const draft = context.gitPath("SQUASH_MSG");
-        if (squash && message && exists(draft)) writeFile(draft, `${encodeText(message)}\n`);
+        if (squash && message && exists(draft)) {
+          writeFile(draft, `${commitText(context, message)}\n`);
+        }
         return code;
       }),
     );
@@ -1291,7 +1294,7 @@ export class Git {
     const { message, untracked } = request;
     return await this.#call((context) =>
       pushStash(context, [], {
-        message: message && encodeText(message),
+        message: message && commitText(context, message),
         includeUntracked: untracked,
       })
     );

@@ -10,6 +10,7 @@ import { independentOf } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { type Commit, formatTag, parseSignature } from "../objects/objects.ts";
+import { repairIdent } from "../objects/write_commit.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
@@ -98,13 +99,14 @@ class Rewriter {
   }
 
   #people(commit: Commit): Pick<Commit, "author" | "committer"> {
-    const values = [commit.author, commit.committer].map(parseSignature).flatMap((
+    const [author, committer] = [repairIdent(commit.author), repairIdent(commit.committer)];
+    const values = [author, committer].map(parseSignature).flatMap((
       { name, email, time, zone },
     ) => [name, email, `@${time} ${zone}`]);
     const assign = (from: ByteString[]) =>
       PEOPLE.forEach((name, i) => this.#env[name] = decodeText(from[i]!));
     assign(values);
-    if (!this.#o.given("env-filter")) return commit;
+    if (!this.#o.given("env-filter")) return { author, committer };
     const changed = this.filter(
       "env-filter",
       "",

@@ -427,3 +427,22 @@ Deno.test("every method and option of `Git` has its effect", async (t) => {
     });
   }
 });
+
+Deno.test("`Git` stores a program's text in the encoding of `i18n.commitEncoding`", async () => {
+  using world = await scene();
+  const { git } = world;
+  await git.setConfig("i18n.commitEncoding", "ISO-8859-1");
+
+  await git.commit("café", { allowEmpty: true, author: "René <r@example.com>" });
+  assertEquals((await tip(git)).author.name, "René");
+  await git.merge("side", { message: "mêlée" });
+  await git.merge("ahead", { message: "écrasé", squash: true });
+  await git.continue();
+  const ours = await git.run(["log", "-3", "--first-parent", "--encoding=UTF-8", "--format=%s"]);
+  assertEquals(ours, "écrasé\nmêlée\ncafé\n");
+
+  write(git, "a", "edited");
+  await git.stash({ message: "côté" });
+  assertEquals(await subjects(git, "stash", { limit: 1 }), ["On main: côté"]);
+  await refuses(git.commit("日本", { allowEmpty: true }), "ISO-8859-1");
+});

@@ -336,14 +336,21 @@ function objectIds(id: string): ValueCheck {
       : [problem(id, "error", `the '${key}' line does not hold an object ID`)];
 }
 
-const idents: ValueCheck = (values, key) =>
-  values.flatMap((rest) => {
-    for (const [part, id, message] of IDENT_GRAMMAR) {
-      if (!part.test(rest)) return problem(id, "error", `the '${key}' line ${message}`);
-      rest = rest.replace(part, "");
-    }
-    return [];
-  });
+function identProblem(line: ByteString, key: string): FsckProblem | undefined {
+  let rest = line;
+  for (const [part, id, message] of IDENT_GRAMMAR) {
+    if (!part.test(rest)) return problem(id, "error", `the '${key}' line ${message}`);
+    rest = rest.replace(part, "");
+  }
+  return undefined;
+}
+
+const idents: ValueCheck = (values, key) => values.flatMap((line) => identProblem(line, key) ?? []);
+
+/** Whether `fsck` accepts the value of an `author` or `committer` line. */
+export function isSoundIdent(line: ByteString): boolean {
+  return identProblem(line, "author") === undefined;
+}
 
 const oneAuthor: ValueCheck = ({ length }) =>
   length > 1 ? [problem("multipleAuthors", "error", "there is more than one 'author' line")] : [];

@@ -179,3 +179,50 @@ Deno.test({
     }
   },
 });
+
+/** Author lines that old programs wrote, each with the line that its copy gets. */
+const ODD_AUTHORS = [
+  ["A <a@x> 1313584730 +051800", "A <a@x> 1313584730 +0000"],
+  ["A <a@x> 1313584730 -800", "A <a@x> 1313584730 -0800"],
+  ["A <a@x> 1313584730 +NaNNaN", "A <a@x> 1313584730 +0000"],
+  ["A<a@x> 01313584730 +0100", "A <a@x> 1313584730 +0100"],
+  ["A> <B <a@x>> 1313584730 +0100", "A <B a@x> 1313584730 +0100"],
+  ["A <a@x> -100 +0000", "A <a@x> 0 +0000"],
+  [`A <a@x> ${"9".repeat(22)} +0000`, "A <a@x> 0 +0000"],
+  ["A <a@x>", "A <a@x> 0 +0000"],
+  ["A Jr. <a@x> 1313584730 -0000", "A Jr. <a@x> 1313584730 -0000"],
+] as const;
+/** The commands that copy the commit `odd`. */
+const COPIERS = [
+  "cherry-pick odd",
+  "cherry-pick --no-ff -e odd",
+  "rebase main odd~0",
+  "rebase --apply main odd~0",
+  "commit --allow-empty -C odd",
+];
+
+Deno.test({
+  name: `the copy of a commit has its author repaired${HAVE_GIT ? "" : " (needs git)"}`,
+  ignore: !HAVE_GIT,
+  async fn() {
+    using directory = temporaryDirectory();
+    const { path } = directory;
+    await shell(path, SETUP);
+    const git = await Git.open(path, { env: { ...ENV, GIT_EDITOR: ":" } });
+    const side = await git.run(["cat-file", "commit", "side"]);
+
+    for (const [odd, repaired] of ODD_AUTHORS) {
+      const text = side.replace(/^author .*/m, `author ${odd}`);
+      const id = await git.run(["hash-object", "-tcommit", "-w", "--literally", "--stdin"], text);
+      await git.run(["branch", "-f", "odd", id.trim()]);
+
+      for (const line of COPIERS) {
+        await git.run(["checkout", "-q", "start"]);
+        await git.run(line.split(" "));
+        const author = /^author (.*)/m.exec(await git.run(["cat-file", "commit", "HEAD"]))![1];
+        // A line that is sound may still lose the punctuation at the end of its name.
+        if (odd !== repaired || line === COPIERS[0]) assertEquals([line, author], [line, repaired]);
+      }
+    }
+  },
+});

@@ -11,6 +11,7 @@ import { formatDate, parseDateStyle } from "../date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { mustRead } from "../objects/object_store.ts";
 import { type Commit, formatCommit, type GitObject, parseSignature } from "../objects/objects.ts";
+import { withValidText } from "./commit_encoding.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { writeCommit } from "../objects/write_commit.ts";
 
@@ -116,8 +117,9 @@ function signatureHeader(context: Context): string {
 }
 
 /** Stores a commit, signed if that is asked for. */
-export function storeCommit(context: Context, commit: Commit, signing: Signing): ObjectId {
+export function storeCommit(context: Context, draft: Commit, signing: Signing): ObjectId {
   const { objects } = context.repo;
+  const commit = withValidText(context, draft);
   if ((signing ?? context.config.bool("commit.gpgsign", false)) === false) {
     return writeCommit(objects, commit);
   }

@@ -32,7 +32,7 @@ import { type Context, Exit } from "./context.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { directoriesAbove, exists } from "../_files.ts";
 import { FORCE, WorktreeGate } from "../worktree_gate.ts";
-import { encodingHeader } from "./commit_encoding.ts";
+import { encodingHeader, withValidText } from "./commit_encoding.ts";
 import { writeCommit } from "../objects/write_commit.ts";
 
 /** A stash: the commit, its parents and what it says. */
@@ -139,14 +139,9 @@ function commitTrees(
   const message = title === undefined ? trimSpaceEnd(`WIP on ${origin}`) : `On ${branch}: ${title}`;
 
   const people = { author: context.ident("author"), committer: context.ident("committer") };
+  const extra = encodingHeader(context);
   const write = (tree: ObjectId, parents: ObjectId[], message: ByteString) =>
-    writeCommit(repo.objects, {
-      ...people,
-      tree,
-      parents,
-      extra: encodingHeader(context),
-      message,
-    });
+    writeCommit(repo.objects, withValidText(context, { ...people, tree, parents, extra, message }));
 
   const id = write(trees.worktree, [
     head,
