@@ -10,6 +10,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, type ObjectStore, readTree } from "../objects/object_store.ts";
 import {
   formatTree,
+  isGitlinkMode,
   isTreeMode,
   MODE_EXECUTABLE,
   MODE_FILE,
@@ -23,7 +24,7 @@ export interface FileEdit {
   readonly blob: ObjectId | undefined;
 }
 
-function clash(path: ByteString, kind: "file" | "folder"): GitError {
+function clash(path: ByteString, kind: "file" | "folder" | "submodule"): GitError {
   return new GitError("conflict", `Cannot commit the files: '${path}' is a ${kind}`);
 }
 
@@ -50,6 +51,7 @@ function editFolder(
     const inner = editFolder(store, wasFolder ? old.id : undefined, `${path}/`, deeper);
     const blob = direct === undefined && !wasFolder ? old?.id : direct?.blob;
     if (direct !== undefined && wasFolder && inner.length > 0) throw clash(path, "folder");
+    if (direct?.blob && old && isGitlinkMode(old.mode)) throw clash(path, "submodule");
     if (blob !== undefined && inner.length > 0) throw clash(path, "file");
 
     if (inner.length > 0) {
@@ -80,8 +82,8 @@ function refuseUnsound(store: ObjectStore, { path, blob }: FileEdit): void {
 
 /**
  * Stores the tree that the edits make of another. An executable file stays executable, and a folder
- * goes with its last file. Throws `GitError`: "conflict" where a file and a folder would have one
- * name, and "unsafe" for what `fsck` would refuse.
+ * goes with its last file. Throws `GitError`: "conflict" where a file would have the name of a folder
+ * or a submodule, and "unsafe" for what `fsck` would refuse.
  */
 export function editTree(
   store: ObjectStore,

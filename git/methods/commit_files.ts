@@ -27,7 +27,10 @@ import { peeledId } from "./trees.ts";
  * @category The class Git
  */
 export interface CommitFilesOptions {
-  /** The branch. A new one starts at `base`, or else empty. Default: the current branch. */
+  /**
+   * The branch, as `main` or `refs/heads/main`. A new one starts at `base`, or else empty.
+   * Default: the current branch.
+   */
   branch?: string;
   /** The revision that the edit began with. If one of the files has changed since, the call fails. */
   base?: string;
@@ -56,10 +59,19 @@ const MAX_RACES = 1000;
 const MAX_STALLS = 50;
 const BACKOFF = { baseMs: 2, maxMs: 200 } as const;
 
+function fullNameOf(branch: string): ByteString {
+  const name = nameOf(branch);
+  if (name.startsWith("refs/heads/")) return name;
+  if (name.startsWith("refs/")) refuse("invalid", `'${name}' is not a branch`);
+  return `refs/heads/${name}`;
+}
+
 function branchOf({ repo }: Context, branch: string | undefined): ByteString {
-  const named = branch === undefined ? repo.headBranch() : `refs/heads/${nameOf(branch)}`;
+  const named = branch === undefined ? repo.headBranch() : fullNameOf(branch);
   if (named === undefined) throw misuse("commitFiles", 'HEAD is detached, so it needs a "branch"');
-  if (!isRefName(named) || branch === "HEAD") refuse("invalid", `'${named}' is not a valid branch`);
+  if (!isRefName(named) || (branch !== undefined && named === "refs/heads/HEAD")) {
+    refuse("invalid", `'${named}' is not a valid branch`);
+  }
 
   const ref = repo.refs.resolve(named)?.target ?? named;
   const worktree = checkedOutAt(listWorktrees(repo), ref);

@@ -90,7 +90,10 @@ Deno.test("`Git.commitFiles()` keeps modes, folders and working trees intact", a
   const refusals: [code: string, files: Record<string, string | null>, branch: string][] = [
     ["conflict", { d: null }, "side"],
     ["conflict", { "link/a": "" }, "side"],
+    ["conflict", { sub: "" }, "side"],
     ["conflict", { a: "" }, "side/inner"],
+    ["invalid", { a: "" }, "refs/tags/v1"],
+    ["usage", { a: "" }, "refs/heads/main"],
     ["invalid", { a: "" }, "a..b"],
     ["unsafe", { "../a": "" }, "side"],
     ["unsafe", { "d/.GIT/config": "" }, "side"],
@@ -100,6 +103,29 @@ Deno.test("`Git.commitFiles()` keeps modes, folders and working trees intact", a
     const error = await assertRejects(() => git.commitFiles("No", files, { branch }), GitError);
     assertEquals([error.code, files], [code, files]);
   }
+});
+
+Deno.test("`Git.commitFiles()` takes the full name of a branch", async () => {
+  using root = temporaryDirectory();
+  const git = await Git.init(root.path, OPTIONS);
+  await git.commitFiles("Start", { a: "1" });
+  await git.commitFiles("Edit", { b: "2" }, { branch: "refs/heads/main" });
+  assertEquals(await contents(git), { a: "1", b: "2" });
+});
+
+Deno.test("`Git.commitFiles()` names the value that it cannot use", async () => {
+  using root = temporaryDirectory();
+  const git = await Git.init(root.path, OPTIONS);
+  await assertRejects(
+    () => git.commitFiles("No", { a: "", v: 7 as never }),
+    GitError,
+    '"files.v" must be a string, a Uint8Array or null, not 7',
+  );
+  await assertRejects(
+    () => git.commitFiles("No", { a: "" }, { date: new Date(NaN) }),
+    GitError,
+    "not an invalid Date",
+  );
 });
 
 Deno.test("`Git.commitFiles()` waits for a lock, and builds on its holder's commit", async () => {

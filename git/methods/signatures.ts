@@ -74,11 +74,11 @@ const VALUES: CustomRule = {
 };
 const FILES: CustomRule = {
   expected: "a plain object with a string, a Uint8Array or null for each path",
-  test: (value) =>
-    typeof value === "object" && value !== null && !(Symbol.iterator in value) &&
-    Object.values(value).every((item) =>
-      item === null || typeof item === "string" || item instanceof Uint8Array
-    ),
+  test: (value) => typeof value === "object" && value !== null && !(Symbol.iterator in value),
+};
+const CONTENT: CustomRule = {
+  expected: "a string, a Uint8Array or null",
+  test: (value) => value === null || typeof value === "string" || value instanceof Uint8Array,
 };
 const SETTING: CustomRule = {
   expected: "a string, a number, a boolean, an array of those, or undefined",
@@ -250,6 +250,9 @@ export function checkCall<Options extends object>(
   for (const [position, [name, rule]] of entries.entries()) {
     const code = rule === NAME || rule === OPTIONAL_NAME ? "invalid" : "usage";
     checkValue(owner, name, args[position], rule, policyOf(method, code));
+    for (const [path, content] of rule === FILES ? Object.entries(args[position] as object) : []) {
+      checkValue(owner, `${name}.${path}`, content, CONTENT, policyOf(method, code));
+    }
   }
 
   // Other surplus arguments pass, such as the index that `map()` adds.
