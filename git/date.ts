@@ -88,7 +88,11 @@ export function currentTime(environment?: Environment): number {
     : Math.floor(callerClock.now() / 1000);
 }
 
-const TIME_STAMP = /^(?<at>@)?(?<seconds>\d+)(?: (?<zone>[+-]\d{4}))?$/;
+const TIME_STAMP = /^(?<at>@)?(?<seconds>\d+)(?:\.\d+)?(?: (?<zone>[+-]\d\d:?\d\d))?$/;
+/** A suffix of RFC 9557, such as `[Europe/Paris]`. The offset before it says enough. */
+const ANNOTATION = /\[[^[\]]*\]/g;
+/** A date such as `01-Jan-2021`, or `01/Jan/2021:` in a web server's log. */
+const JOINED_DATE = /\b(?<day>\d\d?)[-/](?<month>[a-z]{3})[-/](?<year>\d{4})\b:?/i;
 /** The end of the year 2099. */
 const LAST_SECOND = 4_102_444_799;
 /** An offset from UTC, also in JavaScript's form `GMT+0100 (Central European Standard Time)`. */
@@ -105,38 +109,39 @@ export function parseDate(text: ByteString, now: number = currentTime()): GitTim
     // Only the exact form may lie far ahead. Any other such number is milliseconds or a calendar date.
     const time = Number(stamp.seconds);
     const limit = stamp.at && stamp.zone ? Number.MAX_SAFE_INTEGER : LAST_SECOND;
-    return time <= limit ? { time, zone: stamp.zone ?? localZone(time) } : undefined;
+    return time <= limit
+      ? { time, zone: stamp.zone?.replace(":", "") ?? localZone(time) }
+      : undefined;
   }
 
   let year = -1, month = -1, day = -1, hour = -1, minute = -1, second = -1;
   let zone: number | undefined;
-  let rest = text;
+  let rest = text.replace(ANNOTATION, " ").replace(JOINED_DATE, "$<day> $<month> $<year> ");
   const take = (pattern: RegExp): RegExpExecArray | undefined => {
     const match = pattern.exec(rest);
     if (match === null) return undefined;
     rest = rest.slice(0, match.index) + " " + rest.slice(match.index + match[0].length);
     return match;
   };
-  let match = take(/(^|\s)(\d{4})[-./](\d{1,2})[-./](\d{1,2})(?=$|[\sT])T?/) as
+  let match = take(/(^|\s)(\d{4})[-./](\d{1,2})[-./](\d{1,2})(?=$|[\sT_,])[T_,]?/) as
     | RegExpExecArray
     | undefined;
   if (match !== undefined) {
     [year, month, day] = [Number(match[2]), Number(match[3]) - 1, Number(match[4])];
     if (month > 11) [month, day] = [day - 1, month + 1];
-  } else if ((match = take(/(^|\s)(\d{4})(\d{2})(\d{2})T/)) !== undefined) {
+  } else if ((match = take(/(^|\s)(\d{4})(\d{2})(\d{2})(?:[T_]|(?=\s+\d))/)) !== undefined) {
     [year, month, day] = [Number(match[2]), Number(match[3]) - 1, Number(match[4])];
-    const compact = take(/(\d{2})(\d{2})(\d{2})(?:\.\d+)?/);
-    if (compact !== undefined) {
-      [hour, minute, second] = [Number(compact[1]), Number(compact[2]), Number(compact[3])];
-    }
   } else if (
-    (match = take(/(^|\s)(\d{1,2})([-./])(\d{1,2})\3(\d{4}|\d{2})(?=$|\s)/)) !== undefined
+    (match = take(/(^|\s)(\d{1,2})([-./])(\d{1,2})\3(\d{4}|\d{2})(?=$|[\s_,])[_,]?/)) !== undefined
   ) {
     const [a, b] = [Number(match[2]), Number(match[4])];
     year = Number(match[5]);
     if (year < 100) year += year < 70 ? 2000 : 1900;
     if ((match[3] === "." || a > 12) && b <= 12) [day, month] = [a, b - 1];
     else [month, day] = [a - 1, b];
+  }
+  if (year >= 0 && (match = take(/\s(\d{2})(\d{2})(\d{2})(?:\.\d+)?(?!\d)/)) !== undefined) {
+    [hour, minute, second] = [Number(match[1]), Number(match[2]), Number(match[3])];
   }
   if (
     hour < 0 &&
