@@ -168,34 +168,16 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--exit-code": (d) => d.exitCode = true,
   "--quiet": (d) => d.quiet = d.exitCode = true,
   "--cached --staged": (d) => d.cached = true,
-  "-S": (d, { value }) =>
-    d.pickaxe = {
-      kind: "S",
-      text: value(),
-      regex: d.pickaxe?.regex ?? false,
-      all: d.pickaxe?.all ?? false,
-    },
-  "-G": (d, { value }) =>
-    d.pickaxe = { kind: "G", text: value(), regex: true, all: d.pickaxe?.all ?? false },
-  "--pickaxe-regex": (d) =>
-    d.pickaxe = {
-      kind: "S",
-      text: d.pickaxe?.text ?? "",
-      regex: true,
-      all: d.pickaxe?.all ?? false,
-    },
-  "--pickaxe-all": (d) =>
-    d.pickaxe = {
-      kind: d.pickaxe?.kind ?? "S",
-      text: d.pickaxe?.text ?? "",
-      regex: d.pickaxe?.regex ?? false,
-      all: true,
-    },
+  "-S": (d, { value }) => d.pickaxe = { kind: "S", text: value() },
+  "-G": (d, { value }) => d.pickaxe = { kind: "G", text: value() },
+  "--pickaxe-regex": (d) => d.pickaxeIsRegex = true,
+  "--pickaxe-all": (d) => d.pickaxeKeepsAll = true,
   "--diff-filter": (d, { value }) => {
-    d.filter = value();
-    const unknown = /[^ACDMRTUXB*]/i.exec(d.filter)?.[0];
+    const letters = value();
+    if (letters !== "") d.filter = (d.filter ?? "") + letters;
+    const unknown = /[^ACDMRTUXB*]/i.exec(letters)?.[0];
     if (unknown) {
-      usage(`--diff-filter=${d.filter} contains '${unknown}', which stands for no kind of change`);
+      usage(`--diff-filter=${letters} contains '${unknown}', which stands for no kind of change`);
     }
   },
   "--relative": (d, { cli, inline }) =>

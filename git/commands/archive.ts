@@ -130,14 +130,18 @@ function openSource(cli: Cli, name: ByteString, usesWorktreeAttributes: boolean)
 /** Lists the exported items that some paths select, each after the folders above it. */
 function listItems(cli: Cli, { tree, attributes }: Source, paths: readonly ByteString[]): Item[] {
   const spec = paths.length > 0 ? makePathspec(cli, paths) : undefined;
+  const met: ByteString[] = [];
   const below = (folder: ObjectId, base: ByteString, depth: number): Item[] => {
     checkTreeDepth(depth);
     return readTree(cli.repo.objects, folder).flatMap(({ name, mode, id }) => {
       const path = base + name;
       const isFolder = isTreeMode(mode) || isGitlinkMode(mode);
+      met.push(path);
       if (attributes.get(isFolder ? `${path}/` : path).get("export-ignore") === true) return [];
       const inner = isTreeMode(mode) ? below(id, `${path}/`, depth + 1) : [];
-      const isWanted = inner.length > 0 || (spec?.matches(cli.prefix + path) ?? true);
+      const isWanted = isTreeMode(mode)
+        ? inner.length > 0
+        : spec?.matches(cli.prefix + path) ?? true;
       return isWanted ? [{ path, mode, id }, ...inner] : [];
     });
   };
@@ -145,7 +149,7 @@ function listItems(cli: Cli, { tree, attributes }: Source, paths: readonly ByteS
   const items = below(tree, "", 0);
   const idle = paths.find((given) => {
     const single = makePathspec(cli, [given]);
-    return !items.some(({ path }) => single.matches(cli.prefix + path));
+    return !met.some((path) => single.matches(cli.prefix + path));
   });
   return idle === undefined ? items : die(`'${idle}' did not match any file`);
 }

@@ -50,7 +50,9 @@ function reporter(cli: Cli, o: Options, names: ByteString[]): (path: ByteString)
   const [separator, end] = o.flag("z") ? ["\0", "\0"] : [": ", "\n"];
 
   return (path) => {
-    const values = attributes.get(cli.pathArgument(path));
+    const target = cli.pathArgument(path);
+    const isFolder = target !== "" && /\/\.{0,2}$/.test(path);
+    const values = attributes.get(isFolder ? `${target}/` : target);
     const shown = o.flag("z") ? path : quotePath(path);
     return Array.from(names.length > 0 ? names : values.keys(), (name) => {
       const value = values.get(name);

@@ -15,7 +15,7 @@ import { die, Exit } from "../verbs/context.ts";
 import { checkoutBelowFolders } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
-import type { SparseFilter } from "../sparse_checkout.ts";
+import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
 import { FORCE, linkAbove, WorktreeGate } from "../worktree_gate.ts";
 
 const OPTIONS: OptionSpecs = [
@@ -245,7 +245,12 @@ export function run(cli: Cli, args: ByteString[]): number {
 
   cli.repo.updateIndex((index) => {
     const gate = new WorktreeGate(cli.repo, o.flag("force") ? FORCE.named : FORCE.none, index);
-    const job = { cli, o, index, gate, inCone: sparseLimit(cli, index) };
+    const limit = sparseLimit(cli, index);
+    // Without a sparse checkout, a mark of `--skip-worktree` only shields a file that is missing.
+    const isSparse = sparseFilterOf(cli.repo) !== undefined;
+    const inCone = (path: ByteString) =>
+      limit(path) || (!isSparse && lstat(cli.repo.worktreePath(path)) !== undefined);
+    const job = { cli, o, index, gate, inCone };
     const moves = acceptedMoves(job, judge(job, requestedMoves(job)));
 
     for (const { from, to, overwrites } of o.flag("verbose") || o.flag("dry-run") ? moves : []) {

@@ -96,7 +96,9 @@ export class DiffOutput {
   cached = false;
   /** Whether every file counts as binary, whatever its attributes say. */
   isAllBinary = false;
-  pickaxe: { kind: "S" | "G"; text: ByteString; regex: boolean; all: boolean } | undefined;
+  pickaxe: { kind: "S" | "G"; text: ByteString } | undefined;
+  pickaxeIsRegex = false;
+  pickaxeKeepsAll = false;
   pickaxeIgnoresCase = false;
   filter: string | undefined;
   relative: ByteString | undefined;
@@ -366,7 +368,8 @@ export class DiffOutput {
 
   /** Keeps the pairs of `-S` or `-G`. */
   #search(context: Context, pairs: DiffPair[]): DiffPair[] {
-    const { kind, text, regex, all } = this.pickaxe!;
+    const { kind, text } = this.pickaxe!;
+    const { pickaxeIsRegex: regex, pickaxeKeepsAll: all } = this;
     const ignoreCase = this.pickaxeIgnoresCase;
     const compile = () => new PosixRegex(text, { extended: true, multiline: true, ignoreCase });
     const test = kind === "G"

@@ -75,7 +75,12 @@ const OBJECT_GROUPS: Readonly<Record<string, (context: Context) => Member[]>> = 
 
 const VALUE_OPTIONS = ["--default", "--exclude", "--glob"];
 /** The options after which an empty selection is what the user asked for. */
-const MAY_SELECT_NOTHING = [...Object.keys(REF_GROUPS), "--ignore-missing", "--indexed-objects"];
+const MAY_SELECT_NOTHING = [
+  ...Object.keys(REF_GROUPS),
+  "--bisect",
+  "--ignore-missing",
+  "--indexed-objects",
+];
 const REVISION_OPTIONS = new Set([
   ...MAY_SELECT_NOTHING,
   ...Object.keys(OBJECT_GROUPS),

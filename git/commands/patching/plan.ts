@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../../_bytes.ts";
+import { type ByteString, equalBytes } from "../../_bytes.ts";
 import { directoriesAbove } from "../../_files.ts";
 import { applyHunks, type ApplyOptions } from "../../diff/apply_hunks.ts";
 import { type FilePatch, patchedBytes, type PatchHunk } from "../../diff/apply_patch.ts";
@@ -152,6 +152,12 @@ function textContent(patch: FilePatch, before: Uint8Array, options: PlanOptions)
   return misfit(place, "the file has other lines there");
 }
 
+function patchedContent(patch: FilePatch, before: Uint8Array, options: PlanOptions): Content {
+  return patch.binary === undefined
+    ? textContent(patch, before, options)
+    : binaryContent(patch, before, options.objects);
+}
+
 /** The content that a patch was made for, if its `index` line names a blob that is here. */
 export function recordedBase({ oldId }: FilePatch, objects: ObjectStore): Uint8Array | undefined {
   const blobs = (oldId === "" ? [] : objects.withPrefix(oldId, MAX_CANDIDATES))
@@ -167,7 +173,14 @@ function mergedContent(
 ): Content | undefined {
   const recorded = recordedBase(patch, options.objects);
   const base = patch.isNew ? EMPTY : recorded;
-  const theirs = base && textContent(patch, base, options).data;
+  const theirs = base && patchedContent(patch, base, options).data;
+  // Binary files have no lines to merge, so they agree only as a whole.
+  if (
+    patch.binary !== undefined && theirs && (equalBytes(ours, base!) || equalBytes(ours, theirs))
+  ) {
+    return { data: theirs, isMerged: true };
+  }
+
   const merge = theirs && options.merging?.({ path: pathOf(patch), base: base!, ours, theirs });
 
   return merge && {
@@ -182,12 +195,10 @@ function contentOf({ patch, source }: Encounter, options: PlanOptions): Content 
   if (source?.isFolder) return { data: EMPTY };
 
   const ours = source?.version?.data;
-  if (patch.binary !== undefined) return binaryContent(patch, ours ?? EMPTY, options.objects);
-
   const mayMerge = options.merging && ours && !patch.isDelete &&
     !isGitlinkMode(source!.version!.mode);
   return (mayMerge && mergedContent(patch, ours, options)) ||
-    textContent(patch, ours ?? EMPTY, options);
+    patchedContent(patch, ours ?? EMPTY, options);
 }
 
 /** The reason to refuse a patch. Work that would be lost is named before a mere mismatch. */
