@@ -37,6 +37,7 @@ function withOddValues(random, value) {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => withOddValues(random, item));
   const members = random.shuffled(Object.entries(value));
+  if (random.chance(0.2)) members.push([Symbol.for("tag"), 1]);
   return Object.fromEntries(members.map(([name, part]) => [name, withOddValues(random, part)]));
 }
 

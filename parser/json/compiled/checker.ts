@@ -17,6 +17,8 @@ import {
 import { isAmong, literalsOf, Unions } from "./_unions.ts";
 
 const BOUNDS = { minimum: ">=", maximum: "<=", exclusiveMinimum: ">", exclusiveMaximum: "<" };
+/** The evaluation keeps symbols where it only adds defaults. */
+const HAS_NO_SYMBOLS = "if (Object.getOwnPropertySymbols(value).length > 0) return;";
 
 function countCharacters(text: string): number {
   return [...text].length;
@@ -194,6 +196,7 @@ export class Checker {
       defaults.map(({ local }) => ` && ${local} !== void 0`).join("")
     }) return value;
 
+      ${this.#program.documents.usesDefaults ? HAS_NO_SYMBOLS : ""}
       const output = {};
       for (const name in value) {
         switch (name) {

@@ -2,7 +2,7 @@
 /** The generated code either gives the result of the evaluation, or leaves the value to it. */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { JsonSchema } from "../mod.ts";
-import { CASES, drawCases } from "./_test_cases.ts";
+import { CALLS_BEFORE_COMPILING, CASES, drawCases } from "./_test_cases.ts";
 import { compileChecker } from "./checker.ts";
 
 /** The order of the members, which `assertEquals()` ignores, and the parts that were not copied. */
@@ -52,4 +52,12 @@ Deno.test("Everyday schemas are decided by their code", () => {
   const reduced = check({ email: "c@d.example", payment: { kind: "cash", pin: 1 }, parent });
   assertEquals(reduced, { email: "c@d.example", payment: { kind: "cash" }, parent, tags: [] });
   assertStrictEquals(reduced.parent, parent);
+});
+
+Deno.test("A symbol stays beside a default, however often the schema is used", () => {
+  const tag = Symbol("tag");
+  const schema = JsonSchema.strict({ type: "object", properties: { page: { default: 1 } } });
+  for (let call = 0; call <= CALLS_BEFORE_COMPILING; call++) {
+    assertEquals(schema.parse({ [tag]: "kept" })[tag], "kept");
+  }
 });
