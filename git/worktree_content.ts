@@ -31,7 +31,7 @@ import { STREAMED_SIZE } from "./objects/object_stream.ts";
 import { isFileMode, isGitlinkMode } from "./objects/objects.ts";
 import type { Repository } from "./repository.ts";
 import { FLUSH, MAX_PAYLOAD, packet, PacketReader } from "./transport/pkt_line.ts";
-import { decodeFile, encodeFile } from "./working_tree_encoding.ts";
+import { decodeFile, encodeFile } from "./files/working_tree_encoding.ts";
 
 const cache = new WeakMap<Repository, Attributes>();
 

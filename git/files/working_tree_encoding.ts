@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "./_bytes.ts";
-import { reencode } from "./encoding.ts";
-import { GitError } from "./errors.ts";
+import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { reencode } from "../encoding.ts";
+import { GitError } from "../errors.ts";
 
 /** An encoding of two or four bytes a unit. */
 interface Wide {
