@@ -115,8 +115,7 @@ function removing<Result>(
   hasPurgeFlag: boolean,
   work: (command: Command) => Promise<Result>,
 ): Promise<Result> {
-  const running = findRunning(dataDir);
-  if (typeof running === "object") refuseEarlierBuild(running);
+  refuseEarlierBuild(findRunning(dataDir));
 
   const folder = resolve(dataDir);
   const command = newCommand(
@@ -212,6 +211,7 @@ export async function undo(dataDir: string, options: UndoOptions = {}): Promise<
   const root = resolve(dataDir);
   const pieces = findUndoable(root, undefined);
   if (pieces.length === 0) throw new Error(`There is nothing to undo in ${dataDir}`);
+  refuseEarlierBuild(findRunning(dataDir));
 
   const homeOf = (from: string): string => join(dirname(from), basename(from, GATHERED_SUFFIX));
   const steps = pieces.map((piece) => ({ piece, home: homeOf(piece.from!) }));

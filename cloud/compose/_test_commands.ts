@@ -13,7 +13,7 @@ import type {
   ProjectOperations,
   Selection,
 } from "../host/project_operations.ts";
-import { OWN_BUILD } from "../stack/other_build.ts";
+import { BIN_RULES, OWN_BUILD } from "../stack/other_build.ts";
 import { FolderLock, type RunningInfo } from "../stack/running.ts";
 import { override } from "../testing/projects.ts";
 import { folderWith } from "../testing/_test_folder.ts";
@@ -84,7 +84,15 @@ export async function pretendRunning(
   info: Partial<RunningInfo>,
 ): Promise<FolderLock> {
   const lock = (await FolderLock.take(join(".groundwork", project)))!;
-  lock.publish({ pid: Deno.pid, build: OWN_BUILD, startedAt: "", control: "", token: "", ...info });
+  lock.publish({
+    pid: Deno.pid,
+    build: OWN_BUILD,
+    binRules: BIN_RULES,
+    startedAt: "",
+    control: "",
+    token: "",
+    ...info,
+  });
   return lock;
 }
 

@@ -77,13 +77,13 @@ export class TestMachine implements AsyncDisposable {
   }
 
   /**
-   * Runs some work while the hosts pass for those of another release, which a command may stop. Afterwards, hosts of
+   * Runs some work while the hosts pass for those of an older release, which a command may stop. Afterwards, hosts of
    * this release run.
    */
   async underRelease(version: string, work: () => Promise<void>): Promise<void> {
     for (const project of this.#projects) {
       const path = join(this.store, project, "stack.json");
-      const info = JSON.parse(readFileSync(path, "utf8"));
+      const { binRules: _, ...info } = JSON.parse(readFileSync(path, "utf8"));
       writeFileSync(path, JSON.stringify({ ...info, build: version }));
     }
     await work();

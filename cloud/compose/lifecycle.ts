@@ -13,6 +13,8 @@ import { DataStore } from "../host/data_store.ts";
 import { homeForUndo } from "../host/restore_data.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
+import { refuseEarlierBuild } from "../stack/other_build.ts";
+import { findRunning } from "../stack/running.ts";
 import { commandFor } from "./folders.ts";
 import { describeLeftInBin, findFormerProject, findUndoable } from "../stack/undoable.ts";
 import { forksAmong } from "./fork_names.ts";
@@ -374,6 +376,7 @@ export async function undo(invocation: Invocation, options: UndoOptions = {}): P
   const store = new DataStore(dirname(folder));
   const pieces = findUndoable(store.root, project, command.checkout);
   if (pieces.length === 0) throw nothingToUndoIn(target);
+  refuseEarlierBuild(findRunning(folder));
 
   const storages = await storagesOf(target);
   const known = Object.values(storages).map(({ storage }) => storage);

@@ -121,11 +121,6 @@ Deno.test(`the release's bin comes back, and its services cannot touch ours${NEE
   assertEquals(await visitAll(await released(project, "up -d")), [1]);
   await released(project, "reset --yes");
 
-  const info = join(project.store, "shop/stack.json");
-  writeFileSync(
-    info,
-    JSON.stringify({ ...JSON.parse(readFileSync(info, "utf8")), build: "0.1.0" }),
-  );
   assertStringIncludes((await project.gw("reset --yes")).stderr, "runs these services");
   await project.ok("down");
   await project.ok("undo");

@@ -17,6 +17,7 @@ import type {
 import { BindPlaces, OWN_FOLDER } from "../host/bind_places.ts";
 import { storagesOf } from "../host/data_store.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
+import { warnOfPiledForks } from "../host/forks.ts";
 import { noteOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { tryExpire } from "../stack/bin.ts";
@@ -357,6 +358,7 @@ export async function up(
   if (!target.isDryRun) {
     tryExpire(dirname(folder), console.error);
     warnOfFullBin(dirname(folder), console.error);
+    warnOfPiledForks(dirname(folder), target.name, console.error);
   }
   const { plan, specs } = await planServices(target, {
     services: words,

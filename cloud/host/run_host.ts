@@ -14,7 +14,7 @@ import { newCommand } from "../stack/deletion_gate.ts";
 import { isDetached, reportReady } from "../stack/detach.ts";
 import { formatLogEntry, Log, type LogFormat } from "../stack/log.ts";
 import { LineSink } from "../stack/log_sink.ts";
-import { OWN_BUILD } from "../stack/other_build.ts";
+import { BIN_RULES, OWN_BUILD } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
 import { LOCK_FILE, LOG_FILE, makeIgnoredFolder } from "../stack/stack_folder.ts";
@@ -22,6 +22,7 @@ import { Stack, type StackOptions } from "../stack/stack.ts";
 import { type ControlActions, ControlServer } from "./_control_server.ts";
 import type { DataStore } from "./data_store.ts";
 import { openFolderHost } from "./folder_servers.ts";
+import { warnOfPiledForks } from "./forks.ts";
 import type { Host } from "./host.ts";
 import { removeContainerData } from "./remove_data.ts";
 
@@ -175,7 +176,10 @@ export async function runHost(
   };
   tryExpire(binRoot, noteExpiry);
   // For a project, `up` warns.
-  if (isTemporary) warnOfFullBin(binRoot, log);
+  if (isTemporary) {
+    warnOfFullBin(binRoot, log);
+    warnOfPiledForks(binRoot, undefined, log);
+  }
   const expiry = systemClock.every(BIN_CHECK_MS, () => tryExpire(binRoot, noteExpiry));
   cleanUp.defer(() => expiry.cancel());
 
@@ -194,6 +198,7 @@ export async function runHost(
   const info = {
     pid: Deno.pid,
     build: OWN_BUILD,
+    binRules: BIN_RULES,
     startedAt: new Date(systemClock.now()).toISOString(),
     ...(isOnOutput ? {} : { log: target }),
     control: control.url,

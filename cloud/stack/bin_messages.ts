@@ -33,12 +33,18 @@ export function describeCommand({ title, timeMs }: Stamp): string {
   return `${title === undefined ? "the command" : `"${title}"`} of ${formatTime(timeMs)}`;
 }
 
-/** Returns the line that says what has been set aside, and how to get it back. */
+/** Returns the command that moves a piece which is set aside to the bin, which can be pasted. */
+export function removeLineFor(root: string, name: string): string {
+  return commandLine(["volume rm", shellWord(name), ...dataOptionOf(root)].join(" "));
+}
+
+/** Returns the line that says what has been set aside, how to get it back, and how to get rid of it. */
 export function describeSetAside(
   root: string,
   { name, description }: Pick<KeptData, "name" | "description">,
 ): string {
-  return `Set aside ${description}; ${adviseRestore(root, name)}`;
+  const removal = `"${removeLineFor(root, name)}" deletes it`;
+  return `Set aside ${description}; ${adviseRestore(root, name)}, and ${removal}`;
 }
 
 /**

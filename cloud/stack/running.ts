@@ -28,6 +28,8 @@ export interface RunningInfo {
   readonly startedAt: string;
   /** The version and the build that runs it. Version 0.1.0 has none. */
   readonly build?: string;
+  /** The number of the rules by which it removes data. The first rules have none. */
+  readonly binRules?: number;
   /** Address of the console, if it has one. */
   readonly console?: string;
   /** Path of the log, unless it goes to standard output. */
