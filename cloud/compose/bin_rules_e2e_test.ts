@@ -12,11 +12,12 @@ import {
 import { join } from "node:path";
 import process from "node:process";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { OWN_BUILD } from "../stack/other_build.ts";
 import { override } from "../testing/projects.ts";
 import { TestClock } from "./_test_clock.ts";
 import { TestDisk } from "./_test_disk.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
-import { countVisit } from "./_test_project.ts";
+import { countVisit, projectWith } from "./_test_project.ts";
 import { contentsAt, LOGINS } from "./_test_setting.ts";
 
 const MIB = 2 ** 20;
@@ -205,7 +206,9 @@ Deno.test("an entry of version 1 comes back, with the login that has stayed behi
   await machine.up("shop");
   machine.write("shop/compose.yaml", postgresWith(APP));
   await machine.up("shop");
-  assertStringIncludes(await said(machine, "undo"), "has not kept the login and locale");
+  for (const line of ["undo --dry-run", "undo"]) {
+    assertStringIncludes(await said(machine, line), "has not kept the login and locale", line);
+  }
   assertEquals(await contentsAt(await machine.up("shop")), first);
 });
 
@@ -230,6 +233,78 @@ Deno.test("no command has an older release's services remove data", async () => 
     assertMatch(await said(machine, "snapshot delete seed"), /^Moved to the bin: the snapshot/);
   });
   assertEquals(await visit(machine), 2);
+});
+
+Deno.test("services from before the bin's rules are older, even with our version", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  for (const _ of [1, 2]) await visit(machine);
+
+  await machine.underRelease(OWN_BUILD, async () => {
+    for (const line of ["reset --yes", "undo --dry-run", "undo", "fork db scratch"]) {
+      assertMatch(await said(machine, line, 1), /^[^\n]*an earlier build .* up --detach/, line);
+    }
+    assertMatch(await said(machine, "down"), /^Stopping all services, since an earlier build/);
+  });
+  assertEquals(await visit(machine), 3);
+});
+
+Deno.test("`env` and `status` follow the login of a restored snapshot (Deno)", async () => {
+  // Beside another server, PostgreSQL has a thread of its own.
+  const services = "services:\n  cache: { image: redis:7 }";
+  const fileWith = (login: string) => postgresWith(login).replace("services:", services);
+  await using project = projectWith({ "compose.yaml": fileWith(APP) });
+  await project.ok("up -d");
+  await project.ok("snapshot save seed");
+  writeFileSync(join(project.path, "compose.yaml"), fileWith(WEB));
+  await project.ok("up -d");
+  await project.ok("reset --yes");
+
+  const { stderr } = await project.gw("snapshot restore seed");
+  const { DATABASE_URL: url } = JSON.parse(await project.ok("env --json"));
+  assertMatch(url, /^postgres:\/\/app:one@.*\/shop$/);
+  assertStringIncludes(await project.ok("status"), `psql ${url}`);
+  assertEquals(await countVisit(url), 1);
+  assertMatch(stderr, /now has the snapshot's user, database, locale and ctype/);
+});
+
+Deno.test("a snapshot without its login is restored with a warning, whose advice works", async () => {
+  await using machine = await shopWith(postgresWith(APP));
+  const first = await contentsAt(await machine.up("shop"), 1);
+  await machine.ok("shop", "snapshot save seed");
+  assertEquals(await said(machine, "snapshot restore seed"), "");
+
+  // 0.3.0 has saved no such file.
+  const snapshots = join(machine.store, "shop/snapshots/db");
+  for (const id of readdirSync(snapshots)) rmSync(join(snapshots, id, "data.first-start.json"));
+  machine.write("shop/compose.yaml", postgresWith(WEB));
+  await machine.up("shop");
+  await machine.ok("shop", "reset --yes");
+  const warning = await said(machine, "snapshot restore seed");
+  assertStringIncludes(warning, 'has not kept the login and locale of the snapshot "seed"');
+
+  machine.write("shop/compose.yaml", postgresWith(APP));
+  rmSync(/delete (?<path>.*) and run/.exec(warning)!.groups!["path"]!);
+  await machine.ok("shop", "up -d --force-recreate");
+  assertEquals(await contentsAt(await machine.up("shop")), first);
+});
+
+Deno.test("forks that are set aside come with the way to remove them", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  const remedies: string[] = [];
+  for (let count = 0; count < 5; count++) {
+    assertEquals(await said(machine, "up -d"), "");
+    await machine.ok("shop", "fork db scratch");
+    const notes = await said(machine, "up -d --force-recreate");
+    assertMatch(notes, /^Set aside the fork scratch; .* volume rm \S+" deletes it$/m);
+    remedies.push(/volume rm [^"]+/.exec(notes)![0]);
+  }
+  assertMatch(await said(machine, "up -d"), /^Warning: 5 forks .* set aside.* volume rm NAME/);
+
+  for (const line of remedies) await machine.ok("shop", line);
+  assertEquals([await machine.setAside(), await said(machine, "up -d")], [[], ""]);
 });
 
 Deno.test("`undo` names its command, and `--dry-run` changes nothing", async () => {

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { serviceNamed } from "../services/catalog.ts";
 import { loadService } from "../services/load_services.ts";
-import { idOf, portsOf } from "../stack/defined_service.ts";
+import { idOf, portsOf, siteOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { LogEntry } from "../stack/log.ts";
 import { type PortChoice, PortMemory, type PortProblem, portProblemOf } from "../stack/ports.ts";
@@ -50,6 +50,8 @@ export interface MemberOptions {
   readonly print: (text: string) => void;
   /** Hears that a client has shut the server down. */
   readonly onShutdown: () => void;
+  /** Hears that a snapshot has replaced the data, and perhaps the login. */
+  readonly onRestore: () => void;
   readonly followSnapshot: ServiceContext["followSnapshot"];
   /**
    * Whether a main port that is not published is the usual one, and is kept from then on. If none is published,
@@ -119,6 +121,8 @@ export class Member implements Service {
   readonly #definition: ServiceDefinition;
   readonly #options: MemberOptions;
   #ports: MemberPorts | undefined;
+  /** The endpoints since the restore of a snapshot. Those of the service have the login of its start. */
+  #restoredEndpoints: readonly Endpoint[] | undefined;
 
   private constructor(definition: ServiceDefinition, service: Service, options: MemberOptions) {
     this.name = options.name;
@@ -167,8 +171,8 @@ export class Member implements Service {
 
     const { published, keepsPort } = this.#options;
     const [[, port], ...others] = [...this.ports] as [[number, number], ...[number, number][]];
-    const at = (port: number) =>
-      this.service.endpoints.filter(({ url }) => url.includes(`:${port}`));
+    const endpoints = this.#restoredEndpoints ?? this.service.endpoints;
+    const at = (port: number) => endpoints.filter(({ url }) => url.includes(`:${port}`));
 
     const loginUrl = describeAddress(this.#definition, this.server, port).url;
     const main = {
@@ -203,7 +207,14 @@ export class Member implements Service {
     // They are apart from the volumes, so that they outlast `down`.
     const snapshotDir = join(context.dataDir, "snapshots", encodeURIComponent(this.name));
     const own = { dataDir, snapshotDir, ports, record, log, print, onShutdown, followSnapshot };
-    await this.service.start({ ...context, ...own, snapshotScope });
+    const onRestore = (): void => {
+      const site = siteOf(this.#definition, context, this.server.settings, [
+        ...this.ports.values(),
+      ]);
+      this.#restoredEndpoints = this.#definition.endpoints?.(site);
+      this.#options.onRestore();
+    };
+    await this.service.start({ ...context, ...own, snapshotScope, onRestore });
     log(`Ready at ${this.endpoints[0]!.url}`);
   }
 

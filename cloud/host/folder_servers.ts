@@ -79,6 +79,8 @@ export class FolderServers implements Servers {
   readonly dataDir: string;
   readonly stack: Stack;
   readonly isTemporary: boolean;
+  /** Hears that a snapshot has replaced a server's data, and perhaps its login. */
+  onRestore: (() => void) | undefined;
   readonly #host: Host;
   readonly #options: FolderOptions;
   readonly #members = new Map<HostedContainer, Member>();
@@ -271,6 +273,7 @@ export class FolderServers implements Servers {
         // Under a policy that restarts, the stack starts the server again.
         if (container.spec.restart?.name === undefined) exited.resolve(0);
       },
+      onRestore: () => this.onRestore?.(),
       followSnapshot: snapshotFile && ((path) => snapshotFile.follow(path)),
       keepsPort: !this.isTemporary && spec.project !== undefined,
     });

@@ -97,6 +97,7 @@ class ProjectTenant implements Tenant {
   async open(): Promise<void> {
     this.#chooseWorkingFolder([]);
     this.#server = await ProjectServer.start(this.#operations, () => this.#endIfIdle());
+    this.#host.folders.onRestore = () => this.#publishIfPossible();
     this.#publish();
     if (this.#attend !== undefined) {
       return this.#running.end(await this.#attend(this.#operations, this.#running.signal));

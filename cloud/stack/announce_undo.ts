@@ -6,8 +6,9 @@ import { systemClock } from "../../_internal/time.ts";
 import { DAY_MS } from "./bin.ts";
 import { describeCommand } from "./bin_messages.ts";
 import { checkRoom, formatSize } from "./bin_room.ts";
+import { describeUnknownLogin } from "./first_start_settings.ts";
 import { sizeOfTree } from "./folder_size.ts";
-import { hasData, type KeptData } from "./kept_data.ts";
+import { hasData, hasLostLogin, type KeptData } from "./kept_data.ts";
 import { findBegunUndo } from "./undoable.ts";
 
 /** The flags of `undo`. */
@@ -58,6 +59,7 @@ export async function announceUndo(
     for (const { piece, home } of replaced) {
       const size = formatSize(sizeOfTree(home));
       console.log(`Would set aside ${piece.description} as it is now (${size}).`);
+      if (hasLostLogin(piece, home)) console.error(describeUnknownLogin(piece.description, home));
     }
     return 0;
   }

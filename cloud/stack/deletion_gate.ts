@@ -16,10 +16,11 @@ import { binOf, listAllKept } from "./bin.ts";
 import { describeSetAside } from "./bin_messages.ts";
 import { checkRoom, type Departure, noRoomFor } from "./bin_room.ts";
 import { type Checkout, isRelated } from "./checkout.ts";
-import { copyFirstStart, firstStartFileOf, forgetFirstStart } from "./first_start_settings.ts";
+import { copyFirstStart, describeUnknownLogin, forgetFirstStart } from "./first_start_settings.ts";
 import { sizeOfTree } from "./folder_size.ts";
 import {
   hasData,
+  hasLostLogin,
   keep,
   type KeptData,
   type LiveData,
@@ -201,7 +202,7 @@ export function exchange(
 ): void {
   const { root, path } = place;
   const isTaken = existsSync(path);
-  const hasSuccessorsLogin = isTaken && existsSync(firstStartFileOf(path));
+  const isLoginUnknown = hasLostLogin(piece, path);
   // The description of other data that is set aside also says why, which is not true of its successor.
   const isAlike = !isTaken || piece.folder.startsWith(binOf(root).folder) ||
     piece.stamp?.reverses !== undefined;
@@ -220,11 +221,5 @@ export function exchange(
   assert(!existsSync(piece.path), "only the note of restored data is deleted");
   removeTree(piece.folder);
 
-  if (!piece.lacksFirstStart || !hasSuccessorsLogin) return;
-  say(
-    `An earlier release has not kept the login and locale of ${piece.description}, so those of the ` +
-      `Compose file count. If they differ, correct the file, delete ${
-        firstStartFileOf(path)
-      } and run up`,
-  );
+  if (isLoginUnknown) say(describeUnknownLogin(piece.description, path));
 }

@@ -6,6 +6,7 @@
  */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import type { Settings } from "./definition.ts";
@@ -45,6 +46,18 @@ export function withFirstStart(
   }
   const others = Object.entries(settings).filter(([name]) => !names.includes(name));
   return { ...Object.fromEntries(others), ...fixed };
+}
+
+/**
+ * Returns the warning for data that comes without its file, and so takes that of the data in a folder.
+ *
+ * @param description A noun phrase for the data that comes.
+ */
+export function describeUnknownLogin(description: string, folder: string): string {
+  const up = commandLine("up --detach --force-recreate");
+  return `An earlier release has not kept the login and locale of ${description}, so it takes those of ` +
+    "the data that it replaces. If they differ, put its own into the Compose file, " +
+    `delete ${firstStartFileOf(folder)} and run "${up}"`;
 }
 
 /** Removes the file of a folder whose data has left. */

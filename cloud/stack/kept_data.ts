@@ -16,7 +16,7 @@ import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Checkout } from "./checkout.ts";
-import { copyFirstStart, forgetFirstStart } from "./first_start_settings.ts";
+import { copyFirstStart, firstStartFileOf, forgetFirstStart } from "./first_start_settings.ts";
 import { moveTree, removeTree } from "./move_tree.ts";
 import { dataEntriesOf } from "./place_info.ts";
 import { readSaved } from "./read_saved.ts";
@@ -103,6 +103,12 @@ export interface KeptData extends Omit<Note, "from" | "version"> {
 /** Whether a piece is more than its note. */
 export function hasData({ stamp }: Pick<KeptData, "stamp">): boolean {
   return !stamp?.isVacancy && !stamp?.isPurged;
+}
+
+/** Whether a piece has left the settings of its first start at a path, where other data has since replaced them. */
+export function hasLostLogin(piece: KeptData, path: string): boolean {
+  if (!piece.lacksFirstStart || !hasData(piece)) return false;
+  return existsSync(path) && existsSync(firstStartFileOf(path));
 }
 
 /** Returns a name that needs no quotes in a shell. */

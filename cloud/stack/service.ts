@@ -103,6 +103,8 @@ export interface ServiceContext {
   readonly print?: (text: string) => void;
   /** Hears that a client has shut the server down. Only a container has it, which then may exit. */
   readonly onShutdown?: () => void;
+  /** Hears that a snapshot has replaced the server's data, and perhaps its login. */
+  readonly onRestore?: () => void;
   /**
    * Is given the path of Redis' snapshot at the start, and whenever the server may have written it. Only a
    * container has it, which shows the file at its data path.

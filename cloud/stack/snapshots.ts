@@ -30,7 +30,7 @@ export interface SnapshotReply {
   readonly snapshots?: readonly SnapshotInfo[];
   /** With `list`: the other data that has snapshots, as `of` names it. */
   readonly others?: readonly string[];
-  /** A line about the snapshot that has gone into the bin. */
+  /** A line about the snapshot that has gone into the bin, or about the login after a restore. */
   readonly note?: string | undefined;
   /** The result of `diff`. */
   readonly changes?: readonly TableChange[];

@@ -7,19 +7,22 @@
  * settings of its first start, with which the server then runs.
  */
 import { existsSync, readdirSync } from "node:fs";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { changesSince, type TableChange } from "../../../orm/engine/internal.ts";
 import { Engine, type EngineOptions } from "../../../orm/engine/mod.ts";
 import { replacementOf } from "../../stack/data_folder.ts";
 import {
   copyFirstStart,
+  describeUnknownLogin,
   firstStartFileOf,
   forgetFirstStart,
+  withFirstStart,
 } from "../../stack/first_start_settings.ts";
 import { moveTree, removeTree } from "../../stack/move_tree.ts";
 import { isEntryOf } from "../../stack/defined_service.ts";
 import type { SnapshotReply, SnapshotRequest, SnapshotScope } from "../../stack/snapshots.ts";
-import { POSTGRES } from "./definition.ts";
+import { FIRST_START_SETTINGS, POSTGRES } from "./definition.ts";
 import {
   BEFORE_RESTORE,
   checkName,
@@ -39,6 +42,8 @@ export interface SnapshotHost {
   suspend(): Promise<void>;
   /** Opens them again. If it fails, they stay closed. */
   resume(): Promise<void>;
+  /** Hears of each restore, once the server runs on its data. */
+  readonly onRestore?: (() => void) | undefined;
 }
 
 const stagingOf = (folder: string): string => `${folder}.restoring`;
@@ -46,6 +51,20 @@ const stagingOf = (folder: string): string => `${folder}.restoring`;
 function takeReplacement(folder: string): void {
   copyFirstStart(replacementOf(folder), folder);
   moveTree(replacementOf(folder), folder);
+}
+
+/** Returns a line about what a snapshot will do to the login and locale of a server's folder, if they can change. */
+function describeLogin(name: string, source: string, folder: string): string | undefined {
+  // The servers of `start` keep none.
+  const present = withFirstStart(folder, {}, FIRST_START_SETTINGS);
+  if (present === undefined) return undefined;
+  const saved = withFirstStart(source, {}, FIRST_START_SETTINGS);
+  if (saved === undefined) return describeUnknownLogin(`the snapshot "${name}"`, folder);
+
+  const changed = FIRST_START_SETTINGS.filter((setting) => saved[setting] !== present[setting]);
+  if (changed.length === 0) return undefined;
+  const list = new Intl.ListFormat("en-GB").format(changed);
+  return `The server now has the snapshot's ${list}. "${commandLine("env")}" prints its address.`;
 }
 
 /** Completes or discards a restore that a crash has interrupted. */
@@ -78,10 +97,14 @@ export class Snapshots {
         const note = await this.#save(name, replace, purge);
         return { done: `Saved the snapshot "${name}".`, ...note && { note } };
       }
-      case "restore":
+      case "restore": {
+        const note = describeLogin(name, store.dataOf(name), this.#host.folder);
         await this.#restore(name, store.dataOf(name));
+        this.#host.onRestore?.();
         this.#store.noteRestore(this.#host.folder);
-        return { done: `Restored "${name}". The state that it replaced is "${BEFORE_RESTORE}".` };
+        const done = `Restored "${name}". The state that it replaced is "${BEFORE_RESTORE}".`;
+        return { done, ...note && { note } };
+      }
       case "diff":
         return { changes: await this.#changesIn(store.dataOf(name)) };
       case "delete": {

@@ -154,6 +154,7 @@ async function openOnFolder(context: PostgresContext, folder: string): Promise<P
     engine: () => server.engine,
     suspend: () => server.suspend(),
     resume: async () => server.attach(await openEngine(), settingsOf(folder)),
+    onRestore: stack.onRestore,
   });
   return server;
 }

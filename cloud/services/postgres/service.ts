@@ -39,7 +39,7 @@ class SqlService extends DriverService<PostgresSettings, ClusterImage, PostgresS
     const site = this.site(server.isLocal ? "127.0.0.1" : undefined);
     return POSTGRES.endpoints({
       ...site,
-      settings: { ...site.settings, ...database && { database } },
+      settings: { ...server.settings, ...database && { database } },
     });
   }
 

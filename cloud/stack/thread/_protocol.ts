@@ -93,6 +93,8 @@ export interface StackMethods {
   commands(service: string, count: number): void;
   /** The service has ended by itself. */
   ended(): void;
+  /** A snapshot has replaced its data. */
+  restored(): void;
   unhandled(error: Error): void;
   collectMetrics(): Promise<MetricSnapshot[]>;
   followLog(): void;

@@ -52,6 +52,7 @@ export class ServiceThread {
       request: (request) => context.metrics.record(request),
       commands: (service, count) => context.metrics.countCommands(service, count),
       ended: host.ended,
+      restored: () => context.onRestore?.(),
       unhandled: (error) => this.#fail(name, "An error that nobody handled", error),
       collectMetrics: async () => await context.collectMetrics?.() ?? [],
       followLog: () => {

@@ -113,6 +113,7 @@ async function start(launch: Launch): Promise<readonly Endpoint[]> {
     ports: new ForwardedPorts(settings.dataDir),
     record: (entry) => stack.notify("record", entry),
     log: (line) => stack.notify("log", line),
+    onRestore: () => stack.notify("restored"),
     ...canPrint && { print: batchingPrinter((text) => stack.call("print", text)) },
     collectMetrics: () => stack.call("collectMetrics"),
     followLog(follow) {
