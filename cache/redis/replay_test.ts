@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
@@ -86,6 +86,36 @@ Deno.test("a command that fails stops the start unless it is to be skipped, whic
   assertStringIncludes(message, "--propagation-error-behavior ignore");
   await using server = await RedisServer.start(skipping);
   assertEquals(await call(server, "MGET a b"), [["x", "1"]]);
+});
+
+Deno.test("a refusal names the writes that are never logged, and its advice is needed only once", async () => {
+  const script = "redis.set_repl(redis.REPL_NONE);redis.call('del','l')";
+  const uses = [["DEBUG POPULATE 3", "RENAME key:1 b"], [
+    "RPUSH l 1",
+    `EVAL ${script} 0`,
+    "INCR l",
+  ]];
+  for (const lines of uses) {
+    using folder = temporaryFolder();
+    const options = optionsFor(folder.path, { "enable-debug-command": "yes" });
+    {
+      await using server = await RedisServer.start(options);
+      await call(server, ...lines, "SET z 1");
+    }
+    assertMatch(await refusalOf(options), /DEBUG POPULATE .* REPL_NONE.* ignore.* BGREWRITEAOF/);
+    {
+      const skipping = optionsFor(folder.path, { "propagation-error-behavior": "ignore" });
+      await using server = await RedisServer.start(skipping);
+      await call(server, "BGREWRITEAOF");
+      await until(
+        "the rewrite",
+        async () =>
+          (await call(server, "INFO persistence"))[0].includes("aof_rewrite_in_progress:0"),
+      );
+    }
+    await using server = await RedisServer.start(options);
+    assertEquals(await call(server, "GET z"), ["1"]);
+  }
 });
 
 Deno.test("a request that no server can have written is damage, which a repair cuts off", async () => {

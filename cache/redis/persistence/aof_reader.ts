@@ -59,7 +59,9 @@ export function adviseDatabases(config: Config, index: number): string {
 function describeFailure(name: string, reply: string, offset: number): string {
   const reason = reply.slice(0, 200);
   return `'${name}' after byte ${offset} fails with "${reason}". Start the server with the ` +
-    `settings that the file was written with, or skip what fails with --${SKIP_PARAMETER} ignore`;
+    "settings that the file was written with. If they are the same, the file may lack a write, as " +
+    "after DEBUG POPULATE or a script under REPL_NONE: skip what fails with " +
+    `--${SKIP_PARAMETER} ignore, and then run BGREWRITEAOF`;
 }
 
 /**
