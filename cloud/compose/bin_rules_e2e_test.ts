@@ -129,7 +129,7 @@ Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
     await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
     await visit(machine);
     disk.leave(0);
-    assertStringIncludes(await said(machine, "down -v", 2), "--purge");
+    assertMatch(await said(machine, "down -v", 2), /--purge.* stop[^"]*" stops the services/);
     assertMatch(await machine.ok("shop", "compose ps"), / Up /);
 
     disk.leave(undefined);

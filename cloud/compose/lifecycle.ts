@@ -13,6 +13,7 @@ import { DataStore } from "../host/data_store.ts";
 import { homeForUndo } from "../host/restore_data.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
+import { NO_ROOM } from "../stack/bin_room.ts";
 import { refuseEarlierBuild } from "../stack/other_build.ts";
 import { findRunning } from "../stack/running.ts";
 import { commandFor } from "./folders.ts";
@@ -299,7 +300,14 @@ export async function down(
       checkout: checkoutOf(target),
       confirmed: strangers.folders,
       command,
-    }, caller);
+    }, caller).catch((error) => {
+      if (error.code === NO_ROOM) {
+        error.message += `. "${
+          commandFor("stop", target.options)
+        }" stops the services and keeps their data`;
+      }
+      throw error;
+    });
 
     const sentences = [
       hasStopped ? "Stopped." : "Nothing runs.",
