@@ -9,12 +9,14 @@ import {
   existsSync,
   lstatSync,
   readdirSync,
+  readlinkSync,
+  realpathSync,
   renameSync,
   rmSync,
   statSync,
 } from "node:fs";
 import { open, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { lockFile } from "../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -120,31 +122,53 @@ async function fill(
   fillVolume(store, name, top, words, console.error);
 }
 
-/** Gives an earlier file the first free name of `FILE.1`, `FILE.2` and so on, and says so. */
+/** Gives an earlier file the first free name of `FILE.1`, `FILE.2` and so on, and says so. An empty one is not kept. */
 function keepEarlierFile(file: string): void {
-  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return;
+  if (!statSync(file, { throwIfNoEntry: false })?.size) return;
   let count = 1;
   while (lstatSync(`${file}.${count}`, { throwIfNoEntry: false })) count++;
   renameSync(file, `${file}.${count}`);
   console.error(`Kept the earlier ${file} as ${file}.${count}.`);
 }
 
-/** Writes a volume to a file. An earlier file of that name is kept beside it, and stays as it is after a failure. */
+/** Returns the path that a symbolic link leads to, which may be free. The caller has ruled out a cycle. */
+function followLinks(file: string): string {
+  let path = file;
+  while (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) {
+    path = resolve(realpathSync(dirname(path)), readlinkSync(path));
+  }
+  return path;
+}
+
+/**
+ * Writes a volume to a file, a pipe or a device. An earlier file of that name is kept beside it, and stays as it is
+ * after a failure.
+ */
 export async function exportVolume(name: string, file: string): Promise<void> {
   const tar = pack(entriesOf(requireVolume(name)));
-  if (!existsSync(dirname(file))) throw new Error(`Cannot write ${file}: there is no such folder`);
+  const chunks = () => /\.t?gz$/.test(file) ? through(tar, new CompressionStream("gzip")) : tar;
+  const done = `Exported the volume ${name} to ${file}.`;
 
-  const partial = `${file}.${Deno.pid}.partial`;
+  const present = statSync(file, { throwIfNoEntry: false });
+  if (present?.isDirectory()) throw new Error(`Cannot write ${file}: it is a folder`);
+  if (present !== undefined && !present.isFile()) {
+    await writeFile(file, chunks());
+    // The pipe may be standard output.
+    return console.error(done);
+  }
+
+  const path = followLinks(file);
+  if (!existsSync(dirname(path))) throw new Error(`Cannot write ${path}: there is no such folder`);
+  const partial = `${path}.${Deno.pid}.partial`;
   try {
-    const chunks = /\.t?gz$/.test(file) ? through(tar, new CompressionStream("gzip")) : tar;
-    await writeFile(partial, chunks, { mode: 0o600 });
+    await writeFile(partial, chunks(), { mode: 0o600 });
     syncTree(partial);
-    keepEarlierFile(file);
-    renameSync(partial, file);
+    keepEarlierFile(path);
+    renameSync(partial, path);
   } finally {
     rmSync(partial, { force: true });
   }
-  console.log(`Exported the volume ${name} to ${file}.`);
+  console.log(done);
 }
 
 /** Gives a volume, which may be new, the contents of an archive. Its earlier data is set aside. */

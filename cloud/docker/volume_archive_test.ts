@@ -1,7 +1,10 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { readdirSync, readFileSync } from "node:fs";
+import { execFile, execFileSync } from "node:child_process";
+import { lstatSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
+import { promisify } from "node:util";
 import { tarEnd, tarHeader } from "../../_internal/tar.ts";
 import { redisWith, TestMachine } from "../compose/_test_machine.ts";
 import { countVisit } from "../compose/_test_project.ts";
@@ -104,4 +107,37 @@ Deno.test("`volume copy` removes what an interrupted copy has left, but not a ru
 
   await machine.ok(".", "volume copy shop_data blog_data");
   assertEquals(readdirSync(shared).sort(), [".import-running", ".import-running.lock", "volumes"]);
+});
+
+Deno.test("an export goes through a link or a pipe, and replaces neither", {
+  ignore: process.platform === "win32",
+}, async () => {
+  const files = { ...FILES, "disk/old.tar": "earlier", "disk/empty.tar": "" };
+  await using machine = await TestMachine.start(["shop"], files);
+  await visitAndStop(machine, "shop");
+  await machine.ok(".", "volume export shop_data disk/empty.tar");
+  const archive = readFileSync("disk/empty.tar");
+
+  for (const name of ["old.tar", "new.tar"]) {
+    symlinkSync(`disk/${name}`, name);
+    await machine.ok(".", `volume export shop_data ${name}`);
+    assertEquals([lstatSync(name).isSymbolicLink(), readFileSync(`disk/${name}`)], [true, archive]);
+  }
+  assertEquals(readdirSync("disk").sort(), ["empty.tar", "new.tar", "old.tar", "old.tar.1"]);
+
+  execFileSync("mkfifo", ["pipe"]);
+  const reader = promisify(execFile)("cp", ["pipe", "piped.tar"]);
+  try {
+    assertEquals(await machine.ok(".", "volume export shop_data pipe"), "");
+    assertEquals(lstatSync("pipe").isFIFO(), true);
+  } catch (error) {
+    reader.child.kill();
+    await reader.catch(() => {});
+    throw error;
+  }
+  await reader;
+  assertEquals(readFileSync("piped.tar"), archive);
+
+  const { stderr } = await machine.run(".", "volume export shop_data disk");
+  assertEquals(stderr, "Cannot write disk: it is a folder");
 });
