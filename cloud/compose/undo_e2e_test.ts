@@ -97,7 +97,9 @@ Deno.test("`undo` takes all of one command, and nothing of another project", asy
   );
   assertEquals(await machine.ok(".", "volume ls -q"), "shop_data\nshop-cache");
   await machine.ok("shop", "undo");
-  assertMatch(await machine.ok(".", "volume ls -q"), /^shop-cache-\d+T\d+\nshop_data-\d+T\d+$/);
+  // A name that was taken within the same second gets a number.
+  const names = (await machine.ok(".", "volume ls -q")).replace(/-\d+T\d+(?:-2)?$/gm, "-TIME");
+  assertEquals(names, "shop-cache-TIME\nshop_data-TIME");
 
   const [blog] = await machine.binned();
   await machine.ok(".", `volume restore ${blog}`);
