@@ -10,7 +10,7 @@ import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
-import { reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
+import { pointOutUnpurged, reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import type { KeptData } from "../stack/kept_data.ts";
@@ -109,7 +109,7 @@ function binRootOf(dataDir: string): string {
 }
 
 /** Runs a command that removes data of the stack on a folder, and says what has gone into the bin. */
-function removing<Result>(
+async function removing<Result>(
   dataDir: string,
   title: string,
   hasPurgeFlag: boolean,
@@ -123,12 +123,16 @@ function removing<Result>(
     isProjectFolder(folder) ? basename(folder) : undefined,
     hasPurgeFlag,
   );
-  return reportingBin(
+  const result = await reportingBin(
     binRootOf(dataDir),
     ({ stamp }) => stamp?.command === command.id,
     undoLineFor(dataDir),
     () => work(command),
   );
+  if (hasPurgeFlag) {
+    pointOutUnpurged(binRootOf(dataDir), ({ stamp }) => stamp?.project === command.project);
+  }
+  return result;
 }
 
 /** Prints the variables for the clients of a project's services. */

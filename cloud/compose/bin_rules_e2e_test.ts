@@ -307,6 +307,59 @@ Deno.test("forks that are set aside come with the way to remove them", async () 
   assertEquals([await machine.setAside(), await said(machine, "up -d")], [[], ""]);
 });
 
+Deno.test("a purge names the copies that are set aside, and how to purge them", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  for (const line of ["reset --yes", "undo", "fork db scratch", "up -d --force-recreate"]) {
+    await machine.ok("shop", line);
+  }
+  const [replaced] = (await machine.setAside()).filter((name) => name.startsWith("shop-db"));
+  assertStringIncludes(
+    await said(machine, `volume purge ${replaced}`, 1),
+    `rm ${replaced} --purge`,
+  );
+
+  const both =
+    /^Still set aside: the fork scratch and the data of db\. ".* (volume rm .*)" deletes/m;
+  assertMatch(await said(machine, "reset --yes --purge"), both);
+  assertMatch(await said(machine, "down --purge"), both);
+  assertMatch(
+    await said(machine, "volume rm shop_data --purge"),
+    /^Still set aside: the data of db\./,
+  );
+  assertEquals(await said(machine, "down -v --purge", 0, "blog"), "");
+
+  const notes = await said(machine, "volume purge --yes");
+  await machine.ok("shop", both.exec(notes)![1]!);
+  assertEquals([await machine.setAside(), await machine.binned()], [[], []]);
+});
+
+Deno.test("`up` names a server's latest data, also if that is set aside", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  for (const _ of [1, 2]) await visit(machine);
+  for (const line of ["down -v", "undo", "undo"]) await machine.ok("shop", line);
+
+  const hint = await said(machine, "up -d");
+  assertMatch(hint, /^db starts empty: "undo" .* has set its data aside/);
+  await machine.stopAll();
+  await machine.ok("shop", /volume restore [^"]+/.exec(hint)![0]);
+  assertEquals(await visit(machine), 3);
+});
+
+Deno.test("`undo --dry-run` refuses while another project runs on the data, as `undo` does", async () => {
+  const file = redisWith("data:/data", "volumes: { data: { name: shared } }");
+  await using machine = await shopWith(file);
+  machine.write("blog/compose.yaml", file);
+  await visit(machine);
+  for (const line of ["reset --yes", "down"]) await machine.ok("shop", line);
+  await visit(machine, "blog");
+  for (const line of ["undo --dry-run", "undo"]) {
+    assertMatch(await said(machine, line, 1), /^Cannot undo: blog-db-1 runs/, line);
+  }
+});
+
 Deno.test("`undo` names its command, and `--dry-run` changes nothing", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);

@@ -10,6 +10,7 @@ import type {
   Storages,
 } from "../host/project_operations.ts";
 import { DataStore } from "../host/data_store.ts";
+import { refuseIfRunningOn } from "../host/data_users.ts";
 import { homeForUndo } from "../host/restore_data.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
@@ -389,6 +390,7 @@ export async function undo(invocation: Invocation, options: UndoOptions = {}): P
   const storages = await storagesOf(target);
   const known = Object.values(storages).map(({ storage }) => storage);
   const steps = pieces.map((piece) => ({ piece, home: homeForUndo(store, piece, known) }));
+  for (const { home } of steps) refuseIfRunningOn(store, home, "undo", project);
   const exitCode = await announceUndo(store.root, steps, options);
   if (exitCode !== undefined) return exitCode;
 

@@ -26,7 +26,8 @@ import { readOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { readRecords, tryReadRecords } from "../host/records.ts";
 import { NO_ROOM } from "../stack/bin_room.ts";
-import { watchBin } from "../stack/watch_bin.ts";
+import { isFrom, type KeptData } from "../stack/kept_data.ts";
+import { pointOutUnpurged, watchBin } from "../stack/watch_bin.ts";
 import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
 import {
@@ -273,6 +274,11 @@ export function withHost(
         throw new Error(`${place}: ${cause.message}`, { cause });
       },
     ).finally(reportBin);
+    if (need !== "look" && target.command.purges !== undefined) {
+      const isOwn = (piece: KeptData): boolean =>
+        piece.stamp?.project === target.name || isFrom(piece, target.folder);
+      pointOutUnpurged(dirname(target.folder), isOwn);
+    }
     printLastLines(target);
     return exitCode ?? 0;
   };

@@ -7,12 +7,12 @@ import { leniently } from "../compose_file/compose_error.ts";
 import { DataStore, type StoredVolume, titleOf } from "../host/data_store.ts";
 import { projectsIn, visibleStores } from "../host/project_index.ts";
 import { expiryMsOf, listBin, purge } from "../stack/bin.ts";
-import { describeRestored, formatTime } from "../stack/bin_messages.ts";
+import { describeRestored, formatTime, removeLineFor } from "../stack/bin_messages.ts";
 import { checkRoom, type Departure, warnOfFullBin } from "../stack/bin_room.ts";
-import { reportingBin } from "../stack/watch_bin.ts";
+import { pointOutUnpurged, reportingBin } from "../stack/watch_bin.ts";
 import { checkRoomFor, type Command, discard, newCommand } from "../stack/deletion_gate.ts";
 import { folderSize } from "../stack/folder_size.ts";
-import { type KeptData, plainWord, type Stamp, stemOf } from "../stack/kept_data.ts";
+import { isFrom, type KeptData, plainWord, type Stamp, stemOf } from "../stack/kept_data.ts";
 import { listSetAside } from "../stack/set_aside.ts";
 import { defaultDataDir } from "../stack/stack_folder.ts";
 import { checkoutOfProject, findProjectFolder, openProject } from "./folders.ts";
@@ -210,6 +210,14 @@ export function listVolumes(format: ListFormat, isBinOnly: boolean, dataDir?: st
   for (const root of roots) warnOfFullBin(root, console.error);
 }
 
+/** Names the data that is set aside from the places of some entries, which are purged. */
+function pointOutCopiesOf(purged: readonly Entry[]): void {
+  for (const [root, entries] of Map.groupBy(purged, ({ root }) => root)) {
+    const places = entries.map(({ binned, folder }) => binned?.from ?? folder);
+    pointOutUnpurged(root, (piece) => places.some((place) => isFrom(piece, place)));
+  }
+}
+
 /** Removes none unless all can go. */
 export async function removeVolumes(
   names: readonly string[],
@@ -251,6 +259,7 @@ export async function removeVolumes(
       }
     });
   }
+  if (hasPurgeFlag) pointOutCopiesOf(chosen);
 }
 
 /**
@@ -295,7 +304,11 @@ export async function purgeBin(
     ? names.map((name) => findEntry(all, name))
     : all.filter(({ binned }) => binned);
   const live = chosen.find(({ binned }) => binned === undefined);
-  if (live !== undefined) throw new Error(`Cannot purge ${live.name}: it is not in the bin`);
+  if (live !== undefined) {
+    const remedy = removeLineFor(live.root, [live.name, "--purge"]);
+    const advice = live.isKept ? `, but set aside; "${remedy}" deletes it for good` : "";
+    throw new Error(`Cannot purge ${live.name}: it is not in the bin${advice}`);
+  }
 
   if (names.length === 0 && chosen.length > 0 && !isConfirmed) {
     if (!Deno.stdin.isTerminal()) {
@@ -310,5 +323,8 @@ export async function purgeBin(
     console.log(`Deleted ${name} for good.`);
   }
   if (chosen.length === 0) console.log("The bin is empty.");
+
+  if (names.length > 0) pointOutCopiesOf(chosen);
+  else for (const root of new Set(all.map(({ root }) => root))) pointOutUnpurged(root, () => true);
   return 0;
 }

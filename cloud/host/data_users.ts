@@ -65,9 +65,17 @@ export function hasDataAt(store: DataStore, spec: ContainerSpec, path: string): 
     .some((place) => overlaps(resolve(place)));
 }
 
-/** @throws {Error} If a container runs on a path. `action` is what cannot be done then. */
-export function refuseIfRunningOn(store: DataStore, path: string, action: string): void {
-  const user = findRunningOn(store, path);
+/**
+ * @param spared A project whose containers do not count, since its host will stop them.
+ * @throws {Error} If a container runs on a path. `action` is what cannot be done then.
+ */
+export function refuseIfRunningOn(
+  store: DataStore,
+  path: string,
+  action: string,
+  spared?: string,
+): void {
+  const user = findRunningOn(store, path, spared);
   if (user !== undefined) throw new Error(`Cannot ${action}: ${user} runs; stop it first`);
 }
 
@@ -109,8 +117,8 @@ export function usersOf(store: DataStore, place: string): readonly Checkout[] {
 }
 
 /** Returns the name of a running container whose data is at a path, above it or below it. */
-function findRunningOn(store: DataStore, path: string): string | undefined {
-  for (const folder of projectsIn(store.root)) {
+function findRunningOn(store: DataStore, path: string, spared?: string): string | undefined {
+  for (const folder of projectsIn(store.root).filter((folder) => basename(folder) !== spared)) {
     const user = runningSpecs(folder).find((spec) => hasDataAt(storeOf(store, folder), spec, path));
     if (user !== undefined) return user.name;
   }

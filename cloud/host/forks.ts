@@ -55,7 +55,7 @@ export function warnOfPiledForks(
   const list = commandLine(["volume ls", ...dataOptionOf(root)].join(" "));
   say(
     `Warning: ${forks.length} forks (${size}) are set aside, and never expire. "${list}" lists them, ` +
-      `and "${removeLineFor(root, "NAME...")}" deletes them.`,
+      `and "${removeLineFor(root, ["NAME..."])}" deletes them.`,
   );
 }
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join, posix, relative, resolve, sep } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { realPathOf } from "../stack/checkout.ts";
-import { expiryMsOf, listBin } from "../stack/bin.ts";
+import { binOf, expiryMsOf, listAllKept } from "../stack/bin.ts";
 import { adviseRestore, describeCommand, formatTime } from "../stack/bin_messages.ts";
 import type { KeptData } from "../stack/kept_data.ts";
 import { deleteExempt } from "../stack/deletion_gate.ts";
@@ -28,7 +28,7 @@ export function prepareData(store: DataStore, owner: Owner, data: ServerData, sa
   if (storage.type === "tmpfs") deleteExempt(store.placeOf(owner, storage));
   if (storage.type === "bind") prepareBind(store, owner, storage, say);
   if (!existsSync(store.serverFolderOf(owner, data))) {
-    pointOutBinned(store, owner, data, say);
+    pointOutKept(store, owner, data, say);
     if (isMounted(storage.type)) pointOutHidden(store, owner, data, say);
     if (storage.type === "volume") pointOutRenamed(store, owner, data, say);
   }
@@ -83,22 +83,23 @@ function prepareBind(store: DataStore, owner: Owner, storage: Storage, say: Say)
   }
 }
 
-function pointOutBinned(store: DataStore, owner: Owner, data: ServerData, say: Say): void {
+/** Names the latest data of a server that is in the bin or set aside. */
+function pointOutKept(store: DataStore, owner: Owner, data: ServerData, say: Say): void {
   if (store.isTemporary) return;
   const folder = resolve(store.serverFolderOf(owner, data));
   const hasFolder = ({ from, path, stamp }: KeptData): boolean =>
     stamp !== undefined && (folder + sep).startsWith(from + sep) &&
     existsSync(join(path, relative(from!, folder)));
-  const { name, stamp } = listBin(store.root).findLast(hasFolder) ?? {};
-  if (stamp === undefined) return;
+  const latest = listAllKept(store.root).findLast(hasFolder);
+  if (latest === undefined) return;
 
   const server = owner.service ?? owner.name;
-  say(
-    `${server} starts empty: ${describeCommand(stamp)} has moved its data to the bin. Until ` +
-      `${formatTime(expiryMsOf(stamp))}, ${
-        adviseRestore(store.root, name!)
-      } while ${server} is stopped`,
-  );
+  const stamp = latest.stamp!;
+  const fate = latest.folder.startsWith(binOf(store.root).folder)
+    ? `moved its data to the bin. Until ${formatTime(expiryMsOf(stamp))},`
+    : "set its data aside;";
+  const remedy = `${adviseRestore(store.root, latest.name)} while ${server} is stopped`;
+  say(`${server} starts empty: ${describeCommand(stamp)} has ${fate} ${remedy}`);
 }
 
 /** A new mount point or data path leaves the earlier data in the mount, where the server does not look. */

@@ -33,9 +33,9 @@ export function describeCommand({ title, timeMs }: Stamp): string {
   return `${title === undefined ? "the command" : `"${title}"`} of ${formatTime(timeMs)}`;
 }
 
-/** Returns the command that moves a piece which is set aside to the bin, which can be pasted. */
-export function removeLineFor(root: string, name: string): string {
-  return commandLine(["volume rm", shellWord(name), ...dataOptionOf(root)].join(" "));
+/** Returns the command that removes some pieces, which can be pasted. The words are their names and any flags. */
+export function removeLineFor(root: string, words: readonly string[]): string {
+  return commandLine(["volume rm", ...words.map(shellWord), ...dataOptionOf(root)].join(" "));
 }
 
 /** Returns the line that says what has been set aside, how to get it back, and how to get rid of it. */
@@ -43,7 +43,7 @@ export function describeSetAside(
   root: string,
   { name, description }: Pick<KeptData, "name" | "description">,
 ): string {
-  const removal = `"${removeLineFor(root, name)}" deletes it`;
+  const removal = `"${removeLineFor(root, [name])}" deletes it`;
   return `Set aside ${description}; ${adviseRestore(root, name)}, and ${removal}`;
 }
 

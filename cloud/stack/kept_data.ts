@@ -11,7 +11,7 @@
  * make room, also while its services run beside ours, but never one whose note has a later version.
  */
 import { existsSync, mkdirSync } from "node:fs";
-import { isAbsolute, join, relative, resolve } from "node:path";
+import { isAbsolute, join, relative, resolve, sep } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -109,6 +109,13 @@ export function hasData({ stamp }: Pick<KeptData, "stamp">): boolean {
 export function hasLostLogin(piece: KeptData, path: string): boolean {
   if (!piece.lacksFirstStart || !hasData(piece)) return false;
   return existsSync(path) && existsSync(firstStartFileOf(path));
+}
+
+/** Whether a piece has come from a path, from above it or from below it. */
+export function isFrom({ from }: KeptData, path: string): boolean {
+  if (from === undefined) return false;
+  const [origin, place] = [from + sep, resolve(path) + sep];
+  return origin.startsWith(place) || place.startsWith(origin);
 }
 
 /** Returns a name that needs no quotes in a shell. */

@@ -1,6 +1,6 @@
 /** Tells a command's user of the data that has left its place meanwhile, also in another process. */
 import { listBin } from "./bin.ts";
-import { describeBinned, describeSetAside } from "./bin_messages.ts";
+import { describeBinned, describeSetAside, removeLineFor } from "./bin_messages.ts";
 import { warnOfFullBin } from "./bin_room.ts";
 import type { KeptData } from "./kept_data.ts";
 import { listSetAside } from "./set_aside.ts";
@@ -62,4 +62,15 @@ export async function reportingSetAside<Result>(
   } finally {
     for (const piece of listFresh()) console.error(describeSetAside(root, piece));
   }
+}
+
+/** Names data that is set aside. It outlasts a purge, and may be a copy of what that has deleted. */
+export function pointOutUnpurged(root: string, isConcerned: (piece: KeptData) => boolean): void {
+  const pieces = listSetAside(root).filter(isConcerned);
+  if (pieces.length === 0) return;
+
+  const descriptions = new Set(pieces.map(({ description }) => description));
+  const list = new Intl.ListFormat("en-GB").format(descriptions);
+  const command = removeLineFor(root, [...pieces.map(({ name }) => name), "--purge"]);
+  console.error(`Still set aside: ${list}. "${command}" deletes that for good`);
 }
