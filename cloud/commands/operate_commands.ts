@@ -27,7 +27,7 @@ import {
 } from "../stack/running.ts";
 import { formatForTerminal } from "../stack/services_table.ts";
 import { isProjectFolder, LOCK_FILE, LOG_FILE, undoLineFor } from "../stack/stack_folder.ts";
-import { findUndoable } from "../stack/undoable.ts";
+import { describeLeftInBin, findUndoable } from "../stack/undoable.ts";
 import { checkRoomToClear, clearService, GATHERED_SUFFIX } from "./ownership.ts";
 import { readServices } from "./start_arguments.ts";
 import { undoServices } from "./undo_services.ts";
@@ -220,8 +220,11 @@ export async function undo(dataDir: string, options: UndoOptions = {}): Promise<
   const homeOf = (from: string): string => join(dirname(from), basename(from, GATHERED_SUFFIX));
   const steps = pieces.map((piece) => ({ piece, home: homeOf(piece.from!) }));
   const exitCode = await announceUndo(root, steps, options);
-  if (exitCode === undefined) await restore(dataDir, undefined);
-  return exitCode ?? 0;
+  if (exitCode !== undefined) return exitCode;
+
+  await restore(dataDir, undefined);
+  for (const line of describeLeftInBin(root, undefined, undefined, pieces)) console.error(line);
+  return 0;
 }
 
 /** Brings back a piece of kept data of `start`, or without a name all that the latest command has removed. */

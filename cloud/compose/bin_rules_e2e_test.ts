@@ -122,6 +122,42 @@ Deno.test(
     }),
 );
 
+const TIGHT = "`undo` on a tight disk works if it can, and never advises to purge its data (Deno)";
+Deno.test(TIGHT, { ignore: !canMountSmallDisk() }, () =>
+  onSmallDisk(TIGHT, async (namespace) => {
+    using disk = new TestDisk(namespace, true);
+    await using machine = await shopWith(WITH_FOLDER, (path) => disk.mountAt(path));
+    const store = (sizeBytes: number) =>
+      writeFileSync(join(dataInState(machine), "work"), new Uint8Array(sizeBytes));
+    for (const _ of [1, 2]) await visit(machine);
+    store(2 * MIB);
+    await machine.ok("shop", "reset --yes");
+    disk.leave(3 * MIB);
+    await machine.ok("shop", "undo");
+    assertEquals(await visit(machine), 3);
+
+    disk.leave(undefined);
+    await machine.ok("shop", "reset --yes");
+    store(6 * MIB);
+    disk.leave(3 * MIB);
+    assertMatch(await said(machine, "undo", 1), /but not with "[^"]* volume purge"/);
+
+    disk.leave(undefined);
+    await visit(machine, "blog");
+    await machine.ok("blog", "down");
+    const [wanted, other] = await machine.binned();
+    disk.leave(3 * MIB);
+    const refusal = await said(machine, "undo", 1);
+    const advice = refusal.match(/volume (?:purge|restore)[^"]*/g);
+    assertEquals(advice, [`volume purge ${other}`, `volume restore ${wanted}`]);
+    await machine.ok("shop", advice![0]!);
+    await machine.ok("shop", "reset --yes --purge");
+    await machine.stopAll();
+    await machine.ok("shop", advice![1]!);
+    assertEquals(await visit(machine), 4);
+    disk.leave(undefined);
+  }));
+
 const FULL = "on a full disk, only `--purge` removes data (Deno)";
 Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
   onSmallDisk(FULL, async (namespace) => {
@@ -460,6 +496,21 @@ Deno.test("`undo` says what is still in the bin", async () => {
   for (const line of ["down -v", "up -d", "down"]) await machine.ok("shop", line);
   const left = (await said(machine, "undo")).match(/^Still in the bin.*/gm)!;
   assertMatch(left.join("|"), /^[^|]*"down --volumes" .*: the volume shop_data; [^|]*$/);
+});
+
+Deno.test("`undo` says what is still in the bin of `start`", async () => {
+  const files = ["data/stack.lock", "data/sql/INVENTORY", "data/redis/INVENTORY"];
+  await using machine = await TestMachine.start([], {
+    "data/.gitignore": "*\n",
+    ...Object.fromEntries(files.map((name) => [name, ""])),
+  });
+  for (const name of ["postgres", "redis"]) {
+    await machine.ok(".", `reset ${name} --yes --data data`);
+  }
+  assertMatch(
+    await said(machine, "undo --data data", 0, "."),
+    /^Still in the bin, from "reset postgres" .*: the data of postgres; .* --data /m,
+  );
 });
 
 Deno.test("`undo` says how to reach the data of a container that is gone", async () => {

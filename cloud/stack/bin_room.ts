@@ -3,9 +3,11 @@ import { existsSync, renameSync, statfsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { format } from "@std/fmt/bytes";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { listBin } from "./bin.ts";
-import { dataOptionOf } from "./bin_messages.ts";
+import { listAllKept, listBin } from "./bin.ts";
+import { dataOptionOf, restoreLineFor } from "./bin_messages.ts";
 import { sizeOfTree } from "./folder_size.ts";
+import { hasData, type KeptData } from "./kept_data.ts";
+import { shellWord } from "./program.ts";
 
 /** The code of the error for data that cannot be kept, since a disk is too full. */
 export const NO_ROOM = "no_room";
@@ -15,6 +17,8 @@ const GIB = 2 ** 30;
 const NOTE_BYTES = 16 * 2 ** 10;
 /** The room that a copy into the store leaves, so that its servers can still write. */
 const RESERVE_BYTES = 8 * 2 ** 20;
+/** Files take whole blocks, and a server writes some as it stops. */
+const MIN_RESERVE_BYTES = 2 ** 20;
 const LARGE_BIN_BYTES = 10 * GIB;
 /** A disk is nearly full if its free room is below both. */
 const LOW_FREE_BYTES = GIB;
@@ -63,27 +67,76 @@ function areApart(a: string, b: string): boolean {
   return false;
 }
 
-function sizeOfBin(root: string): number {
-  return listBin(root).reduce((sum, { stamp }) => sum + (stamp?.sizeBytes ?? 0), 0);
+function sizeOf(pieces: readonly KeptData[]): number {
+  return pieces.reduce((sum, { stamp }) => sum + (stamp?.sizeBytes ?? 0), 0);
 }
 
-function advisePurge(root: string): string {
-  return `"${commandLine(["volume purge", ...dataOptionOf(root)].join(" "))}"`;
+/** Returns the quoted command that purges some pieces, or the whole bin. */
+function advisePurge(root: string, pieces: readonly KeptData[] = []): string {
+  const names = pieces.map(({ name }) => shellWord(name));
+  return `"${commandLine(["volume purge", ...names, ...dataOptionOf(root)].join(" "))}"`;
 }
 
-/** Returns the error for data that cannot be kept in a store. */
-export function noRoomFor(root: string, { path, description, successor }: Departure): Error {
+/** Returns the ways to make room for some moves that bring data back. None of them deletes that data. */
+function adviseOnReturn(root: string, departures: readonly Departure[]): string {
+  const kept = listAllKept(root);
+  const returning = kept.filter(({ path }) =>
+    departures.some(({ successor }) => successor === path)
+  );
+  // The rest of their commands may be yet to come back.
+  const commands = returning.flatMap(({ stamp }) => stamp?.command ?? []);
+  const others = listBin(root).filter(({ name, stamp }) =>
+    !returning.some((piece) => piece.name === name) && !commands.includes(stamp?.command ?? "")
+  );
+  const freeing = others.length === 0
+    ? `Free some space, but not with ${advisePurge(root)}: the bin has no other data`
+    : `Free some space: the bin's other data has ${formatSize(sizeOf(others))}, which ` +
+      `${advisePurge(root, others)} deletes`;
+
+  // `undo` does not reach past a purge.
+  const names = returning.filter(hasData).map(({ name }) => name);
+  const restoring = names.length > 0
+    ? `, stop the service and run "${restoreLineFor(root, names)}"`
+    : "";
+  return `${freeing}. If you no longer need the present data, delete it with --purge${restoring}`;
+}
+
+/**
+ * Returns the error for data that cannot be kept in a store.
+ *
+ * @param departures All moves of its command.
+ */
+export function noRoomFor(
+  root: string,
+  departure: Departure,
+  departures: readonly Departure[] = [departure],
+): Error {
+  const { path, description, successor } = departure;
   const what = `${description} (${formatSize(sizeOfTree(path))})`;
   const isCopy = areApart(nearestExisting(dirname(path)), nearestExisting(resolve(root)));
   const problem = successor === undefined
     ? `${isCopy ? "copy" : "move"} ${what} to the bin in ${root}`
     : `set aside ${what} in ${root}`;
+  const reserve = isCopy ? `, with up to ${formatSize(RESERVE_BYTES)} left for servers` : "";
   const remedy = successor === undefined
-    ? "To delete this data for good, add --purge to groundwork's command"
-    : "If you no longer need this data, delete it first with --purge";
-  const message = `There is no room to ${problem}. Free some space: the bin has ` +
-    `${formatSize(sizeOfBin(root))}, which ${advisePurge(root)} deletes. ${remedy}`;
+    ? `Free some space: the bin has ${formatSize(sizeOf(listBin(root)))}, which ` +
+      `${
+        advisePurge(root)
+      } deletes. To delete this data for good, add --purge to groundwork's command`
+    : adviseOnReturn(root, departures);
+  const message = `There is no room to ${problem}${reserve}. ${remedy}`;
   return Object.assign(new Error(message), { code: NO_ROOM });
+}
+
+/**
+ * Returns the room that a copy into the store must leave.
+ *
+ * @param returningBytes Present if other data leaves the store in exchange, which frees room again.
+ */
+function reserveFor(copiedBytes: number, returningBytes: number | undefined): number {
+  if (copiedBytes === 0) return 0;
+  if (returningBytes === undefined) return RESERVE_BYTES;
+  return Math.min(RESERVE_BYTES, Math.max(MIN_RESERVE_BYTES, copiedBytes - returningBytes));
 }
 
 /**
@@ -108,12 +161,17 @@ export function checkRoom(root: string, departures: readonly Departure[]): void 
     const home = nearestExisting(dirname(resolve(path)));
     const isCopy = areApart(home, store);
     const copiedBytes = isCopy ? sizeOfTree(path) : 0;
-    const reserveBytes = copiedBytes > 0 ? RESERVE_BYTES : 0;
-    if (take(store, copiedBytes + NOTE_BYTES) < reserveBytes) throw noRoomFor(root, departure);
+    const returningBytes = isCopy && successor !== undefined ? sizeOfTree(successor) : 0;
+    const reserveBytes = reserveFor(
+      copiedBytes,
+      successor === undefined ? undefined : returningBytes,
+    );
+    if (take(store, copiedBytes + NOTE_BYTES) < reserveBytes) {
+      throw noRoomFor(root, departure, departures);
+    }
     take(home, -copiedBytes);
     if (successor === undefined || !isCopy) continue;
 
-    const returningBytes = sizeOfTree(successor);
     if (take(home, returningBytes + NOTE_BYTES) < 0) {
       const message = `There is no room to bring back ${description} ` +
         `(${formatSize(returningBytes)}). Free some space on the disk of ${home}`;
@@ -125,7 +183,7 @@ export function checkRoom(root: string, departures: readonly Departure[]): void 
 
 /** Warns if a bin is large, or has data on a disk that is nearly full. */
 export function warnOfFullBin(root: string, say: (line: string) => void): void {
-  const sizeBytes = sizeOfBin(root);
+  const sizeBytes = sizeOf(listBin(root));
   if (sizeBytes === 0) return;
 
   const { freeBytes, totalBytes } = roomOn(root);

@@ -149,7 +149,7 @@ export function findFormerProject(root: string, checkout: Checkout): string | un
 /** Returns a line for each other piece of a checkout's data that is still in the bin after an `undo`, latest first. */
 export function describeLeftInBin(
   root: string,
-  project: string,
+  project: string | undefined,
   checkout: Checkout | undefined,
   restored: readonly KeptData[],
 ): string[] {
