@@ -10,7 +10,7 @@ import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
-import { reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
+import { pointOutUnpurged, reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import type { KeptData } from "../stack/kept_data.ts";
@@ -27,7 +27,7 @@ import {
 } from "../stack/running.ts";
 import { formatForTerminal } from "../stack/services_table.ts";
 import { isProjectFolder, LOCK_FILE, LOG_FILE, undoLineFor } from "../stack/stack_folder.ts";
-import { findUndoable } from "../stack/undoable.ts";
+import { describeLeftInBin, findUndoable } from "../stack/undoable.ts";
 import { checkRoomToClear, clearService, GATHERED_SUFFIX } from "./ownership.ts";
 import { readServices } from "./start_arguments.ts";
 import { undoServices } from "./undo_services.ts";
@@ -109,14 +109,13 @@ function binRootOf(dataDir: string): string {
 }
 
 /** Runs a command that removes data of the stack on a folder, and says what has gone into the bin. */
-function removing<Result>(
+async function removing<Result>(
   dataDir: string,
   title: string,
   hasPurgeFlag: boolean,
   work: (command: Command) => Promise<Result>,
 ): Promise<Result> {
-  const running = findRunning(dataDir);
-  if (typeof running === "object") refuseEarlierBuild(running);
+  refuseEarlierBuild(findRunning(dataDir));
 
   const folder = resolve(dataDir);
   const command = newCommand(
@@ -124,12 +123,16 @@ function removing<Result>(
     isProjectFolder(folder) ? basename(folder) : undefined,
     hasPurgeFlag,
   );
-  return reportingBin(
+  const result = await reportingBin(
     binRootOf(dataDir),
     ({ stamp }) => stamp?.command === command.id,
     undoLineFor(dataDir),
     () => work(command),
   );
+  if (hasPurgeFlag) {
+    pointOutUnpurged(binRootOf(dataDir), ({ stamp }) => stamp?.project === command.project);
+  }
+  return result;
 }
 
 /** Prints the variables for the clients of a project's services. */
@@ -212,12 +215,16 @@ export async function undo(dataDir: string, options: UndoOptions = {}): Promise<
   const root = resolve(dataDir);
   const pieces = findUndoable(root, undefined);
   if (pieces.length === 0) throw new Error(`There is nothing to undo in ${dataDir}`);
+  refuseEarlierBuild(findRunning(dataDir));
 
   const homeOf = (from: string): string => join(dirname(from), basename(from, GATHERED_SUFFIX));
   const steps = pieces.map((piece) => ({ piece, home: homeOf(piece.from!) }));
   const exitCode = await announceUndo(root, steps, options);
-  if (exitCode === undefined) await restore(dataDir, undefined);
-  return exitCode ?? 0;
+  if (exitCode !== undefined) return exitCode;
+
+  await restore(dataDir, undefined);
+  for (const line of describeLeftInBin(root, undefined, undefined, pieces)) console.error(line);
+  return 0;
 }
 
 /** Brings back a piece of kept data of `start`, or without a name all that the latest command has removed. */

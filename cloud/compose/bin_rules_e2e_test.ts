@@ -12,11 +12,12 @@ import {
 import { join } from "node:path";
 import process from "node:process";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { OWN_BUILD } from "../stack/other_build.ts";
 import { override } from "../testing/projects.ts";
 import { TestClock } from "./_test_clock.ts";
 import { TestDisk } from "./_test_disk.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
-import { countVisit } from "./_test_project.ts";
+import { countVisit, projectWith } from "./_test_project.ts";
 import { contentsAt, LOGINS } from "./_test_setting.ts";
 
 const MIB = 2 ** 20;
@@ -121,6 +122,42 @@ Deno.test(
     }),
 );
 
+const TIGHT = "`undo` on a tight disk works if it can, and never advises to purge its data (Deno)";
+Deno.test(TIGHT, { ignore: !canMountSmallDisk() }, () =>
+  onSmallDisk(TIGHT, async (namespace) => {
+    using disk = new TestDisk(namespace, true);
+    await using machine = await shopWith(WITH_FOLDER, (path) => disk.mountAt(path));
+    const store = (sizeBytes: number) =>
+      writeFileSync(join(dataInState(machine), "work"), new Uint8Array(sizeBytes));
+    for (const _ of [1, 2]) await visit(machine);
+    store(2 * MIB);
+    await machine.ok("shop", "reset --yes");
+    disk.leave(3 * MIB);
+    await machine.ok("shop", "undo");
+    assertEquals(await visit(machine), 3);
+
+    disk.leave(undefined);
+    await machine.ok("shop", "reset --yes");
+    store(6 * MIB);
+    disk.leave(3 * MIB);
+    assertMatch(await said(machine, "undo", 1), /but not with "[^"]* volume purge"/);
+
+    disk.leave(undefined);
+    await visit(machine, "blog");
+    await machine.ok("blog", "down");
+    const [wanted, other] = await machine.binned();
+    disk.leave(3 * MIB);
+    const refusal = await said(machine, "undo", 1);
+    const advice = refusal.match(/volume (?:purge|restore)[^"]*/g);
+    assertEquals(advice, [`volume purge ${other}`, `volume restore ${wanted}`]);
+    await machine.ok("shop", advice![0]!);
+    await machine.ok("shop", "reset --yes --purge");
+    await machine.stopAll();
+    await machine.ok("shop", advice![1]!);
+    assertEquals(await visit(machine), 4);
+    disk.leave(undefined);
+  }));
+
 const FULL = "on a full disk, only `--purge` removes data (Deno)";
 Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
   onSmallDisk(FULL, async (namespace) => {
@@ -128,7 +165,7 @@ Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
     await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
     await visit(machine);
     disk.leave(0);
-    assertStringIncludes(await said(machine, "down -v", 2), "--purge");
+    assertMatch(await said(machine, "down -v", 2), /--purge.* stop[^"]*" stops the services/);
     assertMatch(await machine.ok("shop", "compose ps"), / Up /);
 
     disk.leave(undefined);
@@ -205,7 +242,9 @@ Deno.test("an entry of version 1 comes back, with the login that has stayed behi
   await machine.up("shop");
   machine.write("shop/compose.yaml", postgresWith(APP));
   await machine.up("shop");
-  assertStringIncludes(await said(machine, "undo"), "has not kept the login and locale");
+  for (const line of ["undo --dry-run", "undo"]) {
+    assertStringIncludes(await said(machine, line), "has not kept the login and locale", line);
+  }
   assertEquals(await contentsAt(await machine.up("shop")), first);
 });
 
@@ -230,6 +269,131 @@ Deno.test("no command has an older release's services remove data", async () => 
     assertMatch(await said(machine, "snapshot delete seed"), /^Moved to the bin: the snapshot/);
   });
   assertEquals(await visit(machine), 2);
+});
+
+Deno.test("services from before the bin's rules are older, even with our version", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  for (const _ of [1, 2]) await visit(machine);
+
+  await machine.underRelease(OWN_BUILD, async () => {
+    for (const line of ["reset --yes", "undo --dry-run", "undo", "fork db scratch"]) {
+      assertMatch(await said(machine, line, 1), /^[^\n]*an earlier build .* up --detach/, line);
+    }
+    assertMatch(await said(machine, "down"), /^Stopping all services, since an earlier build/);
+  });
+  assertEquals(await visit(machine), 3);
+});
+
+Deno.test("`env` and `status` follow the login of a restored snapshot (Deno)", async () => {
+  // Beside another server, PostgreSQL has a thread of its own.
+  const services = "services:\n  cache: { image: redis:7 }";
+  const fileWith = (login: string) => postgresWith(login).replace("services:", services);
+  await using project = projectWith({ "compose.yaml": fileWith(APP) });
+  await project.ok("up -d");
+  await project.ok("snapshot save seed");
+  writeFileSync(join(project.path, "compose.yaml"), fileWith(WEB));
+  await project.ok("up -d");
+  await project.ok("reset --yes");
+
+  const { stderr } = await project.gw("snapshot restore seed");
+  const { DATABASE_URL: url } = JSON.parse(await project.ok("env --json"));
+  assertMatch(url, /^postgres:\/\/app:one@.*\/shop$/);
+  assertStringIncludes(await project.ok("status"), `psql ${url}`);
+  assertEquals(await countVisit(url), 1);
+  assertMatch(stderr, /now has the snapshot's user, database, locale and ctype/);
+});
+
+Deno.test("a snapshot without its login is restored with a warning, whose advice works", async () => {
+  await using machine = await shopWith(postgresWith(APP));
+  const first = await contentsAt(await machine.up("shop"), 1);
+  await machine.ok("shop", "snapshot save seed");
+  assertEquals(await said(machine, "snapshot restore seed"), "");
+
+  // 0.3.0 has saved no such file.
+  const snapshots = join(machine.store, "shop/snapshots/db");
+  for (const id of readdirSync(snapshots)) rmSync(join(snapshots, id, "data.first-start.json"));
+  machine.write("shop/compose.yaml", postgresWith(WEB));
+  await machine.up("shop");
+  await machine.ok("shop", "reset --yes");
+  const warning = await said(machine, "snapshot restore seed");
+  assertStringIncludes(warning, 'has not kept the login and locale of the snapshot "seed"');
+
+  machine.write("shop/compose.yaml", postgresWith(APP));
+  rmSync(/delete (?<path>.*) and run/.exec(warning)!.groups!["path"]!);
+  await machine.ok("shop", "up -d --force-recreate");
+  assertEquals(await contentsAt(await machine.up("shop")), first);
+});
+
+Deno.test("forks that are set aside come with the way to remove them", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  const remedies: string[] = [];
+  for (let count = 0; count < 5; count++) {
+    assertEquals(await said(machine, "up -d"), "");
+    await machine.ok("shop", "fork db scratch");
+    const notes = await said(machine, "up -d --force-recreate");
+    assertMatch(notes, /^Set aside the fork scratch; .* volume rm \S+" deletes it$/m);
+    remedies.push(/volume rm [^"]+/.exec(notes)![0]);
+  }
+  assertMatch(await said(machine, "up -d"), /^Warning: 5 forks .* set aside.* volume rm NAME/);
+
+  for (const line of remedies) await machine.ok("shop", line);
+  assertEquals([await machine.setAside(), await said(machine, "up -d")], [[], ""]);
+});
+
+Deno.test("a purge names the copies that are set aside, and how to purge them", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  for (const line of ["reset --yes", "undo", "fork db scratch", "up -d --force-recreate"]) {
+    await machine.ok("shop", line);
+  }
+  const [replaced] = (await machine.setAside()).filter((name) => name.startsWith("shop-db"));
+  assertStringIncludes(
+    await said(machine, `volume purge ${replaced}`, 1),
+    `rm ${replaced} --purge`,
+  );
+
+  const both =
+    /^Still set aside: the fork scratch and the data of db\. ".* (volume rm .*)" deletes/m;
+  assertMatch(await said(machine, "reset --yes --purge"), both);
+  assertMatch(await said(machine, "down --purge"), both);
+  assertMatch(
+    await said(machine, "volume rm shop_data --purge"),
+    /^Still set aside: the data of db\./,
+  );
+  assertEquals(await said(machine, "down -v --purge", 0, "blog"), "");
+
+  const notes = await said(machine, "volume purge --yes");
+  await machine.ok("shop", both.exec(notes)![1]!);
+  assertEquals([await machine.setAside(), await machine.binned()], [[], []]);
+});
+
+Deno.test("`up` names a server's latest data, also if that is set aside", async () => {
+  await using machine = await shopWith(WITH_VOLUME);
+  await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  for (const _ of [1, 2]) await visit(machine);
+  for (const line of ["down -v", "undo", "undo"]) await machine.ok("shop", line);
+
+  const hint = await said(machine, "up -d");
+  assertMatch(hint, /^db starts empty: "undo" .* has set its data aside/);
+  await machine.stopAll();
+  await machine.ok("shop", /volume restore [^"]+/.exec(hint)![0]);
+  assertEquals(await visit(machine), 3);
+});
+
+Deno.test("`undo --dry-run` refuses while another project runs on the data, as `undo` does", async () => {
+  const file = redisWith("data:/data", "volumes: { data: { name: shared } }");
+  await using machine = await shopWith(file);
+  machine.write("blog/compose.yaml", file);
+  await visit(machine);
+  for (const line of ["reset --yes", "down"]) await machine.ok("shop", line);
+  await visit(machine, "blog");
+  for (const line of ["undo --dry-run", "undo"]) {
+    assertMatch(await said(machine, line, 1), /^Cannot undo: blog-db-1 runs/, line);
+  }
 });
 
 Deno.test("`undo` names its command, and `--dry-run` changes nothing", async () => {
@@ -332,6 +496,21 @@ Deno.test("`undo` says what is still in the bin", async () => {
   for (const line of ["down -v", "up -d", "down"]) await machine.ok("shop", line);
   const left = (await said(machine, "undo")).match(/^Still in the bin.*/gm)!;
   assertMatch(left.join("|"), /^[^|]*"down --volumes" .*: the volume shop_data; [^|]*$/);
+});
+
+Deno.test("`undo` says what is still in the bin of `start`", async () => {
+  const files = ["data/stack.lock", "data/sql/INVENTORY", "data/redis/INVENTORY"];
+  await using machine = await TestMachine.start([], {
+    "data/.gitignore": "*\n",
+    ...Object.fromEntries(files.map((name) => [name, ""])),
+  });
+  for (const name of ["postgres", "redis"]) {
+    await machine.ok(".", `reset ${name} --yes --data data`);
+  }
+  assertMatch(
+    await said(machine, "undo --data data", 0, "."),
+    /^Still in the bin, from "reset postgres" .*: the data of postgres; .* --data /m,
+  );
 });
 
 Deno.test("`undo` says how to reach the data of a container that is gone", async () => {

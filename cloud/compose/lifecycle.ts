@@ -10,9 +10,13 @@ import type {
   Storages,
 } from "../host/project_operations.ts";
 import { DataStore } from "../host/data_store.ts";
+import { refuseIfRunningOn } from "../host/data_users.ts";
 import { homeForUndo } from "../host/restore_data.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
+import { NO_ROOM } from "../stack/bin_room.ts";
+import { refuseEarlierBuild } from "../stack/other_build.ts";
+import { findRunning } from "../stack/running.ts";
 import { commandFor } from "./folders.ts";
 import { describeLeftInBin, findFormerProject, findUndoable } from "../stack/undoable.ts";
 import { forksAmong } from "./fork_names.ts";
@@ -297,7 +301,14 @@ export async function down(
       checkout: checkoutOf(target),
       confirmed: strangers.folders,
       command,
-    }, caller);
+    }, caller).catch((error) => {
+      if (error.code === NO_ROOM) {
+        error.message += `. "${
+          commandFor("stop", target.options)
+        }" stops the services and keeps their data`;
+      }
+      throw error;
+    });
 
     const sentences = [
       hasStopped ? "Stopped." : "Nothing runs.",
@@ -374,10 +385,12 @@ export async function undo(invocation: Invocation, options: UndoOptions = {}): P
   const store = new DataStore(dirname(folder));
   const pieces = findUndoable(store.root, project, command.checkout);
   if (pieces.length === 0) throw nothingToUndoIn(target);
+  refuseEarlierBuild(findRunning(folder));
 
   const storages = await storagesOf(target);
   const known = Object.values(storages).map(({ storage }) => storage);
   const steps = pieces.map((piece) => ({ piece, home: homeForUndo(store, piece, known) }));
+  for (const { home } of steps) refuseIfRunningOn(store, home, "undo", project);
   const exitCode = await announceUndo(store.root, steps, options);
   if (exitCode !== undefined) return exitCode;
 
