@@ -5,13 +5,16 @@
  * defines a link. The syntax is that of libpq's manual, "Connection Strings".
  */
 import { LOCAL_NAMES } from "../host/surroundings.ts";
+import { withoutComments } from "./_sql_comments.ts";
 
 /** libpq's error quotes it. */
 export const REFUSED_PORT = "groundwork_links_reach_only_servers_of_the_test_run";
 
+/** Spares most statements the search for comments. */
+const MAY_MENTION_LINKS = /dblink|subscription|server|postgres_fdw/i;
 const MENTIONS_LINKS =
   /dblink\w*"?\s*\(|\b(?:create|alter)\s+(?:subscription|server)\b|(?:extension|not exists|wrapper)\s+"?(?:dblink|postgres_fdw)/i;
-const SUBSCRIPTION = /\bsubscription\s+(?:"[^"]*"|\S+)\s+connection\b/i;
+const SUBSCRIPTION = /\b(?:create|alter)\s+subscription\b|\bsubscription\s+\S+\s+connection\b/i;
 const FOREIGN_SERVER = /\b(?:create|alter)\s+server\b/i;
 /** Options begin with a dash, unless the statement computes them. */
 const OWN_OPTIONS = /\boptions(?:\s*=[\s'\\]*(?:[-%]|\|\|)|"?\s+(?:E?'[\s']*-|%))/i;
@@ -120,14 +123,17 @@ function confineStatement(statement: string, rules: LinkRules): string {
 
 /** Tells whether SQL sets up or opens a link. */
 export function mentionsLinks(sql: string): boolean {
-  return MENTIONS_LINKS.test(sql);
+  return MAY_MENTION_LINKS.test(sql) && MENTIONS_LINKS.test(withoutComments(sql).text);
 }
 
 /** Returns SQL in which no such link has the port of a server outside the run. */
 export function confineLinks(sql: string, rules: LinkRules): string {
   if (!mentionsLinks(sql)) return sql;
+
+  const { text, restore } = withoutComments(sql);
   // A password may contain a semicolon, but hardly one before a space.
-  return sql.split(/(?<=;)(?=\s)/).map((statement) => confineStatement(statement, rules)).join("");
+  const statements = text.split(/(?<=;)(?=\s)/);
+  return restore(statements.map((statement) => confineStatement(statement, rules)).join(""));
 }
 
 /** Does the same for the value of a parameter, in a statement that mentions links. */

@@ -54,6 +54,27 @@ Deno.test("`confineLinks()` finds a connection string that a function keeps in a
   assertEquals(confineLinks(sql("port=5432"), RULES), sql(""));
 });
 
+Deno.test("`confineLinks()` finds a link with a comment between any two words", () => {
+  const statements = [
+    "CREATE|SUBSCRIPTION|s|CONNECTION|'password=a--b/*c port=6543'|PUBLICATION p",
+    'ALTER|SUBSCRIPTION|"s--"|CONNECTION|$x$password=--b port=6543$x$',
+    "CREATE|SERVER|s|FOREIGN DATA WRAPPER w OPTIONS (port|'6543',|options|'-cgeqo=off')",
+    "SELECT E'\\'--', dblink_connect|(|'port=6543 options=-cgeqo=off')",
+    "DO $$ BEGIN ALTER|SUBSCRIPTION s|CONNECTION 'port=6543'; END $$",
+  ];
+  const comments = [" -- it's; the primary\n", "/**/", "/* a /* b */ options='' */"];
+
+  for (const statement of statements) {
+    for (const comment of comments) {
+      const sql = statement.replaceAll("|", comment);
+      assertEquals(confineLinks(sql, RULES), sql.replace("6543", REFUSED_PORT));
+    }
+  }
+
+  const tight = (port: string) => `CREATE SUBSCRIPTION"s"CONNECTION'${port}'PUBLICATION p`;
+  assertEquals(confineLinks(tight("port=5432"), RULES), tight(""));
+});
+
 Deno.test("`LinkFilter` finds a link whose message comes byte by byte", () => {
   const query = (link: string) => encodeMessage("Q", `${subscribe(link)} -- \xff\0`);
   const filter = new LinkFilter(RULES, true);
