@@ -1,6 +1,6 @@
 /** The advice that would most shorten the next run. */
 import { eventsOf, mostWorkers, seconds } from "./_events.ts";
-import type { RunEvent } from "./preload/run_folder.ts";
+import type { RunEvent, RunSettings } from "./preload/run_folder.ts";
 
 /** A shorter run is mostly the runner's start, and has little to gain. */
 const MIN_ELAPSED_MS = 10_000;
@@ -19,6 +19,8 @@ export interface Measurements {
   readonly idleShare: number;
   /** Whether `globalSetup()` has begun the run, so that advice names its options and no flags. */
   readonly isGlobalSetup?: boolean;
+  /** Present in the two runs of `--reuse-workers=check`. */
+  readonly check?: RunSettings["check"];
 }
 
 function totalMs(events: readonly { durationMs: number }[]): number {
@@ -85,7 +87,7 @@ function hintAtMoreWorkers(events: readonly RunEvent[], run: Measurements): stri
 
 export function findHint(events: readonly RunEvent[], run: Measurements): string | undefined {
   // Where workers are reused, the few files that get a new process also measure their loading.
-  const isReusing = eventsOf(events, "file").length > 0;
+  const isReusing = run.check !== undefined || eventsOf(events, "file").length > 0;
   const others = isReusing ? events.filter(({ type }) => type !== "loading") : events;
 
   const hint = hintAtSingleFork(others, run);

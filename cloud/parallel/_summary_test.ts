@@ -94,6 +94,7 @@ Deno.test("a run that has spent over a third on loading packages suggests --reus
   assertEquals(hintOf([...VITEST, ...loading(30, 1_300)]), "");
   assertEquals(hintOf([...VITEST, ...loading(2, 40_000)]), "", "no worker had a second file");
   assertEquals(hintOf([...TWO_WORKERS, ...loading(30, 2_000)]), "", "the runner cannot reuse");
+  assertEquals(hintOf(slow, { check: "plain" }), "", "the option is given");
   assertEquals(hintOf(slow, { elapsedMs: 5_000 }), "");
   assertEquals(hintOf(slow, { wasInterrupted: true }), "");
 });

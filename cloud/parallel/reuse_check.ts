@@ -56,9 +56,26 @@ function verbOf(result: TestResult | undefined): string {
   return result === undefined ? "is absent" : VERBS[result.state] ?? "does not finish";
 }
 
-function describePair([plain, reused]: Pair): string {
-  const { name } = (plain ?? reused)!;
-  return `${name} ${verbOf(plain)} in a new process, but ${verbOf(reused)} with --reuse-workers.`;
+function describePair(pair: Pair): string {
+  const { name, isError } = (pair[0] ?? pair[1])!;
+  const [plain, reused] = pair.map((result) =>
+    result === undefined && isError ? "has no such error" : verbOf(result)
+  );
+  return `${name} ${plain} in a new process, but ${reused} with --reuse-workers.`;
+}
+
+function listFailedFiles(events: readonly RunEvent[]): string[] {
+  const failures = resultsOf(events).filter(({ state }) => state === "fail");
+  return [...new Set(failures.flatMap(({ file }) => file ?? []))];
+}
+
+/** Returns the failed files that may have missed the state of earlier files, since that ends with its worker. */
+function listUntried(plain: CheckedRun, reused: CheckedRun): string[] {
+  const failed = listFailedFiles(plain.events);
+  const tried = eventsOf(reused.events, "reuseFailure").map(({ file }) => file);
+  const wasReplaced = eventsOf(reused.events, "doubt").length > 0 ||
+    tried.some((file) => !failed.includes(file));
+  return failed.filter((file) => wasReplaced || !tried.includes(file));
 }
 
 /** Compares two runs. The exit code is 1 if they differ, and otherwise theirs. */
@@ -79,6 +96,15 @@ export function compareRuns(plain: CheckedRun, reused: CheckedRun): Comparison {
       "name their files with --fresh, or run without --reuse-workers.";
     return { lines: [...lines, verdict], code: 1 };
   }
+
+  const untried = listUntried(plain, reused);
+  if (untried.length > 0) {
+    const verdict =
+      `The check cannot tell whether reuse hides the failure of ${untried.join(", ")}, ` +
+      "since new workers lack the state of earlier files. Make the tests pass, and check again.";
+    return { lines: [verdict], code: plain.code };
+  }
+
   const verdict = `The runs with and without --reuse-workers agree in ${
     count(pairs.length, "result")
   }.`;
@@ -93,9 +119,7 @@ export async function checkReuse(run: Run): Promise<number> {
 
   console.error("groundwork: That was the run without --reuse-workers. The run with it follows.");
   // Only the state that other files have left can turn a failure into a pass.
-  const failures = resultsOf(plain.events).filter(({ state }) => state === "fail");
-  const lastFiles = [...new Set(failures.flatMap(({ file }) => file ?? []))];
-  const reused = await run({ check: "reused", lastFiles });
+  const reused = await run({ check: "reused", lastFiles: listFailedFiles(plain.events) });
   if (reused.events === undefined) return reused.code;
 
   const { lines, code } = compareRuns(

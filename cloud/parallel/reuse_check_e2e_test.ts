@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** `--reuse-workers=check` in Vitest's default order, on the state of packages that projects have. */
-import { assertEquals, assertNotEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { runProject } from "./_test_project.ts";
 import { installations, test } from "./_test_reuse.ts";
 
@@ -148,4 +148,13 @@ test("the check runs a failed file last in a project without a cache", [], async
 test("the check names the failure of a clean checkout with two workers", [], async (packages) => {
   const { code, output, named } = await check(packages, 2, filesOf("dayjs", 3));
   assertEquals([code, named], [1, ["dayjs"]], output);
+});
+
+test("the check admits that a failed file has followed a replaced worker", [], async (packages) => {
+  const replacing = `import dns from "node:dns";
+    test("works", () => dns.setDefaultResultOrder("ipv4first"));`;
+  const files = { ...filesOf("dayjs", 1), "dns.test.mjs": replacing };
+  const { code, output } = await check(packages, 1, files);
+  assertEquals(code, 1, output);
+  assertMatch(output, /cannot tell whether reuse hides the failure of dayjs_bug.test.mjs,.*\n$/);
 });

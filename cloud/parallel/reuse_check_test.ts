@@ -1,4 +1,5 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
+import type { RunEvent } from "./preload/run_folder.ts";
 import { type CheckedRun, compareRuns } from "./reuse_check.ts";
 
 /** Each result is an ID, a name and a state. */
@@ -33,4 +34,34 @@ Deno.test("`compareRuns()` claims no agreement if no worker was reused", () => {
     lines: ["No file ran in a reused worker, so the check says nothing about reuse."],
     code: 0,
   });
+});
+
+Deno.test("`compareRuns()` claims no agreement on a failure that has not met the other files' state", () => {
+  const results = [{ id: "0", name: "day.js > a", file: "day.js", state: "fail" }];
+  const verdictAfter = (...others: RunEvent[]) => {
+    const events: RunEvent[] = [{ type: "file", isReused: true }, { type: "results", results }];
+    return compareRuns({ code: 1, events }, { code: 1, events: [...events, ...others] });
+  };
+  const tried: RunEvent = { type: "reuseFailure", file: "day.js", outcome: "failed" };
+  assertMatch(verdictAfter(tried).lines.join(), /agree in 1 result/);
+
+  const replacements: RunEvent[][] = [
+    [],
+    [{ type: "doubt", reason: "a file has changed the order of addresses" }, tried],
+    [{ type: "reuseFailure", file: "other.js", outcome: "passed" }, tried],
+  ];
+  for (const events of replacements) {
+    const { lines, code } = verdictAfter(...events);
+    assertEquals([code, lines.length], [1, 1]);
+    assertMatch(lines[0]!, /^The check cannot tell whether reuse hides the failure of day\.js,/);
+  }
+});
+
+Deno.test("`compareRuns()` does not call a file absent whose own error has gone", () => {
+  const results = [{ id: "0", name: "hook.js", state: "fail", isError: true }];
+  const { lines } = compareRuns({ code: 1, events: [{ type: "results", results }] }, runOf(0, []));
+  assertEquals(
+    lines[0],
+    "hook.js fails in a new process, but has no such error with --reuse-workers.",
+  );
 });

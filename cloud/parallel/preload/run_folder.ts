@@ -225,6 +225,8 @@ export interface TestResult {
   readonly name: string;
   /** The name of its file alone. */
   readonly file?: string;
+  /** Whether it stands for an error outside the tests, as in an import or a hook. */
+  readonly isError?: boolean;
   /** Vitest's word, such as `pass`, `fail` or `skip`. */
   readonly state: string;
 }

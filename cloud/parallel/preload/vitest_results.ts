@@ -71,7 +71,7 @@ export class Results {
       const results = this.#listBelow(file, project + fileName);
       if (this.#unhandled.length > 0) {
         const name = `${project}${fileName} > (unhandled error)`;
-        results.push({ id: `${file.id} unhandled`, name, state: "fail" });
+        results.push({ id: `${file.id} unhandled`, name, state: "fail", isError: true });
       }
       return results.map((result) => ({ ...result, file: fileName }));
     });
@@ -79,9 +79,11 @@ export class Results {
 
   #listBelow({ id, mode, tasks }: Task, name: string): TestResult[] {
     const { state = mode ?? "", errors = [] } = this.#results.get(id) ?? {};
-    const own = tasks === undefined || errors.length > 0 ? [{ id, name, state }] : [];
-    const below = tasks?.flatMap((task) => this.#listBelow(task, `${name} > ${task.name}`));
-    return [...own, ...below ?? []];
+    if (tasks === undefined) return [{ id, name, state }];
+
+    const own = errors.length > 0 ? [{ id, name, state, isError: true }] : [];
+    const below = tasks.flatMap((task) => this.#listBelow(task, `${name} > ${task.name}`));
+    return [...own, ...below];
   }
 
   #addFile(file: FileTask): void {
