@@ -43,7 +43,19 @@ export function declaredPortsOf(servers: readonly Server[], placement?: Placemen
   };
 
   // A published port comes before another server's usual one.
-  return servers.toSorted((a, b) => Number(isInside(a)) - Number(isInside(b))).flatMap(portsOf);
+  const sorted = servers.toSorted((a, b) => Number(isInside(a)) - Number(isInside(b)));
+  const first = sorted.flatMap(portsOf);
+
+  // A file may publish a port twice, as when an override adds to the list.
+  const further = sorted.flatMap(({ name, spec }) =>
+    spec.published.flatMap(({ target, port }) => {
+      if (port === 0 || taken.has(port)) return [];
+      taken.add(port);
+      const twin = first.find((other) => other.service === name && other.target === target)!;
+      return { ...twin, expected: port };
+    })
+  );
+  return [...first, ...further];
 }
 
 /** Returns the ports at which tests would look for services that do not run. */

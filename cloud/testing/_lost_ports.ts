@@ -21,8 +21,8 @@ interface Expectation {
   readonly service: string;
   /** A skipped service has none. */
   readonly detour: Detour | undefined;
-  /** Whether a file has it. Otherwise it is only the usual port of a named service. */
-  readonly isDeclared: boolean;
+  /** A file has it, it is only the usual port of a named service, or the run does not start the file's service. */
+  readonly kind: "declared" | "usual" | "unstarted";
 }
 
 /** Both lists are empty unless another program has such a port. */
@@ -38,7 +38,7 @@ function listDeclared(wanted: readonly Wanted[], declared: readonly DeclaredPort
 
     const key = wanted.find(({ server }) => server && server.service === servedBy?.service)?.key;
     const detour = key === undefined ? undefined : { from: port, key, part: servedBy!.port };
-    return { port, service, detour, isDeclared: true };
+    return { port, service, detour, kind: "declared" };
   });
 }
 
@@ -49,7 +49,18 @@ function listUsual(named: Wanted): Expectation[] {
 
   return ports.map((port) => {
     const detour: Detour = { from: port, key, part: port === second ? "secondPort" : "port" };
-    return { port, service: key, detour, isDeclared: false };
+    return { port, service: key, detour, kind: "usual" };
+  });
+}
+
+/** A detour to a server that never starts refuses its connections. */
+function listUnstarted(unstarted: readonly DeclaredPort[]): Expectation[] {
+  return unstarted.flatMap(({ service, expected: port, servedBy }) => {
+    if (port === undefined) return [];
+
+    const key = `the Compose file's ${service}`;
+    const detour = servedBy && { from: port, key, part: servedBy.port };
+    return { port, service, detour, kind: "unstarted" };
   });
 }
 
@@ -59,11 +70,22 @@ function describeHolder(port: number): string {
   return name === "" ? "another program" : `another program (${name}, process ${pid})`;
 }
 
-function describe({ port, service, detour }: Expectation, isCommand: boolean): string {
-  const risk = detour === undefined
-    ? `Nothing here serves that port of ${service}, so tests that use it can change that program's data.`
-    : `Node.js clients of that port reach our ${service} instead. Others, such as psql or Python, ` +
-      "can change that program's data unless they read the service's variables.";
+function describeRisk({ service, detour, kind }: Expectation): string {
+  if (detour === undefined) {
+    return `Nothing here serves that port of ${service}, so tests that use it can change that program's data.`;
+  }
+
+  const others = "Others, such as psql or Python, can change that program's data";
+  return kind === "unstarted"
+    ? `Node.js clients of that port are refused if they keep our NODE_OPTIONS. ${others}. ` +
+      `To start our ${service}, add --compose.`
+    : `Node.js clients of that port reach our ${service} instead if they keep our NODE_OPTIONS. ` +
+      `${others} unless they read the service's variables.`;
+}
+
+function describe(expectation: Expectation, isCommand: boolean): string {
+  const { port } = expectation;
+  const risk = describeRisk(expectation);
   const permission = `If tests are meant to reach it, ${adviseAllowing([port], isCommand)}.`;
   return `groundwork: Port ${port} belongs to ${describeHolder(port)}. ${risk} ${permission}`;
 }
@@ -72,16 +94,19 @@ function describe({ port, service, detour }: Expectation, isCommand: boolean): s
  * Looks for other programs at the services' ports, before the services start.
  *
  * @param isCommand Whether advice names flags, and not variables.
+ * @param unstarted The ports of a Compose file whose services the run leaves to its command.
  */
 export async function findLostPorts(
   wanted: readonly Wanted[],
   declared: readonly DeclaredPort[] | undefined,
   isCommand: boolean,
+  unstarted: readonly DeclaredPort[] = [],
 ): Promise<LostPorts> {
   const harmless = listHarmlessPorts(wanted);
   const expected = [
     ...listDeclared(wanted, declared ?? []),
     ...wanted.filter(({ server }) => server === undefined).flatMap(listUsual),
+    ...listUnstarted(unstarted),
   ].filter(({ port }, index, all) =>
     !harmless.has(port) && all.findIndex((other) => other.port === port) === index
   );
@@ -90,7 +115,7 @@ export async function findLostPorts(
   const lost = expected.filter(({ port }) => taken.includes(port));
   // Under `--compose`, servers do not get their free ports either. Once one port has a detour, all have.
   const led = lost.some(({ detour }) => detour !== undefined)
-    ? expected.filter((one) => one.isDeclared || lost.includes(one))
+    ? expected.filter((one) => one.kind === "declared" || lost.includes(one))
     : [];
   return {
     detours: led.flatMap(({ detour }) => detour ?? []),

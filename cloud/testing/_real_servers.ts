@@ -1,5 +1,5 @@
 /** Stops a run whose tests could reach a server that it has not started, such as the developer's own. */
-import { relative } from "node:path";
+import { basename, relative } from "node:path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type Address, findAddresses, isLocalHost, type Variables } from "../compose/addresses.ts";
@@ -19,6 +19,10 @@ const { process } = globalThis;
 
 const MAX_PORT = 65_535;
 const MAX_REASONS = 8;
+const NODE_PROGRAM = /^(?:node|tsx|p?np[mx]|yarn|vitest|jest|mocha|ava)$/;
+/** A script of a package may run tests in another language. */
+const OTHER_PROGRAM =
+  /^(?:deno|bunx?|python3?|pytest|uv|poetry|go|cargo|ruby|bundle|rspec|php|mvn|gradlew?|dotnet|make)$/;
 
 /** A run that is about to start. */
 export interface Intent {
@@ -120,6 +124,16 @@ function usualPortsOf(wanted: readonly Wanted[]): Map<number | undefined, string
   }));
 }
 
+/** Tells whether the tests seem to run on Node.js, whose connections a detour leads to the service. */
+function runsOnNode({ command }: Intent): boolean {
+  if (command === undefined) return false;
+
+  const programs = listInvocations(command, readManifest("."))
+    .map(({ command: { words: [program = ""] } }) => basename(program));
+  return programs.some((program) => NODE_PROGRAM.test(program)) &&
+    !programs.some((program) => OTHER_PROGRAM.test(program));
+}
+
 function listLeads(intent: Intent): Lead[] {
   const { wanted, declared = [] } = intent;
   const usual = usualPortsOf(wanted);
@@ -139,7 +153,8 @@ function listLeads(intent: Intent): Lead[] {
     return [{ port, reason, isUnlikely: isHidden && own === undefined }];
   });
 
-  const assumed = declared.filter(({ isAssumed }) => isAssumed).map((own) => ({
+  const isUnguarded = ({ servedBy }: DeclaredPort) => servedBy === undefined || !runsOnNode(intent);
+  const assumed = declared.filter((own) => own.isAssumed && isUnguarded(own)).map((own) => ({
     port: own.expected!,
     reason: `no variable names port ${own.expected}, so it may be in the tests' code, ` +
       `but ${fateOf(own)}`,

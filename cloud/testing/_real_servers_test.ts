@@ -19,7 +19,11 @@ const COMPOSE = `services:
  * Checks a run of the project's services, or else of PostgreSQL, as if every port were in use.
  * Returns the error's message, or the warnings.
  */
-async function check(files: Record<string, string>, env: Record<string, string> = {}) {
+async function check(
+  files: Record<string, string>,
+  env: Record<string, string> = {},
+  command = "npm test",
+) {
   using stack = new DisposableStack();
   stack.use(enterFolder({ ".git": "", ...files }));
   stack.defer(override(process.env, env));
@@ -28,7 +32,7 @@ async function check(files: Record<string, string>, env: Record<string, string> 
   const plan = stack.use(await findTestPlan("npm test", { allowShell: false, probe }));
   const wanted = listWanted(new Map(plan ? [] : [[testableNamed("postgres"), {}]]), plan?.servers);
   const overriding = { "the job": plan?.variablesFor?.(new Map([["db", { port: 0 }]])) ?? {} };
-  const intent = { wanted, declared: plan?.ports, overriding, command: "npm test" };
+  const intent = { wanted, declared: plan?.ports, overriding, command };
   return await refuseRealServers(intent, probe).catch((error: Error) => error.message);
 }
 
@@ -94,7 +98,7 @@ Deno.test("a named service stands in for its usual port and for its protocol", a
   await assertStops("DATABASE_URL in .env names", { ...files, "package.json": manifest });
 });
 
-Deno.test("a job's port does not move if the tests may have it in their code", async () => {
+Deno.test("a job's port does not move if tests outside Node.js may have it in their code", async () => {
   const job = (env: string, more = "") => ({
     ".github/workflows/ci.yml": `jobs:
       test:
@@ -104,8 +108,15 @@ Deno.test("a job's port does not move if the tests may have it in their code", a
   const url = "A: 'redis://localhost'";
 
   assertEquals(await check(job(url)), []);
-  await assertStops("no variable names port 6379", job(""));
-  await assertStops("no variable names port 6379", job("REDIS_HOST: localhost"));
+  await assertStops("no variable names port 6379", job(""), {}, "pytest");
+  await assertStops("no variable names port 6379", job("REDIS_HOST: localhost"), {}, "make test");
+  await assertStops("no variable names port 6379", job(""), {}, "sh -c 'npm run seed && pytest'");
+  const manifest = JSON.stringify({ scripts: { test: "deno test -A" } });
+  await assertStops("no variable names port 6379", { ...job(""), "package.json": manifest });
+  // A detour leads Node.js to the service.
+  for (const command of ["npm test", "npx vitest run", "sh -c 'node seed.js && yarn jest'"]) {
+    assertEquals(await check(job(""), {}, command), [], command);
+  }
   await assertStops("port 3306", job(url, "other: { image: mysql, ports: ['3306:3306'] }"));
   await assertStops("B in the job names port 4444", {
     ".gitlab-ci.yml": `test:

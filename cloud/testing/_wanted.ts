@@ -1,5 +1,5 @@
 /** The servers that a test run asks for: by name, or through a Compose file. */
-import type { ServerPorts } from "../compose/declared_ports.ts";
+import type { DeclaredPort, ServerPorts } from "../compose/declared_ports.ts";
 import type { TestPlan, TestServer } from "../compose/for_tests.ts";
 import type { ComposeSelection } from "../compose/selection.ts";
 import type { findTestPlan } from "../compose/workflows/find_test_plan.ts";
@@ -30,6 +30,11 @@ export interface Wanted {
 /** Reads the servers of a Compose file. */
 export async function readCompose(selection: ComposeSelection): Promise<TestPlan> {
   return await (await import(FOR_TESTS.href)).readTestPlan(selection);
+}
+
+/** Reads only the ports of the nearest Compose file, for a run that does not start its services. */
+export async function readNearestPorts(): Promise<readonly DeclaredPort[]> {
+  return await (await import(FOR_TESTS.href)).readNearestPorts();
 }
 
 /** Reads the servers that the project in the current folder declares for a command, if any. */

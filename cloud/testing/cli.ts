@@ -51,6 +51,7 @@ import {
   listWanted,
   portsOf,
   readCompose,
+  readNearestPorts,
   type Wanted,
 } from "./_wanted.ts";
 
@@ -347,7 +348,8 @@ async function runServices(
     overriding: { [owner]: planned, "your environment": kept },
     command: lineOf(child),
   });
-  const lost = await findLostPorts(wanted, plan?.ports, true);
+  const unstarted = needsDocker && plan === undefined ? await readNearestPorts() : [];
+  const lost = await findLostPorts(wanted, plan?.ports, true, unstarted);
   for (const line of [...describeReplaced(planned, kept), ...warnings, ...lost.warnings]) {
     console.error(line);
   }

@@ -1,5 +1,8 @@
 import { assertEquals, assertMatch, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { chmodSync } from "node:fs";
+import { join } from "node:path";
 import { listenSockets } from "../../_internal/net/listen.ts";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { run } from "../stack/_test_cli.ts";
 import { folderWith } from "./_test_folder.ts";
 
@@ -78,6 +81,87 @@ Deno.test("an env file that names the old port stops the run, unless the port is
   assertNotEquals(stdout, `memory redis://localhost:${project.port}\n`);
 });
 
+/** Prints Redis's reply at a port and host, or the error. */
+const PING = `const [port, host] = process.argv.slice(2);
+  const socket = require("node:net").connect(port, host).on("error", (error) => console.log(error.message));
+  socket.on("data", (reply) => { console.log(String(reply).trim()); socket.destroy(); }).write("PING\\r\\n");`;
+
+function composeWith(...ports: string[]): string {
+  return `services: { cache: { image: redis, ports: ${JSON.stringify(ports)} } }`;
+}
+
+Deno.test("each published port of a service leads to it", { ignore }, async () => {
+  await using project = await projectBesideServer((port) => ({
+    "ping.cjs": PING,
+    "compose.yaml": composeWith(`${port}:6379`),
+    "compose.override.yaml": composeWith(`${freePort()}:6379`),
+  }));
+  const command = ["node", "ping.cjs", `${project.port}`];
+  const { stdout, stderr } = await project.run(["--compose", "--", ...command]);
+  assertEquals([stdout, project.visits()], ["+PONG\n", 0]);
+  assertStringIncludes(stderr, `Port ${project.port} belongs to another program`);
+});
+
+Deno.test("--docker refuses a taken port of the Compose file", { ignore }, async () => {
+  await using project = await projectBesideServer((port) => ({
+    "ping.cjs": PING,
+    "compose.yaml": composeWith(`${port}:6379`),
+  }));
+  const command = ["node", "ping.cjs", `${project.port}`];
+  const { stdout, stderr } = await project.run(["--docker", "--", ...command]);
+  assertEquals(project.visits(), 0);
+  assertMatch(stdout, /^Cannot connect to port \d+: it leads to the Compose file's cache/);
+  assertMatch(stderr, /belongs to another program.* add --compose/);
+});
+
+Deno.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux" }, async (t) => {
+  await using project = await projectBesideServer((port) => ({
+    "ping.cjs": PING,
+    // As Yarn 1 runs a script.
+    "manager.cjs": `const fs = require("node:fs");
+      fs.mkdirSync("own");
+      fs.symlinkSync(process.execPath, "own/node");
+      const env = { ...process.env, PATH: process.cwd() + "/own:" + process.env.PATH };
+      const script = "NODE_OPTIONS=--no-warnings node ping.cjs ${port}";
+      require("node:child_process").spawn(script, { env, shell: true, stdio: "inherit" });`,
+    "variables.cjs": `const { env } = process;
+      console.log(JSON.stringify([env["db.host"], env["DRY-RUN"], env.GROUNDWORK_DROPPED]));`,
+    "server.cjs": `const server = require("node:net").createServer((socket) => {
+        socket.once("data", () => socket.end("mine"));
+        server.close();
+      });
+      server.listen(${port}, "127.0.0.2", () => require("./ping.cjs")).unref();`,
+  }));
+  const { port } = project;
+  const permission = `$(node -p 'process.allowedNodeEnvironmentFlags.has("--permission") ? ` +
+    `"--permission" : "--experimental-permission"')`;
+  const cases = {
+    "is led behind a package manager's own `node`": ["node manager.cjs", "+PONG"],
+    "keeps variables whose names a shell drops": [
+      'env db.host="a\'=\nb" DRY-RUN= node variables.cjs',
+      JSON.stringify(["a'=\nb", "", null]),
+    ],
+    "is led under its permission model": [
+      `node ${permission} --allow-fs-read="$PWD/*" ` +
+      `$(node --help | grep -om1 -e --allow-net) ping.cjs ${port} 127.0.0.1 --permission`,
+      "+PONG",
+    ],
+    "is led from any spelling of an address": [
+      `node ping.cjs ${port} 0:0:0:0:0:ffff:7f00:1; node ping.cjs ${port} 0:0:0:0:0:0:0:1`,
+      "+PONG\n+PONG",
+    ],
+    "reaches its own server at another address": [`node server.cjs ${port} 127.0.0.2`, "mine"],
+  };
+
+  const script = Object.values(cases).map(([line]) => line).join("; echo ---; ");
+  const { stdout, stderr } = await project.run(["--job", "ci.yml:test", "--", "sh", "-c", script]);
+  const outputs = stdout.split("---").map((text) => text.trim());
+  for (const [index, [name, [, expected]]] of Object.entries(cases).entries()) {
+    await t.step(name, () => assertEquals(outputs[index], expected, stderr));
+  }
+  assertEquals(project.visits(), 0);
+});
+
 Deno.test("a project that uses Testcontainers is told of --docker", async () => {
   const manifest = { devDependencies: { "@testcontainers/postgresql": "11" } };
   using folder = folderWith({ ".git": "", "package.json": JSON.stringify(manifest) });
@@ -85,4 +169,21 @@ Deno.test("a project that uses Testcontainers is told of --docker", async () => 
 
   assertEquals(code, 2);
   assertMatch(stderr, /uses Testcontainers.* run --docker -- npm test/);
+});
+
+Deno.test("a version manager's `node` may fall back on the next one", { ignore }, async () => {
+  await using project = await projectBesideServer(() => ({ "ping.cjs": PING }));
+  using shims = folderWith({
+    node: `#!/bin/sh
+      [ -z "$SHIM_HAS_RUN" ] || { echo loop; exit 1; }
+      SHIM_HAS_RUN=1 exec "$(PATH=$(echo "$PATH" | sed "s|\${0%/*}:||") command -v node)" "$@"`,
+  });
+  chmodSync(join(shims.path, "node"), 0o700);
+
+  // The child has the preload only if its parent has found our `node` in its `PATH` again.
+  const child = `SHIM_HAS_RUN= NODE_OPTIONS= node ping.cjs ${project.port}`;
+  const code = `require("node:child_process").execSync("${child}", { stdio: "inherit" })`;
+  const env = { PATH: `${shims.path}:${Deno.env.get("PATH")}` };
+  const { stdout } = await project.run(["--job", "ci.yml:test", "--", "node", "-e", code], env);
+  assertEquals([stdout, project.visits()], ["+PONG\n", 0]);
 });

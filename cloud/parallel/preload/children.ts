@@ -23,6 +23,8 @@ interface SpawnOptions {
 export interface Heritage {
   /** The words of `NODE_OPTIONS` that load the preload. */
   readonly nodeOption: string;
+  /** Returns a `PATH` whose first `node` adds those words again. */
+  readonly rewrap: ((path: string) => string) | undefined;
   readonly worker: string | undefined;
   /** Present in a runner: some of its children are new workers. */
   readonly slots: Slots | undefined;
@@ -34,6 +36,11 @@ function handDown(env: Env, nodeOption: string, worker: string | undefined): Env
     NODE_OPTIONS: withPreload(env["NODE_OPTIONS"], nodeOption),
     ...worker !== undefined && { [WORKER_VARIABLE]: worker },
   };
+}
+
+function withRewrapped(env: Env, rewrap: Heritage["rewrap"]): Env {
+  const path = env["PATH"];
+  return rewrap === undefined || typeof path !== "string" ? env : { ...env, PATH: rewrap(path) };
 }
 
 function parsePairs(pairs: readonly string[]): Env {
@@ -68,7 +75,7 @@ function releaseAtEnd(slot: Slot, child: NodeJS.EventEmitter, kill: string, send
   }
 }
 
-function followProcesses({ nodeOption, worker, slots }: Heritage): void {
+function followProcesses({ nodeOption, rewrap, worker, slots }: Heritage): void {
   const prototype = ChildProcess.prototype as ChildProcess & {
     spawn(options: SpawnOptions): unknown;
   };
@@ -83,7 +90,7 @@ function followProcesses({ nodeOption, worker, slots }: Heritage): void {
     // A stand-in has taken the place of the worker that it starts.
     const hasPlace = slots !== undefined && WORKER_VARIABLE in given;
     const slot = hasPlace ? undefined : slots?.takeFor(options.args ?? []);
-    const env = handDown(given, nodeOption, slot?.worker ?? worker);
+    const env = handDown(withRewrapped(given, rewrap), nodeOption, slot?.worker ?? worker);
     options.envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
 
     const result = spawn.call(this, options);
@@ -93,12 +100,13 @@ function followProcesses({ nodeOption, worker, slots }: Heritage): void {
   };
 }
 
-function followSyncProcesses({ nodeOption, worker }: Heritage): void {
+function followSyncProcesses({ nodeOption, rewrap, worker }: Heritage): void {
   for (const name of SYNC_FUNCTIONS) {
     const run = childProcess[name] as (...args: unknown[]) => never;
     const withHeritage = (arg: unknown): unknown => {
       const env = (arg as { env?: Env } | null | undefined)?.env;
-      return env ? { ...arg as object, env: handDown(env, nodeOption, worker) } : arg;
+      if (!env) return arg;
+      return { ...arg as object, env: handDown(withRewrapped(env, rewrap), nodeOption, worker) };
     };
     childProcess[name] = (...args: unknown[]) => {
       // Options may be absent, and this process may have lost or replaced the preload's option.

@@ -1,20 +1,14 @@
 /** Leads connections from a port that a service has not got to the port that it has. */
 import dns from "node:dns";
 import { isIP, Socket } from "node:net";
-import { networkInterfaces } from "node:os";
-import {
-  localPortOf,
-  refuseConnection,
-  type Target,
-  targetOf,
-  withTarget,
-} from "./connect_arguments.ts";
+import { refuseConnection, type Target, targetOf, withTarget } from "./connect_arguments.ts";
 import {
   announceDetours,
   type CurrentDetours,
   currentDetours,
   type PortsByKey,
 } from "./current_detours.ts";
+import { isOwnAddress, watchListeners } from "./own_addresses.ts";
 import { readFileSync } from "./real_files.ts";
 import { PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
@@ -42,16 +36,6 @@ function portOf({ port, path }: Target): number {
   return Number(path ? POSTGRES_SOCKET.exec(path)?.groups?.["port"] : port);
 }
 
-function isOwnAddress(host: string): boolean {
-  if (localPortOf({ host, port: 1 }) !== undefined) return true;
-  try {
-    return Object.values(networkInterfaces()).flat().some((own) => own?.address === host);
-  } catch {
-    // Some sandboxes refuse to list them.
-    return false;
-  }
-}
-
 /** Returns the servers that this process's variables lead to, which may be a project's or a worker's own. */
 function readServers(): PortsByKey {
   const read = (name: string): PortsByKey => JSON.parse(process.env[name] || "{}");
@@ -61,6 +45,8 @@ function readServers(): PortsByKey {
 class Detours implements CurrentDetours {
   /** The latest contents of each file. A process may outlive its run, and must still avoid the other server. */
   readonly #files = new Map<string, readonly Detour[]>();
+  /** A test may have a server at the same port of another address, such as 127.0.0.2. */
+  readonly #isOwnServer = watchListeners();
   #forks: PortsByKey = {};
 
   add(path: string): void {
@@ -76,6 +62,7 @@ class Detours implements CurrentDetours {
     const detours = this.#listFor(target);
     if (detours.length === 0) return undefined;
     if (!target.path && !isOwnAddress(target.host || LOOPBACK)) return undefined;
+    if (target.host && this.#isOwnServer(target.host, portOf(target))) return undefined;
 
     const servers = { ...readServers(), ...this.#forks };
     const port = [
@@ -107,7 +94,9 @@ class Detours implements CurrentDetours {
     for (const path of this.#files.keys()) {
       try {
         this.#files.set(path, JSON.parse(readFileSync(path, "utf8")));
-      } catch {
+      } catch (error) {
+        // Under the permission model, the process must not go on without its detours.
+        if ((error as { code?: string }).code === "ERR_ACCESS_DENIED") throw error;
         // The run has ended, or Windows is replacing the file.
       }
     }

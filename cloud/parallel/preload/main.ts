@@ -4,7 +4,7 @@
  * other and built-ins, by plain `import` statements, and use nothing that Node.js 18 lacks.
  */
 import { isMainThread, threadId } from "node:worker_threads";
-import { followChildren } from "./children.ts";
+import { followChildren, type Heritage } from "./children.ts";
 import { keepResultsCache, runLast } from "./check_order.ts";
 import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
@@ -18,6 +18,7 @@ import { reportLastingEffects } from "./lasting_effects.ts";
 import { separateListeners } from "./listeners.ts";
 import { MOCHA } from "./mocha/mocha.ts";
 import { runAsCopy } from "./mocha/copy.ts";
+import { createRewrapper, restoreVariables, type WrapperSettings } from "./node_wrapper.ts";
 import { usePipes } from "./pipes.ts";
 import { endWithWaiter } from "./restart.ts";
 import { recordResults, standInForWorkers } from "./reuse.ts";
@@ -112,9 +113,7 @@ function renewForksForJest(worker: string, files: RunFolder, connections: Connec
 }
 
 /** The tasks of the preload. */
-export interface PreloadSettings {
-  /** The words of `NODE_OPTIONS` that load it. */
-  readonly nodeOption: string;
+export interface PreloadSettings extends WrapperSettings {
   readonly parallel?: RunSettings;
   /** The folder of the pipes that stand in for sockets, where those are refused. */
   readonly pipes?: string | undefined;
@@ -122,11 +121,17 @@ export interface PreloadSettings {
   readonly detours?: string | undefined;
 }
 
+/** Without the preload, a process beside a taken port would reach the other program. */
+function heritageOf(preload: PreloadSettings): Pick<Heritage, "nodeOption" | "rewrap"> {
+  const { nodeOption, detours } = preload;
+  return { nodeOption, rewrap: detours === undefined ? undefined : createRewrapper(preload) };
+}
+
 function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package | undefined): void {
   // Of two runs, one inside the other, the inner one comes first in `NODE_OPTIONS`.
   if (currentRun() !== undefined) return;
 
-  const { nodeOption, pipes } = preload;
+  const { pipes } = preload;
   const files = new RunFolder(settings.folder);
   const worker = process.env[WORKER_VARIABLE];
   const found = isMainThread ? findRunner(own) : undefined;
@@ -151,7 +156,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
     const unforked = own && findUnforked([String(own.name), ...process.argv.slice(2)]);
     if (unforked) announceUnforked(files, unforked);
     if (found) connections.clientName = `${found.runner.name}'s own process`;
-    followChildren({ nodeOption, worker, slots });
+    followChildren({ ...heritageOf(preload), worker, slots });
     if (settings.reuseWorkers) run.reuseWorkers(settings.fresh);
     if (settings.check && slots && canReuse(found!)) {
       recordResults(files, testFiles);
@@ -162,7 +167,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
   }
 
   separateListeners(files, worker);
-  followChildren({ nodeOption, worker, slots: undefined });
+  followChildren({ ...heritageOf(preload), worker, slots: undefined });
   prepareForksEarly(files, worker);
   if (found?.runner === MOCHA) runAsCopy(found.root, worker, settings, files);
   if (isMainThread && VITEST.isWorker(process.argv[1] ?? "")) {
@@ -182,6 +187,7 @@ export function install(settings: PreloadSettings): void {
   if (process.versions["deno"] || process.versions["bun"]) return;
   const own = isMainThread ? findPackage() : undefined;
   if (isMainThread) {
+    restoreVariables(settings);
     endWithWaiter();
     honourEnvFiles(nodeOption, own?.name);
   }
@@ -189,5 +195,5 @@ export function install(settings: PreloadSettings): void {
   if (pipes !== undefined) usePipes(pipes);
   if (detours !== undefined) followDetours(detours);
   if (parallel !== undefined) joinRun(parallel, settings, own);
-  else followChildren({ nodeOption, worker: undefined, slots: undefined });
+  else followChildren({ ...heritageOf(settings), worker: undefined, slots: undefined });
 }

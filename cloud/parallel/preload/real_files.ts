@@ -10,6 +10,8 @@ type Binding = Record<string, unknown>;
 function findBinding(): Binding {
   const { process } = globalThis;
   if (process.versions["deno"] || process.versions["bun"]) return {};
+  // The permission model refuses it, also to mock-fs.
+  if (process.permission !== undefined) return {};
   return (process as unknown as { binding(name: string): Binding }).binding("fs");
 }
 
@@ -34,10 +36,12 @@ function real<Run extends (...args: never[]) => unknown>(run: Run): Run {
   }) as Run;
 }
 
+export const accessSync: typeof fs.accessSync = real(fs.accessSync);
 export const appendFileSync: typeof fs.appendFileSync = real(fs.appendFileSync);
 export const closeSync: typeof fs.closeSync = real(fs.closeSync);
 export const existsSync: typeof fs.existsSync = real(fs.existsSync);
 export const linkSync: typeof fs.linkSync = real(fs.linkSync);
+export const mkdtempSync: typeof fs.mkdtempSync = real(fs.mkdtempSync);
 export const openSync: typeof fs.openSync = real(fs.openSync);
 export const readdirSync: typeof fs.readdirSync = real(fs.readdirSync);
 export const readFileSync: typeof fs.readFileSync = real(fs.readFileSync);
