@@ -66,7 +66,8 @@ async function checkLinks(t) {
   await rowsOf(
     original.url,
     `CALL link('later', 'localhost', '${original.port}');
-    CREATE SUBSCRIPTION own CONNECTION 'host=localhost port = 5432 dbname=x' PUBLICATION p WITH (connect = false)`,
+    CREATE SUBSCRIPTION own CONNECTION 'host=localhost port = ${original.port} dbname=x' PUBLICATION p WITH (connect = false);
+    CREATE SUBSCRIPTION usual CONNECTION 'host=localhost port = 5432 dbname=x' PUBLICATION p WITH (connect = false)`,
   );
   const fork = await original.fork();
   const reach = ({ url }, link) =>
@@ -90,10 +91,11 @@ async function checkLinks(t) {
     });
   }
   await t.step("a subscription changes too, and a link to another server does not", async () => {
-    assertEquals(
-      await valueOf(fork.url, "SELECT subconninfo FROM pg_subscription"),
-      "host=127.0.0.1 dbname=x",
-    );
+    const linkOf = (name) =>
+      valueOf(fork.url, `SELECT subconninfo FROM pg_subscription WHERE subname = '${name}'`);
+    assertEquals(await linkOf("own"), "host=127.0.0.1 dbname=x");
+    // It loses its port when it is created, since it could otherwise connect at once.
+    assertEquals(await linkOf("usual"), "host=localhost  dbname=x");
     const options = await valueOf(
       fork.url,
       "SELECT srvoptions FROM pg_foreign_server WHERE srvname = 'other'",
