@@ -41,9 +41,9 @@ function adviseRestart({ compose }: RunningInfo): string {
     : `"${commandLine("up --detach")}" starts them anew`;
 }
 
-/** @throws {Error} If an earlier build runs a stack. That would remove data by its own rules, or without a bin. */
+/** @throws {Error} If a stack would remove data by earlier rules, or without a bin. */
 export function refuseEarlierBuild(running: RunningInfo | "starting" | undefined): void {
-  if (typeof running !== "object" || !isOtherBuild(running) || isLaterVersion(running)) return;
+  if (typeof running !== "object" || (running.binRules ?? FIRST_BIN_RULES) >= BIN_RULES) return;
   throw new Error(`Nothing has changed: ${describeOtherBuild(running)}. ${adviseRestart(running)}`);
 }
 
