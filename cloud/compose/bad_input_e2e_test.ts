@@ -87,7 +87,7 @@ Deno.test("a project of a later version is listed, but neither opened nor delete
   assertEquals(await visit(project), 2);
 });
 
-const FULL = "on a full disk, commands say where it is, and `down --volumes` makes room";
+const FULL = "on a full disk, commands say where it is, and `down --volumes --purge` makes room";
 Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
   onSmallDisk(FULL, async (disk) => {
     const file = ACME.replace("data: }", "data: , spare: }") + redis("cache", "spare");
@@ -97,7 +97,11 @@ Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
       using _ballast = fillDisk(disk);
       const advice = `The disk of ${join(project.store, "acme")} is full`;
       assertStringIncludes(await refusal(project, "up -d"), advice);
-      assertStringIncludes(await project.ok("down -v cache"), "Deleted the volume acme_spare");
+      const { code, stderr } = await project.gw("down -v cache");
+      assertEquals(code, 2, stderr);
+      assertStringIncludes(stderr, "To delete this data for good, add --purge");
+      const purged = await project.ok("down -v --purge cache");
+      assertStringIncludes(purged, "Deleted the volume acme_spare");
     }
     await project.ok("stop");
     {
