@@ -126,7 +126,7 @@ export async function assertUntouched(project: Project): Promise<void> {
 
   const schemas = project.schemas?.flatMap((schema) => ["--schema", schema]) ?? [];
   const { output } = await running("introspect", url.href, ...schemas);
-  const source = output.replaceAll(/^No model for .*/gm, "")
+  const source = output.replaceAll(/^No models? for .*/gm, "")
     .replace("@groundwork/std/orm", import.meta.resolve("../mod.ts"));
   await Deno.writeTextFile(models, source);
 
