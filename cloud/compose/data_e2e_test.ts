@@ -307,7 +307,10 @@ Deno.test("`reset` deletes only what the services have written", async () => {
 
   await project.ok("reset --yes");
   await project.ok("volume purge --yes");
-  assertEquals(filesIn(), before);
+  // Each entry leaves the note by which `undo` tells of the purge.
+  const isNote = (path: string) => /[\\/]\.bin[\\/][^\\/]+[\\/]bin\.json$/.test(path);
+  assertEquals(filesIn().filter(isNote).length, 7);
+  assertEquals(filesIn().filter((path) => !isNote(path)), before);
 });
 
 Deno.test("`reset` leaves no file of a broker that has been used", async () => {

@@ -10,6 +10,9 @@ const ignore = LATEST === undefined;
 const NEEDS = ignore ? " (needs GROUNDWORK_LATEST)" : "";
 /** The last release without a bin, which has forks. */
 const WITHOUT_BIN = setting("GROUNDWORK_WITHOUT_BIN");
+/** The release whose bin deletes entries to make room. */
+const FIRST_BIN = setting("GROUNDWORK_FIRST_BIN");
+const NEEDS_FIRST_BIN = FIRST_BIN === undefined ? " (needs GROUNDWORK_FIRST_BIN)" : "";
 /** The latest release that keeps all data in `.groundwork`. */
 const LOCAL_ONLY = [LATEST, setting("GROUNDWORK_RELEASED")]
   .find((path) => path !== undefined && !existsSync(`${path}/cloud/stack/user_folder.ts`));
@@ -112,24 +115,28 @@ Deno.test(`a release without a user's folder hides no data in it${NEEDS}`, {
   assertEquals(await visitAll(await project.ok("up -d")), [2]);
 });
 
-Deno.test(`the release's bin comes back, and its services cannot touch ours${NEEDS} (Deno)`, {
-  ignore,
-}, async () => {
-  const file =
-    `name: shop\nservices:\n  db: { ${REDIS}, volumes: ["data:/data"] }\nvolumes: { data: }`;
-  await using project = projectWith({ "compose.yaml": file });
-  assertEquals(await visitAll(await released(project, "up -d")), [1]);
-  await released(project, "reset --yes");
+Deno.test(
+  `the release's bin comes back, and its services cannot touch ours${NEEDS_FIRST_BIN} (Deno)`,
+  {
+    ignore: FIRST_BIN === undefined,
+  },
+  async () => {
+    const file =
+      `name: shop\nservices:\n  db: { ${REDIS}, volumes: ["data:/data"] }\nvolumes: { data: }`;
+    await using project = projectWith({ "compose.yaml": file });
+    assertEquals(await visitAll(await released(project, "up -d", FIRST_BIN)), [1]);
+    await released(project, "reset --yes", FIRST_BIN);
 
-  assertStringIncludes((await project.gw("reset --yes")).stderr, "runs these services");
-  await project.ok("down");
-  await project.ok("undo");
-  assertEquals(await visitAll(await project.ok("up -d")), [2]);
+    assertStringIncludes((await project.gw("reset --yes")).stderr, "runs these services");
+    await project.ok("down");
+    await project.ok("undo");
+    assertEquals(await visitAll(await project.ok("up -d")), [2]);
 
-  // This is what its host does every minute on a disk that is nearly full.
-  await project.ok("down -v");
-  const { BIN_LIMITS, expire } = await import(`${LATEST}/cloud/stack/bin.ts`);
-  if (BIN_LIMITS) expire(project.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
-  await project.ok("undo");
-  assertEquals(await visitAll(await project.ok("up -d")), [3]);
-});
+    // This is what its host does every minute on a disk that is nearly full.
+    await project.ok("down -v");
+    const { BIN_LIMITS, expire } = await import(`${FIRST_BIN}/cloud/stack/bin.ts`);
+    expire(project.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
+    await project.ok("undo");
+    assertEquals(await visitAll(await project.ok("up -d")), [3]);
+  },
+);
