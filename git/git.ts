@@ -841,7 +841,23 @@ export class Git {
     );
   }
 
-  /** The bytes of a file as a revision stores them. */
+  /**
+   * The bytes of a file as a revision stores them.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config });
+   * await Deno.writeFile(`${git.directory}/logo.png`, new Uint8Array([137, 80]));
+   * await git.stage(["logo.png"]);
+   * await git.commit("Add the logo");
+   *
+   * assertEquals(await git.readFile("HEAD", "logo.png"), new Uint8Array([137, 80]));
+   * ```
+   */
   async readFile(revision: string, path: string): Promise<Uint8Array> {
     checkCall("readFile", arguments);
     return await this.#call(
