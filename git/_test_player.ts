@@ -15,6 +15,7 @@ import process from "node:process";
 import { parseCaseFile } from "../_internal/testing/case_file.ts";
 import type { Session } from "../_internal/testing/recorded_cases.ts";
 import { decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
+import { currentProcess, inRealProcess } from "./_process.ts";
 import { answerOf, type Result } from "./_test_answer.ts";
 import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { Sandbox, type Snapshot } from "./_test_sandbox.ts";
@@ -59,8 +60,15 @@ const READER =
 export const IN_MEMORY = "/dev/shm";
 
 /** Runs our command inside this process. */
-export function ourCall({ args, cwd, env, input }: GitCall): Promise<Outcome> {
-  return runCommand(args, { cwd, env, input: fromByteString(input), execute: executeInShell });
+export async function ourCall({ args, cwd, env, input }: GitCall): Promise<Outcome> {
+  let executor = executeInShell;
+  const execute: typeof executor = (program, options) => executor(program, options);
+  try {
+    return await runCommand(args, { cwd, env, input: fromByteString(input), execute });
+  } finally {
+    // Deno can leave a command's context in place, and later tests then inherit from it.
+    executor = inRealProcess(currentProcess).execute;
+  }
 }
 
 /** Runs the `git` in `PATH`. */
