@@ -13,7 +13,7 @@ const WEBSOCKET_SERVER = { "web": 9, "web/server": 6, "web/websocket": 17, "web/
  * `internal.ts`.
  */
 const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
-  parser: { "parser/json": Infinity, "parser/regexp": 8 },
+  parser: { "parser/json": Infinity, "parser/json/compiled": 5, "parser/regexp": 8 },
   web: { "web/proxy": Infinity, "parser/go_template/syntax": 7 },
   kv: {},
   rpc: {
