@@ -35,7 +35,6 @@ Deno.test("Each kind of result says that a segment is unreadable, after the line
   });
 });
 
-// The rules are those of Loki's source, in pkg/querier.
 Deno.test("Discovery lists the labels that tell streams apart, and the type of each field", async () => {
   await using logs = await openStore();
   await using handler = createHandler(logs);
@@ -51,7 +50,7 @@ Deno.test("Discovery lists the labels that tell streams apart, and the type of e
   await logs.write(labels, ["f=1.5 empty="]);
   assertEquals(
     (await get("detected_labels")).detectedLabels.map(({ label }: { label: string }) => label),
-    ["flag", "pod", "word"],
+    ["id", "word"],
   );
   const { fields } = await get("detected_fields?query={}|json");
   assertEquals(fields.map(({ label, type }: Record<string, string>) => `${label} ${type}`), [

@@ -28,9 +28,7 @@ type VisitField = (name: string, value: string, parser?: string, path?: JsonPath
 const DEFAULT_FIELD_LIMIT = 1_000, MAX_PATTERNS = 300, MIN_STEP_MS = 10_000, MAX_STEPS = 1_500;
 /** The memory of one step of a volume. */
 const STEP_BYTES = 64;
-/** Labels that are listed even if all their values look like IDs. */
-const ALWAYS_LISTED = ["cluster", "namespace", "instance", "pod"];
-const UUID = /^[\da-f]{8}(?:-?[\da-f]{4}){3}-?[\da-f]{12}$/i;
+const DIGITS = /^\d+$/;
 /** The first test that a value passes gives its type. */
 const TYPES: readonly (readonly [type: string, test: (value: string) => boolean])[] = [
   ["int", (value) => /^[+-]?\d{1,19}$/.test(value)],
@@ -115,15 +113,18 @@ export const volumeRange: Endpoint = async (exchange) => {
   return loki.respondWith(exchange.call, { resultType: "matrix", result, stats: {} });
 };
 
+/** The labels with the number of their values. One that only numbers its streams, as `shard` does, is left out. */
 export const detectedLabels: Endpoint = async (exchange) => {
-  const streams = await loki.streamsFor(exchange, "query");
-  const pairs = streams.flatMap(({ labelObject }) => Object.entries(labelObject));
-  const detectedLabels = [...Map.groupBy(pairs, ([name]) => name)].flatMap(([label, own]) => {
-    const values = [...new Set(own.map(([, value]) => value))];
-    const isTelling = ALWAYS_LISTED.includes(label) || values.every((it) => /^[01]$/.test(it)) ||
-      values.some((it) => parseFloat64(it) === undefined && !UUID.test(it));
-    return isTelling ? { label, cardinality: values.length } : [];
-  });
+  const valuesByLabel = new Map<string, Set<string>>();
+  for (const { labelObject } of await loki.streamsFor(exchange, "query")) {
+    for (const [label, value] of Object.entries(labelObject)) {
+      getOrInsert(valuesByLabel, label, () => new Set()).add(value);
+    }
+  }
+
+  const detectedLabels = [...valuesByLabel]
+    .filter(([, values]) => ![...values].every((value) => DIGITS.test(value)))
+    .map(([label, values]) => ({ label, cardinality: values.size }));
   return Response.json({ detectedLabels });
 };
 
