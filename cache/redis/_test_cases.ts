@@ -95,6 +95,8 @@ const FILTERS: Record<string, (reply: unknown, argument: string) => unknown> = {
   keep: matches,
   first: (reply, count) => (reply as string | unknown[]).slice(0, Number(count)),
   ranges: (reply) => toRanges(reply as string[]),
+  /** An error's whole message, with the advice that is otherwise masked. */
+  message: (reply) => (reply as RespErrorReply).message,
   /** Replaces each match in the JSON by 0. */
   hide: (reply, pattern) => JSON.parse(toJson(reply).replace(new RegExp(pattern, "g"), "0")),
   /** A payload of `DUMP` without its version and checksum. */

@@ -49,7 +49,7 @@ function readDeletion(words: readonly string[]): { policy: Policy; texts: string
       at += count;
     } else throw SYNTAX_ERROR;
   }
-  if (texts === undefined) throw new CommandError("ERR IDS option is required");
+  if (texts === undefined) throw SYNTAX_ERROR;
   return { policy: policy ?? "keepref", texts };
 }
 
