@@ -57,7 +57,7 @@ export function listFiles(folder = ROOT): string[] {
 export function isPublished(path: string): boolean {
   const holds = (name: string) => path.startsWith(name);
   return config.publish.include.some(holds) && !config.publish.exclude.some(holds) &&
-    !/_test\.ts$|\/_test_[^/]*\.ts$|\/testdata\//.test(path);
+    !/_(?:test|bench)\.ts$|\/_test_[^/]*\.ts$|\/testdata\//.test(path);
 }
 
 /** The files that belong to the package. */

@@ -3,6 +3,7 @@
  * apt's `Translation-en`, which `apt-get update -o Acquire::Languages=en` fetches; `DEBIAN_DESCRIPTIONS`
  * may name an unpacked copy. Each package's section comes from `apt-cache`.
  */
+import { setting } from "../_internal/testing/settings.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 
 export interface Description {
@@ -19,7 +20,7 @@ function output(program: string, ...args: string[]): string {
 }
 
 function readTranslation(): string | undefined {
-  const given = Deno.env.get("DEBIAN_DESCRIPTIONS");
+  const given = setting("DEBIAN_DESCRIPTIONS");
   if (given !== undefined) return Deno.readTextFileSync(given);
   try {
     const lists = [...Deno.readDirSync(LISTS)].filter(({ name }) =>

@@ -1,5 +1,7 @@
 /** Lets `deno task bench --summary` run one row of a benchmark. Importing this also filters `Deno.bench()`. */
-const ONLY = Deno.env.get("GROUNDWORK_BENCH_ONLY");
+import { setting } from "../_internal/testing/settings.ts";
+
+const ONLY = setting("GROUNDWORK_BENCH_ONLY");
 
 /** Tells whether the rows of a group are to be measured. */
 export function isWanted(group: string): boolean {

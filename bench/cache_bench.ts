@@ -5,6 +5,7 @@
  * Every cache is bounded by entries only, the one bound that all peers have, and starts full. The rows
  * without a class's name are those of `LruCache`.
  */
+import "./_optional_variables.ts";
 import { LRUCache } from "npm:lru-cache@11.5.3";
 import { LRUMap } from "npm:mnemonist@0.40.8";
 import QuickLRU from "npm:quick-lru@7.3.0";

@@ -3,6 +3,7 @@
  * installed, else our own in a process of its own. All clients are used as their documentation shows:
  * one connection each, commands awaited one by one, in batches of one tick, and from concurrent loops.
  */
+import "./_optional_variables.ts";
 import { Redis } from "npm:ioredis@6.0.0";
 import { createClient } from "npm:redis@6.3.1";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";

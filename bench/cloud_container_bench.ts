@@ -4,6 +4,7 @@
  * `dockerd`, `docker` and `docker-registry`, and runs them in namespaces and cgroups of its own.
  * It prints one row of `deno task bench` for each figure.
  */
+import { setting } from "../_internal/testing/settings.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { isInstalled } from "../_internal/testing/programs.ts";
 import { until } from "../_internal/testing/until.ts";
@@ -130,7 +131,7 @@ async function measure(folder: string): Promise<void> {
   report("pull of 300 MB", "ms", pulled!, "dockerd", pulledThere!);
 }
 
-const sandbox = Deno.env.get("SANDBOX");
+const sandbox = setting("SANDBOX");
 if (Deno.args[0] === "inside" && sandbox !== undefined) {
   await measure(sandbox);
   Deno.exit();

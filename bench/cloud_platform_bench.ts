@@ -11,6 +11,7 @@
  * Run as a program, it takes the names of parts as arguments.
  */
 import { generateKeyPairSync } from "node:crypto";
+import { setting } from "../_internal/testing/settings.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { freePorts } from "../_internal/testing/pebble.ts";
@@ -417,7 +418,7 @@ const PARTS: Record<string, [measure: (folder: string) => unknown, ...programs: 
   swarm: [swarm, "dockerd", "docker"],
 };
 
-const sandbox = Deno.env.get("SANDBOX");
+const sandbox = setting("SANDBOX");
 if (Deno.args[0] === "inside" && sandbox !== undefined) {
   await swarmInside(sandbox);
   Deno.exit();

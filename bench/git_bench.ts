@@ -13,9 +13,11 @@
  *
  * @module
  */
+import "./_optional_variables.ts";
 import iso, { type HttpClient } from "npm:isomorphic-git@1.44.11";
 import { createGit, type FileSystem } from "npm:just-git@1.7.1";
 import fs from "node:fs";
+import { setting } from "../_internal/testing/settings.ts";
 import { createGitHost } from "../git/transport/host.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
@@ -177,7 +179,7 @@ function register({ group, n, before, peers }: Workload): void {
 async function main(): Promise<void> {
   const root = await Deno.makeTempDir({ prefix: "git_bench_" });
   addEventListener("unload", () => Deno.removeSync(root, { recursive: true }));
-  const source = Deno.env.get("GROUNDWORK_GIT_REPOSITORY") ?? await makeHistory(`${root}/made.git`);
+  const source = setting("GROUNDWORK_GIT_REPOSITORY") ?? await makeHistory(`${root}/made.git`);
   const empty = `${root}/empty`;
   await run(GIT, root, "init", "-q", empty);
   const bare = `${root}/copy.git`;
@@ -185,7 +187,7 @@ async function main(): Promise<void> {
   await run(GIT, bare, "repack", "-a", "-d", "-q");
   const pack = Array.from(Deno.readDirSync(`${bare}/objects/pack`), ({ name }) => name)
     .find((name) => name.endsWith(".pack"))!;
-  const blamed = Deno.env.get("GROUNDWORK_GIT_BLAME") ?? await busiestFile(bare);
+  const blamed = setting("GROUNDWORK_GIT_BLAME") ?? await busiestFile(bare);
   const both = (cwd: string, ...args: string[]) => ({
     groundwork: () => run(OURS, cwd, ...args),
     git: () => run(GIT, cwd, ...args),

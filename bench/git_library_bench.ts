@@ -2,6 +2,7 @@
  * The class `Git` beside isomorphic-git: the status of 3,000 files, of which one has changed. Git
  * itself takes part if it is installed, as a child process, the way that simple-git calls it.
  */
+import "./_optional_variables.ts";
 import iso from "npm:isomorphic-git@1.44.11";
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";

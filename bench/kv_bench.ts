@@ -7,15 +7,17 @@
  * `Deno.openKv` takes part with `--unstable-kv`. `KV_BENCH_PEERS` names a folder whose
  * `node_modules` has lmdb, for registries from which Deno cannot install it.
  */
+import "./_optional_variables.ts";
 import { createRequire } from "node:module";
 import { DatabaseSync } from "node:sqlite";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
+import { setting } from "../_internal/testing/settings.ts";
 import { Database } from "../kv/mod.ts";
 
-const ENTRIES = Number(Deno.env.get("KV_BENCH_ENTRIES") ?? 1_000_000);
+const ENTRIES = Number(setting("KV_BENCH_ENTRIES") ?? 1_000_000);
 const CACHE_BYTES = 512 * 2 ** 20;
 const OPERATIONS = 1000;
-const PEERS = (Deno.env.get("KV_BENCH_ONLY") ?? "classic-level,lmdb,node:sqlite,Deno.openKv").split(
+const PEERS = (setting("KV_BENCH_ONLY") ?? "classic-level,lmdb,node:sqlite,Deno.openKv").split(
   ",",
 );
 
@@ -89,7 +91,7 @@ async function openClassicLevel(path: string): Promise<Store> {
 }
 
 async function openLmdb(path: string): Promise<Store> {
-  const folder = Deno.env.get("KV_BENCH_PEERS");
+  const folder = setting("KV_BENCH_PEERS");
   const specifier = "npm:lmdb@3.5.6";
   const { open } = folder ? createRequire(`${folder}/`)("lmdb") : await import(specifier);
   const options = { encoding: "binary", keyEncoding: "binary", mapSize: 4 * 2 ** 30 };

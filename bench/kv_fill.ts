@@ -7,12 +7,13 @@
  */
 import process from "node:process";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
+import { setting } from "../_internal/testing/settings.ts";
 import { Database } from "../kv/mod.ts";
 import { IS_WHOLE } from "./_only.ts";
 
-const ENTRIES = Number(Deno.env.get("KV_BENCH_ENTRIES") ?? 200_000);
+const ENTRIES = Number(setting("KV_BENCH_ENTRIES") ?? 200_000);
 const BATCH = 1000;
-const ROUNDS = Number(Deno.env.get("KV_BENCH_ROUNDS") ?? 3);
+const ROUNDS = Number(setting("KV_BENCH_ROUNDS") ?? 3);
 
 type Put = { type: "put"; key: Uint8Array; value: Uint8Array };
 

@@ -5,9 +5,10 @@
  *
  *     deno task script bench/kv_latency.ts [--cpu]
  */
+import { setting } from "../_internal/testing/settings.ts";
 import { Database, exportJsonLines } from "../kv/mod.ts";
 
-const ENTRIES = Number(Deno.env.get("KV_BENCH_ENTRIES") ?? 1_000_000);
+const ENTRIES = Number(setting("KV_BENCH_ENTRIES") ?? 1_000_000);
 const encoder = new TextEncoder();
 const keyOf = (i: number) => encoder.encode(`${i}`.padStart(16, "0"));
 

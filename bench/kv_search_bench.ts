@@ -7,6 +7,7 @@
  */
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
+import { setting } from "../_internal/testing/settings.ts";
 import { collectGarbage, heapUsedBytes } from "../_internal/memory.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { type Query, SearchIndex } from "../kv/search/mod.ts";
@@ -207,7 +208,7 @@ async function heapMegabytes(documents: Description[]): Promise<number> {
 const debian = readDescriptions();
 const documents = debian ?? generateDescriptions(5_000);
 const suffix = debian === undefined ? ", generated text" : "";
-const wanted = Deno.env.get("PEERS");
+const wanted = setting("PEERS");
 const own = await measure(groundwork, documents, 1_000);
 for (
   const [peer, start, count] of [["fts5", fts5, 300], ["minisearch", minisearch, 60], [

@@ -6,8 +6,10 @@
  * `Deno.openKv` takes part with `--unstable-kv`. `KV_BENCH_PEERS` names a folder whose
  * `node_modules` has lmdb, for registries from which Deno cannot install it.
  */
+import "./_optional_variables.ts";
 import { createRequire } from "node:module";
 import { DatabaseSync } from "node:sqlite";
+import { setting } from "../_internal/testing/settings.ts";
 import { Database, type TransactionIsolation } from "../kv/mod.ts";
 
 const ACCOUNTS = 100_000;
@@ -108,7 +110,7 @@ function openSqlite(): Bank {
 }
 
 async function openLmdb(): Promise<Bank> {
-  const folder = Deno.env.get("KV_BENCH_PEERS");
+  const folder = setting("KV_BENCH_PEERS");
   const specifier = "npm:lmdb@3.5.6";
   const { open } = folder ? createRequire(`${folder}/`)("lmdb") : await import(specifier);
   const prepare = async (name: string, options: object) => {

@@ -3,6 +3,7 @@
  * on better-sqlite3's interface over the same `node:sqlite`, through a few lines below, so that
  * what is measured is the library and not another build of SQLite.
  */
+import "./_optional_variables.ts";
 import { DatabaseSync, type SQLInputValue } from "node:sqlite";
 import { drizzle } from "npm:drizzle-orm@0.44.5/sqlite-proxy";
 import {

@@ -5,6 +5,7 @@
  * statements kept, so that what is measured is the library and not another build of SQLite. prisma is
  * missing: its engine is a program that npm does not carry.
  */
+import "./_optional_variables.ts";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { asc as dAsc, eq as dEq, sql as dSql } from "npm:drizzle-orm@0.44.5";
 import { BetterSQLiteSession } from "npm:drizzle-orm@0.44.5/better-sqlite3/session";

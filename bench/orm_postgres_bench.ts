@@ -3,6 +3,7 @@
  * without TLS. Each client does what its documentation says is the fast way; all prepare their
  * statements. Without PostgreSQL installed nothing is measured.
  */
+import "./_optional_variables.ts";
 import { Buffer } from "node:buffer";
 import pg from "npm:pg@8.16.3";
 import copyStreams from "npm:pg-copy-streams@7.0.0";

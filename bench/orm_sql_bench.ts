@@ -2,13 +2,14 @@
  * The SQL engine beside `node:sqlite`, PGlite, pg-mem, alasql and PostgreSQL, each in a process of its own.
  * `deno task script bench/orm_sql_bench.ts [basics] [socket] [pgbench] [storage] [changes] [tpch] [PEER…]` runs only some of it.
  */
+import { setting } from "../_internal/testing/settings.ts";
 import { findSuite } from "../_internal/testing/suites.ts";
 import { denoRun } from "../orm/testdata/deno_run.ts";
 import type { Figure } from "./sql/measure.ts";
 import { SYSTEMS } from "./sql/systems.ts";
 
 /** A system is stopped after this long, and what it has not answered by then is left out. */
-const TIMEOUT_MS = Number(Deno.env.get("GROUNDWORK_TIMEOUT_MS") ?? 180_000);
+const TIMEOUT_MS = Number(setting("GROUNDWORK_TIMEOUT_MS") ?? 180_000);
 
 function selected(names: string[]): string[] {
   const named = names.filter((name) => Deno.args.includes(name));

@@ -2,6 +2,7 @@
  * Whole documents: `parse()` against the engine's own parser and npm parsers that do not call it. The
  * documents are those that simdjson measures itself with, or generated ones where those are absent.
  */
+import "./_optional_variables.ts";
 import { parse, stringify } from "../parser/json/mod.ts";
 import { JSONParser as StreamParser } from "npm:@streamparser/json@0.0.22";
 import { parse as parseJsonc } from "npm:jsonc-parser@3.3.1";

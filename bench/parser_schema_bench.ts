@@ -1,4 +1,5 @@
 /** `JsonSchema.strict()` beside Zod. Both check a parsed value, and remove its undeclared properties. */
+import "./_optional_variables.ts";
 import { z } from "npm:zod@4.6.7";
 import { JsonSchema } from "../parser/json/mod.ts";
 

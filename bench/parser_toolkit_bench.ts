@@ -2,6 +2,7 @@
  * The parsing toolkit: a JSON grammar that builds plain values, against the same grammar in chevrotain and in peggy, all
  * made once; and the lexers of the two that have one. The text is 490 KB of records with nested arrays.
  */
+import "./_optional_variables.ts";
 import { createToken, EmbeddedActionsParser, Lexer as Chevrotain } from "npm:chevrotain@11.0.3";
 import peggy from "npm:peggy@4.2.0";
 import { Lexer, PrattParser, TokenStream } from "../parser/mod.ts";

@@ -3,6 +3,7 @@
  * finds its route by hand, and against Hono's `app.fetch`, without a server. Each request is a new
  * object, as on a server; what making it costs is in all rows.
  */
+import "./_optional_variables.ts";
 import { Hono } from "npm:hono@4.13.19";
 import { getCookie, setCookie } from "npm:hono@4.13.19/cookie";
 import { validator } from "npm:hono@4.13.19/validator";

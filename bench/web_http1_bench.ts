@@ -2,6 +2,7 @@
  * The parts of the HTTP/1.1 server that run for each request: parsing a head, and
  * reading a response, each against what the platform does when all of it is made.
  */
+import "./_optional_variables.ts";
 import { Buffer } from "node:buffer";
 import { HTTPParser } from "npm:http-parser-js@0.5.10";
 import { DEFAULT_HTTP1_LIMITS } from "../web/server/http1_limits.ts";

@@ -2,6 +2,7 @@
  * Rate limit checks in memory with the real clock, 1,000 to an iteration. `limiter` has no keys, so it
  * gets a `Map` of limiters; rate-limiter-flexible has only an asynchronous interface.
  */
+import "./_optional_variables.ts";
 import { TokenBucket as PeerBucket } from "npm:limiter@4.1.0";
 import { RateLimiterMemory } from "npm:rate-limiter-flexible@11.6.2";
 import { TokenBucket } from "../web/mod.ts";

@@ -7,6 +7,7 @@
  * benchmarks; in the others each is cut out of a URL for each request, as on a server, so no hash
  * and no identity of a string can be reused.
  */
+import "./_optional_variables.ts";
 import findMyWay from "npm:find-my-way@9.10.1";
 import { LinearRouter } from "npm:hono@4.13.19/router/linear-router";
 import { PatternRouter } from "npm:hono@4.13.19/router/pattern-router";

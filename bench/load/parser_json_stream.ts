@@ -8,6 +8,7 @@
  * holds its semi-spaces at 8 MB.
  */
 import { parseArgs } from "@std/cli";
+import { setting } from "../../_internal/testing/settings.ts";
 import { JsonParseStream } from "../../parser/json/mod.ts";
 import { JSONParser } from "npm:@streamparser/json@0.0.22";
 
@@ -126,7 +127,7 @@ async function measureApart(name: string, ...flags: string[]): Promise<Result> {
       "-A",
       "--no-check",
       ...flags,
-      ...(Deno.env.get("STD")?.split(" ").filter((word) => word !== "") ?? []),
+      ...(setting("STD")?.split(" ").filter((word) => word !== "") ?? []),
       import.meta.url,
       "--megabytes",
       String(totalBytes / 1e6),

@@ -4,10 +4,11 @@
  * large table; the default is a million.
  */
 import { delay } from "@std/async";
+import { setting } from "../../_internal/testing/settings.ts";
 import { parseConnectionUrl, PostgresConnection } from "../../orm/postgres/mod.ts";
 import { groundwork, postgres, Server, type System } from "./folder_servers.ts";
 
-const ROWS = Number(Deno.env.get("GROUNDWORK_ROWS") ?? 1_000_000);
+const ROWS = Number(setting("GROUNDWORK_ROWS") ?? 1_000_000);
 const PARENTS = Math.ceil(ROWS / 4);
 const DOCUMENTS = 300;
 const POLL_MS = 25;

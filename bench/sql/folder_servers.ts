@@ -5,12 +5,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { delay } from "@std/async";
+import { setting } from "../../_internal/testing/settings.ts";
 import { freePort, identityOf } from "../../orm/postgres/_test_cluster.ts";
 import { parseConnectionUrl, PostgresConnection } from "../../orm/postgres/mod.ts";
 import { denoRun } from "../../orm/testdata/deno_run.ts";
 
-const PACKAGE = Deno.env.get("GROUNDWORK_PACKAGE");
-const POSTGRES_BIN = Deno.env.get("GROUNDWORK_POSTGRES_BIN") ?? "/usr/lib/postgresql/15/bin";
+const PACKAGE = setting("GROUNDWORK_PACKAGE");
+const POSTGRES_BIN = setting("GROUNDWORK_POSTGRES_BIN") ?? "/usr/lib/postgresql/15/bin";
 const PASSWORD = "benchmark";
 const TICKS_PER_SECOND = 100;
 

@@ -1,5 +1,6 @@
 /** `measure.ts SYSTEM basics|tpch` measures one system, and prints a line of JSON for each figure. */
 import process from "node:process";
+import { setting } from "../../_internal/testing/settings.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { parseRecords } from "../../orm/engine/conformance/logic_records.ts";
 import { type Database, SYSTEMS } from "./systems.ts";
@@ -15,7 +16,7 @@ export interface Figure {
 }
 
 const USERS = 10_000;
-const SCALE = Number(Deno.env.get("GROUNDWORK_TPCH_SCALE") ?? 0.1);
+const SCALE = Number(setting("GROUNDWORK_TPCH_SCALE") ?? 0.1);
 const TPCH = `${SUITES}/sql/tpch`;
 /** With the primary keys of the schema, these keep a system without hash joins from quadratic plans. */
 const INDEXES = [
@@ -26,7 +27,7 @@ const INDEXES = [
 ];
 
 /** On a shared machine, the processor time of all threads says more than the time that has passed. */
-const nowMs = Deno.env.get("GROUNDWORK_CLOCK") === "cpu"
+const nowMs = setting("GROUNDWORK_CLOCK") === "cpu"
   ? () => Object.values(process.cpuUsage()).reduce((a, b) => a + b) / 1000
   : () => performance.now();
 

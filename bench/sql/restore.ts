@@ -5,9 +5,10 @@
 import { closeSync, openSync, readdirSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { delay } from "@std/async";
+import { setting } from "../../_internal/testing/settings.ts";
 import { groundwork, postgres, run, Server, type System } from "./folder_servers.ts";
 
-const ROWS = Number(Deno.env.get("GROUNDWORK_ROWS") ?? 1_000_000);
+const ROWS = Number(setting("GROUNDWORK_ROWS") ?? 1_000_000);
 const CUSTOMERS = ROWS / 10, ORDERS = ROWS - CUSTOMERS;
 const LINES_PER_WRITE = 10_000;
 const STATUSES = ["new", "paid", "shipped", "returned"];

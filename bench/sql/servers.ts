@@ -1,10 +1,11 @@
 /** Fresh servers, each in a process of its own, that trust the user `postgres` on 127.0.0.1. */
 import { fromFileUrl, join, toFileUrl } from "@std/path";
 import { toText } from "@std/streams";
+import { setting } from "../../_internal/testing/settings.ts";
 import { run } from "../../orm/testdata/run.ts";
 
 /** The folder of PostgreSQL's programs. */
-export const POSTGRES_PROGRAMS: string = Deno.env.get("GROUNDWORK_POSTGRES_BIN") ??
+export const POSTGRES_PROGRAMS: string = setting("GROUNDWORK_POSTGRES_BIN") ??
   "/usr/lib/postgresql/15/bin";
 
 const ENGINE_SERVER = fromFileUrl(new URL("_engine_server.mjs", import.meta.url));
