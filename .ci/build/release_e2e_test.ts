@@ -48,8 +48,12 @@ Deno.test("a release publishes nothing unless it may, and a second run completes
   Deno.writeTextFileSync(at("state/unlinked"), "");
   assertEquals(await release(), [1, 0, 0]);
   Deno.renameSync(at("state/unlinked"), at("state/npm_down"));
-  assertEquals(await release(), [1, 0, 0]);
-  Deno.renameSync(at("state/npm_down"), at("state/jsr_down"));
+  assertEquals(await release(), [1, 0, 1]);
+  Deno.removeSync(at("state/npm_down"));
+  assertEquals(await release(), [0, 1, 1]);
+
+  for (const name of ["npm", "jsr"]) Deno.removeSync(at(`state/${name}`));
+  Deno.writeTextFileSync(at("state/jsr_down"), "");
   assertEquals(await release(), [1, 1, 0]);
   Deno.removeSync(at("state/jsr_down"));
   assertEquals(await release(), [0, 1, 1]);
