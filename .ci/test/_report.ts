@@ -57,7 +57,7 @@ export function line({ passed, failed, skipped }: Counts): string {
 /** A test gives the reason for skipping it in parentheses, at the end of its name. */
 const SKIP_REASON = / \((?:ignored: |skipped: )?(?<reason>(?:[^()]|\([^()]*\))+)\)\s*$/;
 
-function reasonForSkipping({ name }: Case): string {
+export function reasonForSkipping({ name }: Pick<Case, "name">): string {
   if (name.includes(SOAK_MARK)) return "only `deno task soak` runs it";
   const unmarked = name.replace(E2E_MARK, "").replace(DENO_MARK, "").replace(QUICK_MARK, "");
   return SKIP_REASON.exec(unmarked)?.groups?.["reason"] ?? "its name gives no reason";

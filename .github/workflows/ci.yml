@@ -8,6 +8,9 @@ on:
       full:
         description: Leave nothing out, as for a release
         type: boolean
+    secrets:
+      HISTORY_URL:
+        description: See docs/contributing/releasing.md
 permissions:
   contents: read
 jobs:
@@ -22,8 +25,14 @@ jobs:
           - { stage: e2e, shard: 2/3 }
           - { stage: e2e, shard: 3/3 }
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    # The tests compare with Debian 12's programs, and some make namespaces and mounts.
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
+    timeout-minutes: 60
     env:
+      # A fork's pull request gets no secret, so it may lack the earlier releases.
+      GROUNDWORK_STRICT: ${{ !github.event.pull_request.head.repo.fork && '1' || '' }}
       GROUNDWORK_FULL: ${{ inputs.full && '1' || '' }}
       GROUNDWORK_SHARD: ${{ matrix.shard }}
       # Only these are set up by hand; any other suite that is missing fails the run.
@@ -32,9 +41,12 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the upgrade tests unpack earlier releases
-      - uses: actions/setup-node@v4
+          persist-credentials: false # they would replace those for the old history
+      - uses: ./.github/actions/set_up
         with:
-          node-version: 22
+          programs: ${{ matrix.stage == 'install-check' && 'install-check' || 'tests' }}
+          releases: ${{ env.GROUNDWORK_STRICT == '1' }}
+          history: ${{ secrets.HISTORY_URL }}
       - run: npx -y deno@2.9.6 task suites
       - run: .ci/run ${{ matrix.stage }}
 

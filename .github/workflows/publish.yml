@@ -5,33 +5,47 @@ on:
 concurrency: publish
 permissions:
   contents: read
+defaults:
+  run:
+    shell: bash # with pipefail
 jobs:
   # Neither publication can be undone, so all that can fail comes before both.
   stages:
     uses: ./.github/workflows/ci.yml
     with:
       full: true
+    secrets: inherit
 
   compatibility:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # for the previous release's tests
-      - uses: actions/setup-node@v4
+          persist-credentials: false # they would replace those for the old history
+      - uses: ./.github/actions/set_up
         with:
-          node-version: 22
-      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts
+          programs: tests
+          history: ${{ secrets.HISTORY_URL }}
+      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts | tee "$RUNNER_TEMP/output"
+      - run: npx -y deno@2.9.6 task script .ci/test/check_skips.ts "$RUNNER_TEMP/output"
 
   check:
     runs-on: ubuntu-latest
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: ./.github/actions/set_up
         with:
-          node-version: 24
+          programs: install-check
+          releases: false
       - name: Check that the tag names the package's version
         run: test "${GITHUB_REF_NAME#v}" = "$(node -p 'require("./package.json").version')"
       - name: Check that JSR answers, so that the tarball has Deno's own @std
@@ -41,7 +55,8 @@ jobs:
           npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
           npx -y deno@2.9.6 task pack
           git checkout package.json
-      - run: npx -y deno@2.9.6 task install-check --tarball="$(ls ./*.tgz)"
+      - run: npx -y deno@2.9.6 task install-check --tarball="$(ls ./*.tgz)" | tee "$RUNNER_TEMP/output"
+      - run: npx -y deno@2.9.6 task script .ci/test/check_skips.ts "$RUNNER_TEMP/output"
       - run: npx -y deno@2.9.6 task jsr && cd dist/jsr && npx -y deno@2.9.6 publish --dry-run
       - uses: actions/upload-artifact@v4
         with:
@@ -50,8 +65,8 @@ jobs:
           if-no-files-found: error
 
   # Two registries have no common transaction. So JSR's permission is checked before anything is
-  # written, each publication is tried five times, and a version that is there already is left alone:
-  # after an outage, running the job again completes the release.
+  # written, each publication is tried five times whatever the other registry has answered, and a
+  # version that is there already is left alone: running the job again completes the release.
   publish:
     needs: [stages, compatibility, check]
     runs-on: ubuntu-latest

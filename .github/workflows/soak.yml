@@ -5,6 +5,9 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+defaults:
+  run:
+    shell: bash # with pipefail
 jobs:
   soak:
     strategy:
@@ -12,30 +15,44 @@ jobs:
       matrix:
         module: [_internal, parser, web, kv, rpc, raft, cache, orm, git, cloud, bench, .ci]
     runs-on: ubuntu-latest
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # for the previous release's tests
-      - uses: actions/setup-node@v4
+          persist-credentials: false # they would replace those for the old history
+      - uses: ./.github/actions/set_up
         with:
-          node-version: 22
-      - run: npx -y deno@2.9.6 task soak ${{ matrix.module }}
+          programs: soak
+          history: ${{ secrets.HISTORY_URL }}
+      - run: npx -y deno@2.9.6 task suites
+      - run: npx -y deno@2.9.6 task soak ${{ matrix.module }} | tee "$RUNNER_TEMP/output"
+      - run: npx -y deno@2.9.6 task script .ci/test/check_skips.ts --soak "$RUNNER_TEMP/output"
 
   # The manual belongs to no module.
   previous-manual:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # for the previous release's examples
-      - uses: actions/setup-node@v4
+          persist-credentials: false # they would replace those for the old history
+      - uses: ./.github/actions/set_up
         with:
-          node-version: 22
-      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts --examples
+          programs: tests
+          history: ${{ secrets.HISTORY_URL }}
+      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts --examples | tee "$RUNNER_TEMP/output"
+      - run: npx -y deno@2.9.6 task script .ci/test/check_skips.ts "$RUNNER_TEMP/output"
 
   stages:
     uses: ./.github/workflows/ci.yml
     with:
       full: true
+    secrets: inherit

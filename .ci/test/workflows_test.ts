@@ -1,0 +1,43 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { join } from "@std/path";
+import { parse } from "@std/yaml";
+import { listFiles, ROOT } from "../_project.ts";
+
+interface Job {
+  "continue-on-error"?: boolean;
+  env?: Record<string, string>;
+  secrets?: string;
+  steps?: { run?: string; uses?: string }[];
+  uses?: string;
+}
+
+const RUNS_TESTS =
+  /\.ci\/run\b|task (?:test|e2e|conformance|soak|install-check|script \.ci\/compatibility\/)/;
+
+const jobs = listFiles().filter((path) => path.startsWith(".github/workflows/")).flatMap((path) => {
+  const workflow = parse(Deno.readTextFileSync(join(ROOT, path))) as { jobs: Record<string, Job> };
+  return Object.entries(workflow.jobs).map(([name, job]) => ({ name: `${path}: ${name}`, ...job }));
+});
+
+Deno.test("each job whose tests can fail a workflow installs their programs, and checks its skips", () => {
+  const testing = jobs.filter((job) =>
+    !job["continue-on-error"] && job.steps?.some(({ run = "" }) => RUNS_TESTS.test(run))
+  );
+  assert(testing.length > 0);
+
+  for (const { name, env, steps = [] } of testing) {
+    const setUpAt = steps.findIndex(({ uses }) => uses === "./.github/actions/set_up");
+    for (const [index, { run = "" }] of steps.entries()) {
+      if (!RUNS_TESTS.test(run)) continue;
+      assert(setUpAt >= 0 && setUpAt < index, name);
+      if (run.includes(".ci/run")) assert(env?.["GROUNDWORK_STRICT"], name);
+      else assertStringIncludes(steps[index + 1]?.run ?? "", ".ci/test/check_skips.ts", name);
+    }
+  }
+});
+
+Deno.test("a workflow that calls another passes on the secret of the old history", () => {
+  const callers = jobs.filter(({ uses }) => uses !== undefined);
+  assert(callers.length > 0);
+  for (const { name, secrets } of callers) assertEquals(secrets, "inherit", name);
+});
