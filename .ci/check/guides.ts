@@ -4,29 +4,21 @@
  * example, in a guide or in `examples/`, and no command line may use a deprecated name.
  *
  * Takes the argument that `.ci/std.ts` printed, if any, and the modules to check; by default all.
- * `--words` only prints the counts.
+ * `--words` only prints the counts. `--no-types` leaves the types to `ok.ts`, which checks them with the source.
  */
 import { join } from "@std/path";
 import { LIBRARIES } from "../build/jsr_packages.ts";
 import { deno, listFiles, ROOT, TEST_CODE } from "../_project.ts";
-import { hasSetup, pageExamples } from "../test/_page_examples.ts";
+import { pagesOf, pagesToWrite, writeExamples } from "./_guide_examples.ts";
 import { countProse } from "./_prose.ts";
 
 const MAX_WORDS_PER_EXAMPLE = 100;
-/** The pages of a guide that do not begin with the module's name. */
-const OTHER_PAGES: Readonly<Record<string, string>> = { web: "|openapi", orm: "|migrations" };
 const PROGRAM = /\/(?:examples|commands)\/|(?:cli|_command)\.ts$/;
-const PACKAGE_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")@(?:groundwork|std)\/[^"]*/g;
 
 const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
 const named = Deno.args.filter((argument) => !argument.startsWith("--"));
 const files = listFiles();
 const read = (path: string): string => Deno.readTextFileSync(join(ROOT, path));
-
-function pagesOf(module: string): string[] {
-  const pattern = new RegExp(`^docs/libraries/(?:${module}${OTHER_PAGES[module] ?? ""})\\w*\\.md$`);
-  return files.filter((path) => pattern.test(path));
-}
 
 function checkDensity(module: string): string[] {
   const texts = pagesOf(module).map(read);
@@ -38,20 +30,6 @@ function checkDensity(module: string): string[] {
   const problems = unchecked.map((page) => `${page}: write "ts no-run" in place of "ts ignore"`);
   if (examples.length > 0 && words <= examples.length * MAX_WORDS_PER_EXAMPLE) return problems;
   return [...problems, `${module}: needs an example for every ${MAX_WORDS_PER_EXAMPLE} words`];
-}
-
-/** Writes each example of some pages as a file whose name tells its place. */
-function writeExamples(folder: string, pages: readonly string[]): string[] {
-  return pages.flatMap((page) =>
-    pageExamples(read(page)).filter(({ isTypeScript }) => isTypeScript).map(({ line, source }) => {
-      const path = join(folder, `${page.replaceAll("/", "_")}.${line}.ts`);
-      Deno.writeTextFileSync(
-        path,
-        source.replace(PACKAGE_SPECIFIER, (name) => import.meta.resolve(name)),
-      );
-      return path;
-    })
-  );
 }
 
 const modules = named.length > 0 ? named : LIBRARIES;
@@ -66,12 +44,13 @@ const folder = Deno.makeTempDirSync({ prefix: "groundwork-guides-" });
 try {
   const guides = modules.flatMap(pagesOf);
   const examples = writeExamples(folder, guides);
-  // `deno check --doc` leaves out the other pages that have a setup too.
-  const others = files.filter((path) =>
-    named.length === 0 && path.endsWith(".md") && !guides.includes(path) && hasSetup(read(path))
-  );
-  const all = [...examples, ...writeExamples(folder, others)];
-  if (!await deno(["check", "--quiet", ...std, ...all])) problems.push("Some types are wrong");
+  if (!Deno.args.includes("--no-types")) {
+    const others = named.length === 0
+      ? pagesToWrite().filter((page) => !guides.includes(page))
+      : [];
+    const all = [...examples, ...writeExamples(folder, others)];
+    if (!await deno(["check", "--quiet", ...std, ...all])) problems.push("Some types are wrong");
+  }
 
   const programs = files.filter((path) =>
     PROGRAM.test(path) && path.endsWith(".ts") && !path.startsWith(".") && !TEST_CODE.test(path) &&

@@ -5,8 +5,10 @@
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { BROWSER_FOLDER, deno, listFiles, readConfig, ROOT } from "../_project.ts";
 import { hasSetup } from "../test/_page_examples.ts";
+import { pagesToWrite, writeExamples } from "./_guide_examples.ts";
 
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
 const NO_REGISTRY = { env: { JSR_URL: "http://127.0.0.1:9" } };
@@ -27,9 +29,13 @@ const AS_A_USER = [
 /** Windows takes command lines of 32,767 characters. */
 const FILES_PER_CHECK = Deno.build.os === "windows" ? 600 : Infinity;
 
+/** The guides' examples import nearly all of the source, so a check of their own would repeat this one. */
 async function checkTypes(): Promise<boolean> {
+  using folder = temporaryFolder();
+  const examples = writeExamples(folder.path, pagesToWrite());
+
   let success = true;
-  for (const left = [...typed]; left.length > 0;) {
+  for (const left = [...typed, ...examples]; left.length > 0;) {
     const some = left.splice(0, FILES_PER_CHECK);
     success = await deno(["check", "--doc", "--quiet", ...std, ...some]) && success;
   }
@@ -56,7 +62,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", checkDocs],
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],
-  ["guides", () => deno(["run", "-A", ...std, ".ci/check/guides.ts", ...std])],
+  ["guides", () => deno(["run", "-A", ...std, ".ci/check/guides.ts", "--no-types"])],
   ["exports", () => deno(["run", "-A", ...std, ".ci/build/pack.ts", "--check"])],
   ["shape", () => deno(["run", "-A", ...std, ".ci/check/shape.ts"])],
   ["durations", () => deno(["run", "-A", ...std, ".ci/test/check_durations.ts"])],

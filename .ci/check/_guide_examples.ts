@@ -1,0 +1,38 @@
+/** The pages of the modules' guides, and their examples as files that can be type-checked. */
+import { join } from "@std/path";
+import { LIBRARIES } from "../build/jsr_packages.ts";
+import { listFiles, ROOT } from "../_project.ts";
+import { hasSetup, pageExamples } from "../test/_page_examples.ts";
+
+/** The pages of a guide that do not begin with the module's name. */
+const OTHER_PAGES: Readonly<Record<string, string>> = { web: "|openapi", orm: "|migrations" };
+const PACKAGE_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")@(?:groundwork|std)\/[^"]*/g;
+
+const files = listFiles();
+const read = (path: string): string => Deno.readTextFileSync(join(ROOT, path));
+
+/** Lists the pages of a module's guide. */
+export function pagesOf(module: string): string[] {
+  const pattern = new RegExp(`^docs/libraries/(?:${module}${OTHER_PAGES[module] ?? ""})\\w*\\.md$`);
+  return files.filter((path) => pattern.test(path));
+}
+
+/** Lists the pages of all guides, and the others that have a setup, which `deno check --doc` cannot join. */
+export function pagesToWrite(): string[] {
+  const withSetup = files.filter((path) => path.endsWith(".md") && hasSetup(read(path)));
+  return [...new Set([...LIBRARIES.flatMap(pagesOf), ...withSetup])];
+}
+
+/** Writes each example of some pages as a file whose name tells its place. */
+export function writeExamples(folder: string, pages: readonly string[]): string[] {
+  return pages.flatMap((page) =>
+    pageExamples(read(page)).filter(({ isTypeScript }) => isTypeScript).map(({ line, source }) => {
+      const path = join(folder, `${page.replaceAll("/", "_")}.${line}.ts`);
+      Deno.writeTextFileSync(
+        path,
+        source.replace(PACKAGE_SPECIFIER, (name) => import.meta.resolve(name)),
+      );
+      return path;
+    })
+  );
+}
