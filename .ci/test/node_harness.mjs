@@ -14,6 +14,8 @@ const { Deno } = await import(new URL("./_internal/node/deno.js", import.meta.ur
 
 const [resultsPath, deadlineMs, ...files] = process.argv.splice(2);
 const filter = process.env.GROUNDWORK_TEST_FILTER ?? "";
+/** The file whose quick tests belong to another run. */
+const dividedFile = process.env.GROUNDWORK_SHARE_OF;
 
 /** In the name of a test of Deno's own behaviour. */
 const DENO_MARK = "(Deno)";
@@ -97,6 +99,7 @@ async function runFile(file) {
   }
   for (const { name, fn, ignore } of registered) {
     if (name.includes("(e2e)") || !name.includes(filter)) continue;
+    if (file === dividedFile && name.includes("(quick)")) continue;
     if (ignore || name.includes(DENO_MARK) || name.includes("(soak)")) {
       report({ file, name, outcome: "skipped", detail: ignore ? "ignored" : "marked" });
       continue;

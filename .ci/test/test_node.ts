@@ -32,8 +32,8 @@ import { bundleModules, NEEDS_DENO, writeManifest, writeModules } from "../build
 const TOOLS = /^\.ci\/|^bench\//;
 const THE_STACK =
   /^cloud\/(?!exec\/|testing\/|services\/\w+\/(?:testing|_migrations|init_scripts)_test\.ts)/;
-/** The stand-in for Deno, the manual's examples, and the helpers' threads. */
-const NEAR_THE_VERSION = /\.md\.\d+\.ts$|^_internal\/(?:node|net)\/|^cloud\/testing\/start_test/;
+/** The stand-in for Deno, and the helpers' threads. */
+const NEAR_THE_VERSION = /^_internal\/(?:node|net)\/|^cloud\/testing\/start_test/;
 /** Tests of sockets, TLS, files, threads and the classes of `fetch()`, which each runtime has its own of. */
 const NEAR_THE_RUNTIME: readonly RegExp[] = [
   NEAR_THE_VERSION,
@@ -42,6 +42,8 @@ const NEAR_THE_RUNTIME: readonly RegExp[] = [
   /^(?:orm\/engine|cache\/redis)\/cases_test/,
   /(?:contract|tls|lock|worker|thread|connection|persistence|server)\w*_test\.ts$/,
 ];
+/** `deno task test` has the quick share of this file's cases, so a brief run takes only the others. */
+const DIVIDED_FILE = "orm/engine/cases_test.ts";
 const WHOLE_FILE = "(the whole file)";
 /** Node.js 20's counterparts of those in `_run_batches.ts`. */
 const SHORT_RUN_FLAGS = ["--interrupt-budget=2000000", "--single-threaded-gc"];
@@ -92,6 +94,7 @@ async function runBatch(node: string[], tree: string, files: string[]): Promise<
     env: {
       ...fixedEnvironment(Deno.makeTempDirSync({ dir: tree })),
       ...IS_BRIEF && !files.some(isSlow) && { GROUNDWORK_BRIEF: "1" },
+      ...IS_BRIEF && { GROUNDWORK_SHARE_OF: DIVIDED_FILE },
       GROUNDWORK_SUITES: SUITES,
       GROUNDWORK_TEST_FILTER: flag("filter") ?? "",
       NODE_COMPILE_CACHE: join(tree, "compile_cache"),
@@ -152,7 +155,7 @@ async function runAll(
 
 /**
  * Runs the files on the first version. The others get what is near the version, and the quick files
- * that the first could not run.
+ * and the examples that the first could not run.
  */
 async function runBriefly(
   tree: string,
