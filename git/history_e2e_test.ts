@@ -6,7 +6,7 @@ import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { compare } from "./_test_compare.ts";
 import { HAVE_GIT, ourGitHere, realGit, shell } from "./_test_support.ts";
 
-const SEEDS = IS_SOAK ? 15 : 4;
+const SEEDS = IS_SOAK ? 15 : 2;
 const COMMITS = 40;
 
 /** A repository whose commit number `n` is the branch `c<n>`. */

@@ -9,7 +9,7 @@ import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
 
 const THEMES = new URL("./testdata/themes/", import.meta.url);
-const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-350" : "1-3");
+const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-350" : "1");
 const STEPS = 10;
 
 const [first = 1, last = first] = SEEDS.split("-").map(Number);

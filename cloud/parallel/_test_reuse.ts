@@ -8,13 +8,14 @@ import { GENERATIONS, Installations } from "./_test_runners.ts";
 export const ignore = Deno.build.os !== "linux";
 const TIMEOUT_MS = 200_000;
 export const REUSE = "--parallel=1 --reuse-workers";
-/** Versions 3 and 4 have one of the two kinds of messages each. */
-export const QUICK_MAJORS = [3, 4];
 
 export const installations = new Installations();
 globalThis.addEventListener("unload", () => installations[Symbol.dispose]());
 
-/** Defines a test for some versions of Vitest, and a soak test for the others. */
+/**
+ * Defines a test for some versions of Vitest, and a soak test for the others. The quick tests are
+ * divided between versions 3 and 4, which have one of the two kinds of messages each.
+ */
 export function test(name, quickMajors, run, oldestMajor = 2) {
   const all = GENERATIONS.map(({ node, vitest }) => ({ node, vitest })).filter(({ vitest }) =>
     vitest >= oldestMajor

@@ -12,7 +12,7 @@ import { readVerdict } from "./_test_verdict.ts";
 const ignore = Deno.build.os !== "linux";
 /** Each with the seeds that it runs by default. */
 const SERIES = [
-  { name: "projects", reuses: false, seeds: IS_SOAK ? "0-500" : "9-13" },
+  { name: "projects", reuses: false, seeds: IS_SOAK ? "0-500" : "9-11" },
   { name: "projects with reused workers", reuses: true, seeds: IS_SOAK ? "0-300" : "0-1" },
 ];
 /** The seeds of one test, which has a deadline. */

@@ -68,7 +68,7 @@ test("no safe part of Vitest's API reaches the next file", [], async (packages) 
   await assertSafe(packages, SAFE_NAMES.filter((name) => api.includes(name)));
 });
 
-test("mock factories, spies and settings do not reach the next file", [3, 4], async (packages) => {
+test("mock factories, spies and settings do not reach the next file", [3], async (packages) => {
   const names = ["mock", "importMock", "spyOn", "restoreAllMocks", "setConfig"];
   await assertSafe(packages, [...names.map((name) => `vi.${name}`), "expect.setState"]);
 });

@@ -11,14 +11,14 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { globalSetup } from "../testing/global_setup.ts";
 import { LEAKS, packageOf } from "./_test_leaks.ts";
 import { runProject } from "./_test_project.ts";
-import { COUNTER, expectThat, ignore, QUICK_MAJORS, REUSE, run, test } from "./_test_reuse.ts";
+import { COUNTER, expectThat, ignore, REUSE, run, test } from "./_test_reuse.ts";
 
 const FIRST_WITH_WORKER_FIXTURES = 3;
 const FIRST_WITH_PROJECTS = 3;
 
 test(
   "a file sees nothing of the file before it, in either order",
-  QUICK_MAJORS,
+  [4],
   async (packages) => {
     // The file that leaks makes sure that it does, and so also runs after one that has looked.
     const tests = Object.entries(LEAKS).flatMap(([kind, { leave, isGone }]) => [

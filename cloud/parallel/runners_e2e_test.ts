@@ -8,6 +8,8 @@ import { GENERATIONS, install } from "./_test_runners.ts";
 const ignore = Deno.build.os !== "linux";
 
 const WITH_ALL_CHECKS = GENERATIONS[2];
+/** These have both kinds of Vitest's pools, and the others only repeat their paths. */
+const QUICK_GENERATIONS = [WITH_ALL_CHECKS, GENERATIONS[3]];
 
 function run(modules, options, { script, files }) {
   return runProject({ options, script: `node seed.cjs; ${script}`, files, modules });
@@ -158,8 +160,10 @@ async function checkMochaReport(modules) {
 
 for (const [index, generation] of GENERATIONS.entries()) {
   const names = Object.entries(generation).map((entry) => entry.join(" ")).join(", ");
+  const isQuick = QUICK_GENERATIONS.includes(generation);
+  const title = `run --parallel with ${names}${isQuick ? "" : " (soak)"}`;
 
-  Deno.test(`run --parallel with ${names}`, { ignore }, async (t) => {
+  Deno.test(title, { ignore: ignore || !(isQuick || IS_SOAK) }, async (t) => {
     using installed = await install(generation);
     const { modules } = installed;
     for (const [runner, major] of Object.entries(generation)) {

@@ -11,7 +11,7 @@ import { projectWith } from "../compose/_test_project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { needing, PROGRAMS, startInstalled } from "./_test_programs.ts";
 
-const SEEDS = IS_SOAK ? 100 : 3;
+const SEEDS = IS_SOAK ? 100 : 1;
 const FAR_FUTURE_MS = 4_000_000_000_000;
 
 /** Each kind of state, as the commands that add some of it. `n` is unique, and `items` are random. */

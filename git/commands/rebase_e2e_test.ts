@@ -36,7 +36,7 @@ function randomHistory(seed: number): string {
   return `${lines.join("\n")} > /dev/null`;
 }
 
-for (const seed of IS_SOAK ? [1, 2, 3, 4, 5, 6] : [1, 2]) {
+for (const seed of IS_SOAK ? [1, 2, 3, 4, 5, 6] : [1]) {
   compare(`\`rebase --rebase-merges\` rebuilds the random history of seed ${seed}`, [
     randomHistory(seed),
     { run: "rebase -q -r main", code: 0 },

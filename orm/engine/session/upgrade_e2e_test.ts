@@ -35,7 +35,8 @@ async function describe(db) {
 
 for (const variable of RELEASES) {
   const checkout = setting(variable);
-  const name = `views over system relations that ${variable} stored mean the same`;
+  const mark = variable === RELEASES[0] ? "" : " (soak)";
+  const name = `views over system relations that ${variable} stored mean the same${mark}`;
 
   Deno.test(checkout ? name : `${name} (needs ${variable})`, { ignore: !checkout }, async () => {
     using folder = temporaryFolder();
@@ -48,7 +49,7 @@ for (const variable of RELEASES) {
     assertEquals(await describe(db), expected);
   });
 
-  const replacing = `a view that ${variable} stored can be replaced by its own definition`;
+  const replacing = `a view that ${variable} stored can be replaced by its own definition${mark}`;
   Deno.test(
     checkout ? replacing : `${replacing} (needs ${variable})`,
     { ignore: !checkout },
