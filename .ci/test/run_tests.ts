@@ -6,6 +6,7 @@
  */
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { isInstalled } from "../../_internal/testing/programs.ts";
 import { deno, ROOT } from "../_project.ts";
 import { printTimings, saveTimings } from "./_durations.ts";
 import { CONFORMANCE_FILE, type Kind } from "./_kinds.ts";
@@ -13,6 +14,7 @@ import { hasQuickTests, planTests, selectFiles } from "./_plan.ts";
 import { count, describeSkips, line } from "./_report.ts";
 import { type Results, runBatches } from "./_run_batches.ts";
 import { filesOfShard, parseShard } from "./_shards.ts";
+import { injectStalls } from "./_stalls.ts";
 import { writeStandIn } from "./_stand_in_command.ts";
 import { describeMissingSuites, findSuites } from "./_suites.ts";
 
@@ -24,12 +26,14 @@ const USAGE = `Takes files and folders, flags of \`deno test\` with their value 
   --times            List the slower files and tests
   --save-times       Also record the files' times, for later plans
   --shard=2/3        The second of three parts that take about the same time
+  --stalls[=SEED]    Keep a core busy, and pause the tests' processes now and then
   --package=FOLDER   e2e: start the commands of this build, in place of a new one
   --runtime=PROGRAM  e2e: start them with this program, in place of node
   --source           e2e: start the clone's commands, on Deno
   --skip=SUITE,…     conformance: the published suites that may be missing`;
 
-const OWN_FLAG = /^--(?:skip=|shard=|package=|runtime=|(?:source|quick|verbose|times|save-times)$)/;
+const OWN_FLAG =
+  /^--(?:skip=|shard=|stalls=|package=|runtime=|(?:source|stalls|quick|verbose|times|save-times)$)/;
 const FILE_NAME = /\.(?:ts|md)$/;
 
 const [kind = "unit", ...args] = Deno.args as [Kind?, ...string[]];
@@ -79,6 +83,7 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
   const isVerbose = args.includes("--verbose") ||
     (targets.length === 1 && FILE_NAME.test(targets[0]!));
   const share = isQuick ? "quick" : undefined;
+  await using _stalls = stallSeed === undefined ? undefined : injectStalls(Number(stallSeed));
 
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
@@ -101,6 +106,11 @@ if (isFiltered && args.includes("--save-times")) {
 const shard = parseShard(flag("shard") ?? "");
 if (shard === undefined && args.some((argument) => argument.startsWith("--shard"))) {
   console.error("Name a part and the number of parts, as in --shard=2/3.");
+  Deno.exit(2);
+}
+const stallSeed = flag("stalls") ?? (args.includes("--stalls") ? `${Date.now() % 1e6}` : undefined);
+if (stallSeed !== undefined && (!/^\d+$/.test(stallSeed) || !isInstalled("ps"))) {
+  console.error("--stalls needs the program ps, and its seed is a whole number, as in --stalls=7.");
   Deno.exit(2);
 }
 const missing = targets.filter((target) => selectFiles([target]).length === 0);
