@@ -3,6 +3,7 @@ import { runTestAgain } from "../../_internal/testing/deno.ts";
 import { succeeds } from "../../_internal/testing/programs.ts";
 import { needing } from "./_test_programs.ts";
 
+/** Is set in the namespaces, to the program with which the test outside would start command lines. */
 const INSIDE = "GROUNDWORK_OWN_NAMESPACES";
 /** The folders of /tmp stay within reach, and its sockets do not. The shell stays to reap orphans. */
 const SET_UP = `ip link set lo up
@@ -28,6 +29,11 @@ const UNSHARE = [
   "sh",
 ];
 
+/** Tells whether this user may make the namespaces. */
+export function canIsolate(): boolean {
+  return succeeds("unshare", ...UNSHARE, "true");
+}
+
 /**
  * Defines a test of the installed programs, which starts its file again in namespaces of its own.
  *
@@ -38,15 +44,19 @@ export function testInNamespaces(
   run: (t: Deno.TestContext) => Promise<void>,
   prepare?: () => Promise<Record<string, string>>,
 ): void {
-  if (Deno.env.has(INSIDE)) return Deno.test(title, run);
+  const executable = Deno.env.get(INSIDE);
+  if (executable !== undefined) {
+    Object.assign(Deno, { execPath: () => executable });
+    return Deno.test(title, run);
+  }
 
-  const canIsolate = succeeds("unshare", ...UNSHARE, "true");
+  const isPossible = canIsolate();
   const { name, ignore } = needing(
     ["postgres", "redis"],
-    canIsolate ? title : `${title} (needs root, unshare and ip)`,
+    isPossible ? title : `${title} (needs root, unshare and ip)`,
   );
-  Deno.test(name, { ignore: ignore || !canIsolate }, async () => {
-    const env = { ...await prepare?.(), [INSIDE]: "1", TMPDIR: "/tmp" };
+  Deno.test(name, { ignore: ignore || !isPossible }, async () => {
+    const env = { ...await prepare?.(), [INSIDE]: Deno.execPath(), TMPDIR: "/tmp" };
     await runTestAgain(title, { wrapper: ["unshare", ...UNSHARE], env });
   });
 }

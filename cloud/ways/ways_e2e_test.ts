@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { startDecoys } from "../real/_test_decoys.ts";
-import { testInNamespaces } from "../real/_test_namespaces.ts";
+import { canIsolate, testInNamespaces } from "../real/_test_namespaces.ts";
 import { needing } from "../real/_test_programs.ts";
 import { testableServices } from "../testing/start.ts";
 import { BROKER } from "./_test_broker.ts";
@@ -86,12 +86,16 @@ async function checkWay(t: Deno.TestContext, way: Way): Promise<void> {
 }
 
 for (const way of WAYS) {
-  const title = `The servers of \`${way.name}\` answer as the table says`;
+  const isQuickInNamespaces = way.name === "run --real";
+  // The test in namespaces asks the same cases.
+  const isRepeated = isQuickInNamespaces && canIsolate();
+  const title = `The servers of \`${way.name}\` answer as the table says` +
+    (isRepeated ? " (soak)" : "");
   const { name, ignore } = needing(way.isInstalled ? ["postgres", "redis"] : [], title);
   Deno.test(name, { ignore: ignore || Deno.build.os === "windows" }, (t) => checkWay(t, way));
   if (!way.isInstalled) continue;
 
-  const mark = way.name === "run --real" ? "" : " (soak)";
+  const mark = isQuickInNamespaces ? "" : " (soak)";
   testInNamespaces(
     `The machine's own servers see no connection of \`${way.name}\`${mark}`,
     async (t) => {
