@@ -26,7 +26,9 @@ export function needing(kinds: readonly Kind[], name: string): { name: string; i
 
 /** Runs statements in a session of their own, and returns the rows of the last. */
 export async function rowsOf(url: string, sql: string): Promise<object[]> {
-  await using client = await PostgresConnection.connect(url);
+  // Our engine loads at the first connection, which takes long from source on a busy machine.
+  const patient = `${url}${url.includes("?") ? "&" : "?"}connect_timeout=0`;
+  await using client = await PostgresConnection.connect(patient);
   return (await client.script(sql)).at(-1)!.rows;
 }
 
