@@ -196,7 +196,7 @@ Deno.test("both remedies for a folder that is gone work", async () => {
   renameSync("rd", "rd.moved");
   const refused = await machine.run(".", "up -d");
   assertEquals(refused.code, 1);
-  // Once a server has missed its folder, it writes nothing more.
+  // Once a server has missed its folder, it refuses writes.
   await until("a refused write", async () => {
     const { stdout, stderr } = await machine.run(".", "exec db redis-cli SET probe 1");
     return (stdout + stderr).includes("MISCONF");

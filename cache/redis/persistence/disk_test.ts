@@ -132,6 +132,21 @@ Deno.test("after a failed sync nothing is written to that file, and a rewrite en
   });
 });
 
+Deno.test("INFO knows at once that a folder was moved back", async () => {
+  await withFolder(async (parent) => {
+    const dir = `${parent}/data`;
+    Deno.mkdirSync(dir);
+    const rig = new Rig(dir, { appendonly: "yes" });
+    Deno.renameSync(dir, `${dir}.moved`);
+    await rig.pass(100);
+    assertEquals(rig.persistence.info().aof_last_write_status, "err");
+
+    Deno.renameSync(`${dir}.moved`, dir);
+    assertEquals(rig.persistence.info().aof_last_write_status, "ok");
+    await rig.end();
+  });
+});
+
 Deno.test("a snapshot that fails leaves nothing, says why, and is tried again", async () => {
   await withFolder(async (dir) => {
     const rig = new Rig(dir, { save: "1 1" });

@@ -535,6 +535,8 @@ export class Persistence {
   info(): Record<string, string | number> {
     const seconds = Math.round((systemClock.monotonic() - this.#runningSince) / 1000);
     const aof = this.#aof;
+    // A folder that was moved back a moment ago must not look like a log that cannot be written.
+    if (this.engine.admission.folderFault !== "") this.#checkFolder();
     const { folderFault, sinkFault } = this.engine.admission;
     return {
       rdb_changes_since_last_save: this.engine.dirty - this.#dirtyAtSave,
