@@ -67,8 +67,45 @@ export function fieldsOf(info: TableInfo): Record<string, Column> {
   return Object.fromEntries(info.columns);
 }
 
+/** The layouts of plain columns, by one column and its key after the other. */
+interface ColumnsNode {
+  selection?: Selection;
+  next?: WeakMap<Column, Map<string, ColumnsNode>>;
+}
+
+/** Keys may come from a program's input, so the tree starts anew at this size. */
+const MAX_COLUMNS_NODES = 10_000;
+
+let columnsRoot: ColumnsNode = {};
+let columnsNodes = 0;
+
+/** Returns `undefined` unless all fields are columns: other expressions are new in each query. */
+function nodeOfColumns(fields: SelectionFields): ColumnsNode | undefined {
+  if (columnsNodes > MAX_COLUMNS_NODES) {
+    columnsRoot = {};
+    columnsNodes = 0;
+  }
+
+  let node = columnsRoot;
+  for (const key of Object.keys(fields)) {
+    const column = fields[key];
+    if (!(column instanceof Column)) return undefined;
+    const byKey = getOrInsert(node.next ??= new WeakMap(), column, () => new Map());
+    node = getOrInsert(byKey, key, () => {
+      columnsNodes++;
+      return {};
+    });
+  }
+  return node;
+}
+
 /** Lays out what a query reads. */
 export function layOut(fields: SelectionFields): Selection {
+  const node = nodeOfColumns(fields);
+  return node === undefined ? layOutAnew(fields) : node.selection ??= layOutAnew(fields);
+}
+
+function layOutAnew(fields: SelectionFields): Selection {
   const expressions: Sql[] = [];
   const names: string[] = [];
   const leaf = (key: string, expression: Sql, name: string): Leaf => {
