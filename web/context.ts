@@ -12,6 +12,7 @@ import { type Exchange, type Features, handMadeFeatures, lacks } from "./feature
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
+import { TAKES_TEXT, TextResponse } from "./request/text_response.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
@@ -185,6 +186,13 @@ function contentType(type: string): ContentType {
 }
 
 /** As the platform writes it, for a response without headers of its own is the cheapest there is. */
+function typed(body: BodyInit | null, status: number, { type, init }: ContentType): Response {
+  if (status === 200) return new Response(body, init);
+  const response = new Response(body, { status });
+  response.headers.set("content-type", type);
+  return response;
+}
+
 const TEXT = contentType("text/plain;charset=UTF-8");
 const HTML = contentType("text/html; charset=utf-8");
 const JSON_TYPE = contentType("application/json");
@@ -789,7 +797,10 @@ export class Context<
   ): PlainResponse {
     // This much needs no context, so it also works for `({ text }) => text("…")`.
     status ??= this === undefined ? 200 : this.#status;
-    if (status === 200 && headers === undefined && HAS_IMPLICIT_TYPE) return new Response(text);
+    if (status === 200 && headers === undefined && HAS_IMPLICIT_TYPE) {
+      const standIn = this === undefined ? undefined : this.#standIn(text, status, TEXT);
+      return standIn ?? new Response(text);
+    }
     return bound(this).#answer(text, status, TEXT, headers);
   }
 
@@ -1073,14 +1084,19 @@ export class Context<
     const chosenType = contentType === undefined ? undefined : this.#chosen("content-type");
     if (chosenType !== undefined) {
       response = new Response(body, { status, headers: { "content-type": chosenType } });
-    } else if (status === 200 && contentType !== undefined) {
-      response = new Response(body, contentType.init);
-    } else {
+    } else if (contentType === undefined) {
       response = new Response(body, { status });
-      if (contentType !== undefined) response.headers.set("content-type", contentType.type);
+    } else {
+      response = this.#standIn(body, status, contentType) ?? typed(body, status, contentType);
     }
     if (extra !== undefined) this.#setAll(response.headers, extra);
     return response;
+  }
+
+  /** A cheaper response, where the server that has read the request knows it. */
+  #standIn(body: BodyInit | null, status: number, { type }: ContentType): Response | undefined {
+    const takesText = (this.#request as { [TAKES_TEXT]?: boolean })[TAKES_TEXT];
+    return takesText && typeof body === "string" ? TextResponse.of(body, status, type) : undefined;
   }
 
   #answerWith(

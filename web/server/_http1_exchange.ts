@@ -1,5 +1,6 @@
 /** One request and its response on an HTTP/1 connection: the body's reading end, and what handlers ask. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
+import { isDeno } from "../../_internal/runtime.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { realRequest, wholeBody } from "./body_source.ts";
 import type { Http1Limits } from "./http1_limits.ts";
@@ -27,6 +28,9 @@ export interface Wire {
   /** Sends an interim response (status 1xx). */
   writeInterim(text: string): Promise<void>;
 }
+
+/** Deno and Bun make a response of text without a stream. */
+const IS_RESPONSE_SLOW = /* @__PURE__ */ (() => !isDeno() && !("Bun" in globalThis))();
 
 export class Exchange implements RequestSource {
   readonly head: RequestHead;
@@ -70,6 +74,10 @@ export class Exchange implements RequestSource {
 
   get wire(): Wire {
     return this.#wire;
+  }
+
+  get takesText(): boolean {
+    return IS_RESPONSE_SLOW;
   }
 
   get method(): string {

@@ -14,6 +14,7 @@ import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
+import { TAKES_TEXT } from "../request/text_response.ts";
 import type { LazySignal } from "./lazy_signal.ts";
 import { mirrorHeaders } from "./_mirror_headers.ts";
 import { nativeRequest } from "./_native_request.ts";
@@ -22,6 +23,8 @@ import { nativeRequest } from "./_native_request.ts";
 export interface RequestSource {
   readonly method: string;
   readonly hasBody: boolean;
+  /** Whether a response of text is best given to this server as a stand-in. */
+  readonly takesText?: boolean;
   /** The body has been, or is being, read. */
   readonly bodyTaken: boolean;
   readonly signal: AbortSignal;
@@ -85,6 +88,10 @@ export class LazyRequest {
   static signal(request: Request): AbortSignal | LazySignal {
     if (Object.hasOwn(request, "signal")) return request.signal;
     return (#source in request ? request.#source.lazySignal : undefined) ?? request.signal;
+  }
+
+  get [TAKES_TEXT](): boolean {
+    return this.#source.takesText === true;
   }
 
   /** The request that this one was made from, if it stands for another server's. */

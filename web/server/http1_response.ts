@@ -6,6 +6,7 @@
  * a check at first use shows that they say what the public interface says, and only then.
  */
 import { isDecoded, isOfCodedBody } from "../_decoded_response.ts";
+import { TextResponse, type UnreadText } from "../request/text_response.ts";
 
 /** A response as it goes out. */
 export interface Outgoing {
@@ -199,14 +200,23 @@ function wholeBody(
   return isWhole ? source : undefined;
 }
 
+function readText(status: number, { text, contentType, headers }: UnreadText): Outgoing {
+  if (headers !== undefined) return { status, statusText: "", fields: [...headers], body: text };
+  const memo = memoOfType(contentType);
+  return { status, statusText: "", fields: memo.fields, body: text, memo };
+}
+
 /**
  * Reads a response in the cheapest way that is faithful.
  *
  * @throws {TypeError} If its body has been read already.
  */
 export function readResponse(response: Response): Outgoing {
+  const unread = TextResponse.unread(response);
+  if (unread !== undefined) return readText(response.status, unread);
+
   const { deno, nodeState } = shortcuts ??= findShortcuts();
-  if (deno !== undefined) {
+  if (deno !== undefined && !(response instanceof TextResponse)) {
     const fast = readFast(response, deno);
     if (fast !== undefined) return fast;
   }

@@ -1,0 +1,129 @@
+/**
+ * A stand-in for a `Response` whose body is a text. The constructor of Node.js makes a stream for each
+ * body, and from version 24 only that stream gives the text back: a quarter of a small request's
+ * JavaScript. The stand-in makes the platform's response only when its body is asked for.
+ */
+
+/** The property of a request that is true if its server reads a {@linkcode TextResponse} directly. */
+export const TAKES_TEXT = /* @__PURE__ */ Symbol("takes text");
+
+/** What a response has, as long as nobody has asked for its body. */
+export interface UnreadText {
+  readonly text: string;
+  readonly contentType: string;
+  /** Set once somebody has asked for them. They replace `contentType`. */
+  readonly headers: Headers | undefined;
+}
+
+/** The class that the prototype was completed from. Some adapters replace the global one later. */
+let platformResponse: typeof Response | undefined;
+
+/** An instance of `Response` to its users. Members that are not declared here are the real one's. */
+export class TextResponse {
+  readonly #text: string;
+  readonly #status: number;
+  readonly #contentType: string;
+  #headers: Headers | undefined;
+  #real: Response | undefined;
+
+  private constructor(text: string, status: number, contentType: string) {
+    this.#text = text;
+    this.#status = status;
+    this.#contentType = contentType;
+  }
+
+  /** Returns `undefined` for a status that cannot have a body: the constructor has words for that. */
+  static of(text: string, status: number, contentType: string): Response | undefined {
+    if (!mayHaveBody(status)) return undefined;
+    platformResponse ??= completePrototype();
+    if (platformResponse !== Response) return undefined;
+    return new TextResponse(text, status, contentType) as unknown as Response;
+  }
+
+  /** Returns the parts of a stand-in whose body is untouched. */
+  static unread(response: Response): UnreadText | undefined {
+    if (!(#text in response) || response.#real !== undefined) return undefined;
+    return { text: response.#text, contentType: response.#contentType, headers: response.#headers };
+  }
+
+  /** Returns the platform's response, with the headers that the stand-in has now. */
+  static real(response: TextResponse): Response {
+    const real = response.#real ??= new Response(response.#text, {
+      status: response.#status,
+      headers: { "content-type": response.#contentType },
+    });
+    const headers = response.#headers ??= real.headers;
+    if (headers !== real.headers) replaceHeaders(real.headers, headers);
+    return real;
+  }
+
+  get type(): ResponseType {
+    return "default";
+  }
+
+  get status(): number {
+    return this.#status;
+  }
+
+  get statusText(): string {
+    return "";
+  }
+
+  get ok(): boolean {
+    return this.#status < 300;
+  }
+
+  get headers(): Headers {
+    if (this.#headers === undefined) {
+      this.#headers = new Headers();
+      this.#headers.set("content-type", this.#contentType);
+    }
+    return this.#headers;
+  }
+
+  get bodyUsed(): boolean {
+    return this.#real?.bodyUsed ?? false;
+  }
+}
+
+function mayHaveBody(status: number): boolean {
+  if (status === 204 || status === 205 || status === 304) return false;
+  return Number.isInteger(status) && status >= 200 && status <= 599;
+}
+
+function replaceHeaders(target: Headers, source: Headers): void {
+  for (const name of [...target.keys()]) target.delete(name);
+  for (const [name, value] of source) target.append(name, value);
+}
+
+/** Passes each other member of `Response` on, and the slots in which older versions keep their state. */
+function completePrototype(): typeof Response {
+  const { prototype } = TextResponse;
+  const slots = Object.getOwnPropertySymbols(new Response());
+  for (const name of [...Reflect.ownKeys(Response.prototype), ...slots]) {
+    if (Object.hasOwn(prototype, name) || name === Symbol.toStringTag) continue;
+    const method = Object.getOwnPropertyDescriptor(Response.prototype, name)?.value;
+    Object.defineProperty(
+      prototype,
+      name,
+      typeof method === "function" ? passedMethod(method) : passedProperty(name),
+    );
+  }
+  Object.defineProperty(prototype, "constructor", { value: Response, configurable: true });
+  Object.setPrototypeOf(prototype, Response.prototype);
+  return Response;
+}
+
+function passedMethod(method: (...args: unknown[]) => unknown): PropertyDescriptor {
+  function value(this: TextResponse, ...args: unknown[]): unknown {
+    return method.apply(TextResponse.real(this), args);
+  }
+  return { configurable: true, writable: true, value };
+}
+
+function passedProperty(name: string | symbol): PropertyDescriptor {
+  function get(this: TextResponse): unknown {
+    return Reflect.get(TextResponse.real(this), name);
+  }
+  return { configurable: true, get };
+}
