@@ -7,7 +7,7 @@
 /** The property of a request that is true if its server reads a {@linkcode TextResponse} directly. */
 export const TAKES_TEXT = /* @__PURE__ */ Symbol("takes text");
 
-/** What a response has, as long as nobody has asked for its body. */
+/** The parts of a response whose body nobody has asked for. */
 export interface UnreadText {
   readonly text: string;
   readonly contentType: string;
