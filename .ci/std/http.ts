@@ -1,10 +1,8 @@
 /** Typed facade of `@std/http` over the plain JavaScript build on npm. */
+// Not the package's mod.js: its file server imports a module that the package lacks.
 import * as cookie from "npm:deno-std@1.4.0/http/cookie.js";
 import * as negotiation from "npm:deno-std@1.4.0/http/negotiation.js";
 import * as status from "npm:deno-std@1.4.0/http/status.js";
-
-// Not the package's mod.js: its file server imports a module that the package lacks.
-const npm = { ...cookie, ...negotiation, ...status };
 
 export interface Cookie {
   name: string;
@@ -24,14 +22,14 @@ interface Negotiate {
   (request: Pick<Request, "headers">, ...choices: string[]): string | undefined;
 }
 
-export const accepts: Negotiate = npm.accepts;
-export const acceptsEncodings: Negotiate = npm.acceptsEncodings;
-export const acceptsLanguages: Negotiate = npm.acceptsLanguages;
-export const getCookies: (headers: Headers) => Record<string, string> = npm.getCookies;
-export const setCookie: (headers: Headers, cookie: Cookie) => void = npm.setCookie;
+export const accepts: Negotiate = negotiation.accepts;
+export const acceptsEncodings: Negotiate = negotiation.acceptsEncodings;
+export const acceptsLanguages: Negotiate = negotiation.acceptsLanguages;
+export const getCookies: (headers: Headers) => Record<string, string> = cookie.getCookies;
+export const setCookie: (headers: Headers, cookie: Cookie) => void = cookie.setCookie;
 export const deleteCookie: (
   headers: Headers,
   name: string,
   attributes?: Pick<Cookie, "path" | "domain" | "secure" | "httpOnly" | "partitioned">,
-) => void = npm.deleteCookie;
-export const STATUS_TEXT: Readonly<Record<number, string>> = npm.STATUS_TEXT;
+) => void = cookie.deleteCookie;
+export const STATUS_TEXT: Readonly<Record<number, string>> = status.STATUS_TEXT;
