@@ -8,27 +8,42 @@ interface MediaType {
 
 const TABLE = /(?<=^var db_default = )\{\n[^]*?^\}(?=;$)/m;
 
-/** Turns the rows back into the entries. */
-const READER = `(row) => {
-  const [type, source, extensions, charset] = row.split("|");
-  const entry = {
-    source: source || void 0,
-    extensions: extensions ? extensions.split(",") : void 0,
-    charset: charset || void 0,
-  };
-  return [type, entry];
+/** The registries that a type can come from. A row has a position in this list. */
+const SOURCES = [undefined, "iana", "apache", "nginx"];
+/** A row starts with one digit in this base: the length of the start that its type shares with the last. */
+const RADIX = 36;
+
+/** Turns the rows back into the table. */
+const READER = `(rows) => {
+  const table = {};
+  let type = "";
+  for (const row of rows.split(" ")) {
+    const [rest, extensions, charset] = row.slice(2).split("|");
+    type = type.slice(0, parseInt(row[0], ${RADIX})) + rest;
+    table[type] = {
+      source: ${JSON.stringify(SOURCES)}[row[1]] ?? void 0,
+      extensions: extensions ? extensions.split(",") : void 0,
+      charset: charset || void 0,
+    };
+  }
+  return table;
 }`;
 
-function rowOf([type, { source, extensions, charset }]: [string, MediaType]): string[] {
-  if (extensions === undefined && charset === undefined) return [];
-  return [[type, source, extensions, charset].join("|").replace(/\|+$/, "")];
+function rowOf([type, { source, extensions, charset }]: [string, MediaType], last = ""): string {
+  if (!SOURCES.includes(source)) throw new Error(`Cannot shorten ${type}: ${source} is unknown`);
+
+  let shared = 0;
+  while (shared < RADIX - 1 && shared < type.length && type[shared] === last[shared]) shared++;
+  const fields = [type.slice(shared), extensions, charset].join("|").replace(/\|+$/, "");
+  return `${shared.toString(RADIX)}${SOURCES.indexOf(source)}${fields}`;
 }
 
 /** Returns bundled code whose table has only what the functions read. Other code stays as it is. */
 export function withShortMediaTable(code: string): string {
   return code.replace(TABLE, (table) => {
-    const entries = Object.entries<MediaType>(new Function(`return ${table}`)());
-    const rows = JSON.stringify(entries.flatMap(rowOf).join(" "));
-    return `Object.fromEntries(${rows}.split(" ").map(${READER}))`;
+    const entries = Object.entries<MediaType>(new Function(`return ${table}`)())
+      .filter(([, { extensions, charset }]) => extensions !== undefined || charset !== undefined);
+    const rows = entries.map((entry, index) => rowOf(entry, entries[index - 1]?.[0]));
+    return `(${READER})(${JSON.stringify(rows.join(" "))})`;
   });
 }

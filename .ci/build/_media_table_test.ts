@@ -11,13 +11,14 @@ Deno.test("The short table of media types gives the same results (Deno)", async 
   const files = await vendorStd("_std", ['/_std/media-types.js"'], std);
   for (const [path, code] of files) writeFile(`${folder.path}/${path}`, code);
   const code = files.get("_std/media-types.js")!;
-  assert(code.length < 80_000, `The table has not been found: ${code.length} bytes`);
+  assert(code.length < 40_000, `The table has not been found: ${code.length} bytes`);
 
+  writeFile(`${folder.path}/_std/media-types.js`, `${code}\nexport { db_default };`);
   const short = await import(toFileUrl(`${folder.path}/_std/media-types.js`).href);
-  const rows = [...code.matchAll(/([\w-]+\/[\w.+-]+)\|\w*\|([\w,+-]*)/g)];
+  const rows = Object.entries<{ extensions?: string[] }>(short.db_default);
   assert(rows.length > 900);
-  for (const [, type, extensions] of rows) {
-    for (const name of [type!, ...extensions!.split(",")]) {
+  for (const [type, { extensions = [] }] of rows) {
+    for (const name of [type, ...extensions]) {
       assertEquals(short.contentType(name), original.contentType(name), name);
       assertEquals(short.typeByExtension(name), original.typeByExtension(name), name);
     }
