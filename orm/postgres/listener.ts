@@ -1,4 +1,4 @@
-import { Deque } from "@std/data-structures";
+import { Deque } from "@std/data-structures/deque";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { checkOptions, numeric } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";

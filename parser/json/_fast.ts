@@ -62,7 +62,7 @@ class Shape {
   }
 }
 
-let root = new Shape("", new Uint8Array(0), null);
+let root = /* @__PURE__ */ new Shape("", new Uint8Array(0), null);
 let shapeCount = 0;
 let compiledCount = 0;
 let codeAllowed = true;
@@ -270,15 +270,25 @@ function readNumber(text: string, source: Uint8Array, position: number, delta: n
 }
 
 /** The escapes of one letter, by the letter's code. */
-const ESCAPES: Uint8Array = new Uint8Array(256);
-for (const [letter, value] of ['""', "\\\\", "//", "b\b", "f\f", "n\n", "r\r", "t\t"]) {
-  ESCAPES[letter!.charCodeAt(0)] = value!.charCodeAt(0);
-}
+const ESCAPES = /* @__PURE__ */ tableOfEscapes();
 /** The value of a hexadecimal digit, by its code; 16 for anything else. */
-const HEX: Uint8Array = new Uint8Array(256).fill(16);
-for (let i = 0; i < 16; i++) {
-  HEX["0123456789abcdef".charCodeAt(i)] = i;
-  HEX["0123456789ABCDEF".charCodeAt(i)] = i;
+const HEX = /* @__PURE__ */ tableOfDigits();
+
+function tableOfEscapes(): Uint8Array {
+  const table = new Uint8Array(256);
+  for (const [letter, value] of ['""', "\\\\", "//", "b\b", "f\f", "n\n", "r\r", "t\t"]) {
+    table[letter!.charCodeAt(0)] = value!.charCodeAt(0);
+  }
+  return table;
+}
+
+function tableOfDigits(): Uint8Array {
+  const table = new Uint8Array(256).fill(16);
+  for (let i = 0; i < 16; i++) {
+    table["0123456789abcdef".charCodeAt(i)] = i;
+    table["0123456789ABCDEF".charCodeAt(i)] = i;
+  }
+  return table;
 }
 
 /**

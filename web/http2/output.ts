@@ -14,7 +14,7 @@ const GATHERING_TURNS = 6;
 
 /** Buffers that no connection needs just now: an idle connection holds none. */
 const kept: ByteWriter[] = [];
-const NOTHING = new ByteWriter(0);
+const NOTHING = /* @__PURE__ */ new ByteWriter(0);
 
 export class Output {
   /** Where frames go. */

@@ -29,7 +29,7 @@ export interface ConnectionOwner {
 
 const BODY_BUFFER_BYTES = 65_536;
 /** Made once: servers without keep-alive end every response so. */
-const ENDED = new HttpClientError("closed", "The response has ended");
+const ENDED = /* @__PURE__ */ new HttpClientError("closed", "The response has ended");
 const outputs: ByteBuffer[] = [];
 
 export class ClientConnection implements BodyWire {

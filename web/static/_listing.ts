@@ -110,10 +110,12 @@ const STYLE =
   `a{color:var(--link);text-decoration:none}a:hover,a:focus-visible{text-decoration:underline}` +
   `p{color:var(--dim)}@media(max-width:36rem){.d{display:none}}`;
 
-/** Allows this page's own style sheet and nothing else. */
-export const LISTING_CSP: string = `default-src 'none'; style-src 'sha256-${
-  createHash("sha256").update(STYLE).digest("base64")
-}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
+/** Returns a `Content-Security-Policy` that allows this page's own style sheet and nothing else. */
+export function listingPolicy(): string {
+  const hash = createHash("sha256").update(STYLE).digest("base64");
+  return `default-src 'none'; style-src 'sha256-${hash}'; ` +
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+}
 
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 

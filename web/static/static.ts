@@ -24,8 +24,8 @@ import { encodeLocation, pathOf } from "../_path.ts";
 import { markReadsRest, restOf } from "../_wildcard_path.ts";
 import {
   type Listing,
-  LISTING_CSP,
   type ListingEntry,
+  listingPolicy,
   readListing,
   renderListing,
 } from "./_listing.ts";
@@ -293,7 +293,7 @@ function listDirectory(
   const headers = new Headers({
     "content-type": "text/html; charset=UTF-8",
     "content-length": String(body.length),
-    "content-security-policy": LISTING_CSP,
+    "content-security-policy": listingPolicy(),
     "cache-control": "no-cache",
     "x-content-type-options": "nosniff",
   });

@@ -1,5 +1,5 @@
 /** A WebSocket of `Deno.serve`, behind the interface of our own. */
-import { Deque } from "@std/data-structures";
+import { Deque } from "@std/data-structures/deque";
 import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { checkClose, reportFailure, type Terms } from "./_endpoint.ts";
 import { Inbox } from "./_inbox.ts";
