@@ -1,6 +1,7 @@
 /** Bundles compiled modules into the chunks of the npm package, with Rolldown. */
 import { dirname, join } from "@std/path/posix";
 import { type OutputChunk, type Plugin, rolldown } from "npm:rolldown@1.6.0";
+import { withPureMarks } from "./_pure_marks.ts";
 import { NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 import { addScriptHeader, liveExportsOf } from "./_script_header.ts";
 
@@ -25,6 +26,8 @@ const OWN = "own:";
 const OWN_FOLDER = /^(?:rpc\/concurrency|_internal\/sync)\//;
 /** Small modules that are nearly always loaded together: 20 files take Node.js 15 ms. */
 const DEFINITIONS = /^\/cloud\/services\/(?:\w+\/definition|catalog)\.js$/;
+/** A program uses all of such a chunk or none, so marks for its bundler would only be weight. */
+const USED_WHOLE = /^(?:cloud|orm\/engine)\//;
 /** How a module names a file that is loaded late, or that a thread or a process starts from. The second form is `import.meta.resolve()`. */
 export const FILE_URL = /(?:\bnew URL|\.href\))\(\s*"(\.[^"]+\.js)"/g;
 const CLASS = /^var(?= [\w$]+ = class\b)/gm;
@@ -100,6 +103,7 @@ function finish(output: OutputChunk[]): Map<string, Chunk> {
     }
     // V8 inlines a constant, and Rolldown makes each class a variable.
     code = code.replaceAll(CLASS, "const");
+    if (!USED_WHOLE.test(fileName)) code = withPureMarks(code);
     const isLive = (specifier: string, name: string): boolean =>
       live.get(join(dirname(fileName), specifier))?.includes(name) ?? false;
 
