@@ -14,7 +14,17 @@ const flag = { type: "boolean" };
 const names = { type: "array", items: text, uniqueItems: true };
 const anchor = { type: "string", pattern: "^[A-Za-z_][-A-Za-z0-9._]*$" };
 const uri = { type: "string", format: "uri-reference" };
-const types = ["array", "boolean", "integer", "null", "number", "object", "string"];
+
+/** The names that `type` can have. */
+export const TYPE_NAMES: readonly string[] = [
+  "array",
+  "boolean",
+  "integer",
+  "null",
+  "number",
+  "object",
+  "string",
+];
 
 const PARTS: Readonly<Record<string, Record<string, unknown>>> = {
   core: {
@@ -49,8 +59,8 @@ const PARTS: Readonly<Record<string, Record<string, unknown>>> = {
   validation: {
     type: {
       anyOf: [
-        { enum: types },
-        { type: "array", items: { enum: types }, minItems: 1, uniqueItems: true },
+        { enum: TYPE_NAMES },
+        { type: "array", items: { enum: TYPE_NAMES }, minItems: 1, uniqueItems: true },
       ],
     },
     const: true,
@@ -133,7 +143,7 @@ function draft07(): Record<string, unknown> {
       schemaArray: schemas,
       nonNegativeInteger: count,
       nonNegativeIntegerDefault0: count,
-      simpleTypes: { enum: types },
+      simpleTypes: { enum: TYPE_NAMES },
       stringArray: names,
     },
   };

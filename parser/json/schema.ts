@@ -13,6 +13,7 @@ import {
 } from "./_schema_audit.ts";
 import { JsonSchemaError, SchemaDocuments } from "./_schema_documents.ts";
 import { DeepValueError, Evaluation, type EvaluationOptions } from "./_schema_evaluation.ts";
+import { isEverydaySchema } from "./_schema_everyday.ts";
 import {
   isSchema,
   leadsToInert,
@@ -189,7 +190,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
     }
     this.#documents = new SchemaDocuments(schema, documents, uri, draft);
     this.#checksFormats = checkFormats;
-    checkAgainstMetaschemas(this.#documents);
+    if (!isEverydaySchema(schema)) checkAgainstMetaschemas(this.#documents);
   }
 
   /**
@@ -415,7 +416,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
   }
 }
 
-/** The rules for schemas; read when the first schema is. */
+/** The rules for schemas; read when the first schema needs them. */
 let metaschemas: SchemaDocuments | undefined;
 
 /** Checks the root, and each target of a reference, which may stand where the rules do not look. */
