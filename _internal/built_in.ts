@@ -1,13 +1,17 @@
 /** Modules of Node.js for code that also runs where there are none, as in a browser or on workerd. */
 
-/** The modules that portable code can do without. */
+/** The modules that portable code can do without, and those that are loaded only when needed. */
 interface BuiltIns {
   "node:async_hooks": typeof import("node:async_hooks");
   "node:buffer": typeof import("node:buffer");
+  "node:child_process": typeof import("node:child_process");
   "node:crypto": typeof import("node:crypto");
+  "node:dns/promises": typeof import("node:dns/promises");
   "node:fs": typeof import("node:fs");
   "node:os": typeof import("node:os");
   "node:stream": typeof import("node:stream");
+  "node:tls": typeof import("node:tls");
+  "node:tty": typeof import("node:tty");
   "node:util": typeof import("node:util");
   "node:v8": typeof import("node:v8");
   "node:vm": typeof import("node:vm");

@@ -1,6 +1,7 @@
 /**
  * What the modules use of `Deno`, for Node.js. The npm package imports this into each file whose
  * code names `Deno`: on Deno it is the real one, on Node.js it stands on the `node:` modules.
+ * Those that few programs need are loaded at their first use, since every program loads this file.
  */
 import { createRequire } from "node:module";
 import process from "node:process";

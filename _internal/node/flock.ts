@@ -7,10 +7,10 @@
  * - macOS and the BSDs: `open` takes the lock when given `O_EXLOCK`.
  * - Linux where the program cannot be run: see {@linkcode lockBySocket}.
  */
-import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { createServer } from "node:net";
 import process from "node:process";
+import { requireBuiltIn } from "../built_in.ts";
 
 /** Releases a lock. */
 export type Unlock = () => void;
@@ -45,6 +45,7 @@ export function tryFlock(fd: number, path: string | URL): Unlock | undefined {
 
 /** Runs `flock` on a descriptor. Returns false if somebody else holds the lock. */
 function runFlock(fd: number, flags: string): boolean {
+  const { spawnSync } = requireBuiltIn("node:child_process", "lock a file");
   const { error, status, signal, stderr } = spawnSync("flock", [flags, "3"], {
     stdio: ["ignore", "ignore", "pipe", fd],
     // The system's folders come first: npm puts the programs of all packages in front of `PATH`.

@@ -1,12 +1,16 @@
 /** The sockets of `Deno` that the modules use, on `node:net` and `node:tls`. */
-import { Resolver } from "node:dns/promises";
 import { statSync } from "node:fs";
 import * as net from "node:net";
 import { dirname } from "node:path";
-import * as tls from "node:tls";
+import type * as tls from "node:tls";
 import type { Buffer } from "node:buffer";
+import { requireBuiltIn } from "../built_in.ts";
 import { bindNow } from "../net/bind_now.ts";
 import { errors, translate, translating } from "./errors.ts";
+
+function loadTls(): typeof tls {
+  return requireBuiltIn("node:tls", "use TLS");
+}
 
 function addressOf(host: string | undefined, port: number | undefined): Deno.NetAddr {
   return { transport: "tcp", hostname: host ?? "", port: port ?? 0 };
@@ -162,7 +166,7 @@ function bind(server: net.Server, { path, hostname = "0.0.0.0", port = 0 }: List
 
 /** Starts the server's side of a handshake. As in Deno, the connection exists before it ends. */
 function acceptTls(socket: net.Socket, options: tls.TLSSocketOptions): Conn {
-  const secure = new tls.TLSSocket(socket.on("error", () => {}), options);
+  const secure = new (loadTls().TLSSocket)(socket.on("error", () => {}), options);
   const secured = new Promise<boolean>((resolve) => {
     secure.once("secure", () => resolve(true));
     for (const event of ["end", "close"]) secure.once(event, () => resolve(false));
@@ -182,7 +186,7 @@ export class Listener {
     const { path, cert, key, alpnProtocols } = options;
     const secure = cert !== undefined && {
       isServer: true,
-      secureContext: tls.createSecureContext({ cert, key }),
+      secureContext: loadTls().createSecureContext({ cert, key }),
       ...alpnProtocols && { ALPNProtocols: alpnProtocols },
     };
     this.#server = net.createServer({ allowHalfOpen: true, pauseOnConnect: false });
@@ -277,12 +281,12 @@ export function connect(options: Connecting): Promise<Conn> {
 
 export function connectTls(options: Connecting): Promise<Conn> {
   const { hostname = "127.0.0.1", port = 0, caCerts, cert, key, alpnProtocols, signal } = options;
-  const socket = tls.connect({
+  const socket = loadTls().connect({
     ...(signal ? { signal } : {}),
     host: hostname,
     port,
     ...(net.isIP(hostname) ? {} : { servername: hostname }),
-    ...(caCerts ? { ca: [...tls.rootCertificates, ...caCerts] } : {}),
+    ...(caCerts ? { ca: [...loadTls().rootCertificates, ...caCerts] } : {}),
     ...(cert ? { cert } : {}),
     ...(key ? { key } : {}),
     ...(alpnProtocols ? { ALPNProtocols: alpnProtocols } : {}),
@@ -297,6 +301,7 @@ export async function resolveDns(
   { nameServer, signal }: Deno.ResolveDnsOptions = {},
 ): Promise<string[] | Deno.SrvRecord[]> {
   signal?.throwIfAborted();
+  const { Resolver } = requireBuiltIn("node:dns/promises", "look up a name");
   const resolver = new Resolver();
   if (nameServer !== undefined) {
     const { ipAddr, port = 53 } = nameServer;

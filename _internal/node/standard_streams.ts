@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import process from "node:process";
 import { Writable } from "node:stream";
-import { isatty } from "node:tty";
+import { requireBuiltIn } from "../built_in.ts";
 import { hasPendingWrites, writeToProcess } from "../cli/process_output.ts";
 import { toWebStream } from "../web_stream.ts";
 import { translate } from "./errors.ts";
@@ -70,7 +70,7 @@ function standard(fd: 0 | 1 | 2, name: "stdin" | "stdout" | "stderr") {
     read: readInput,
     write: (bytes: Uint8Array): Promise<number> => writeOutput(process[name], bytes),
     writeSync: (bytes: Uint8Array): number => writeAll(fd, bytes),
-    isTerminal: (): boolean => isatty(fd),
+    isTerminal: (): boolean => requireBuiltIn("node:tty", "detect a terminal").isatty(fd),
     setRaw: (isRaw: boolean): void => void process.stdin.setRawMode(isRaw),
     get readable(): ReadableStream<Uint8Array> {
       return toWebStream(process.stdin);

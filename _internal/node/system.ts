@@ -1,5 +1,5 @@
 /** Processes, the environment and the machine, as the modules ask `Deno` for them. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { realpathSync } from "node:fs";
 import {
   arch,
@@ -8,9 +8,9 @@ import {
   networkInterfaces as interfacesOf,
 } from "node:os";
 import { pathToFileURL } from "node:url";
-import { inspect as inspectValue } from "node:util";
 import process from "node:process";
 import { type Readable, Writable } from "node:stream";
+import { requireBuiltIn } from "../built_in.ts";
 import { translate, translating } from "./errors.ts";
 import { toWebStream } from "../web_stream.ts";
 
@@ -60,7 +60,7 @@ export const uid = (): number | null => process.getuid?.() ?? null;
 export const gid = (): number | null => process.getgid?.() ?? null;
 export const memoryUsage = (): NodeJS.MemoryUsage => process.memoryUsage();
 export const inspect = (value: unknown, options?: { depth?: number }): string =>
-  inspectValue(value, options);
+  requireBuiltIn("node:util", "inspect a value").inspect(value, options);
 export const consoleSize = (): { columns: number; rows: number } => ({
   columns: process.stdout.columns ?? 80,
   rows: process.stdout.rows ?? 24,
@@ -108,6 +108,10 @@ type Output = Status & { stdout: Uint8Array; stderr: Uint8Array };
 
 const STDIO = { piped: "pipe", inherit: "inherit", null: "ignore" } as const;
 
+function loadChildProcess(): typeof import("node:child_process") {
+  return requireBuiltIn("node:child_process", "start a program");
+}
+
 function statusOf(code: number | null, signal: string | null): Status {
   return {
     success: code === 0,
@@ -141,11 +145,12 @@ export class Command {
       env: clearEnv ? env : { ...process.env, ...env },
       ...(cwd === undefined ? {} : { cwd }),
       ...(signal === undefined ? {} : { signal }),
-    } satisfies Parameters<typeof spawn>[2];
+    } satisfies SpawnOptions;
   }
 
   outputSync(): Output {
     const { args = [] } = this.#options;
+    const { spawnSync } = loadChildProcess();
     const done = spawnSync(this.#program, args, { ...this.#settings("piped"), maxBuffer: 2 ** 30 });
     if (done.error) throw translate(done.error);
     return { ...statusOf(done.status, done.signal), stdout: done.stdout, stderr: done.stderr };
@@ -153,10 +158,12 @@ export class Command {
 
   async output(): Promise<Output> {
     const args = this.#options.args ?? [];
+    const { spawn } = loadChildProcess();
     return await new Child(spawn(this.#program, args, this.#settings("piped"))).output();
   }
 
   spawn(): Child {
+    const { spawn } = loadChildProcess();
     return new Child(spawn(this.#program, this.#options.args ?? [], this.#settings("inherit")));
   }
 }
