@@ -39,6 +39,9 @@ export const PROGRAMS = {
   },
 } satisfies Record<string, Program>;
 
+/** `bench/whole_app.ts` compares this program with its peers. */
+const WHOLE_APP = { sizeBytes: 504_677, path: "bench/whole_app/groundwork.mjs" };
+
 export interface Weight {
   /** The minified bundle, without code splitting. */
   sizeBytes: number;
@@ -62,8 +65,11 @@ export async function weigh(folder: string, code: string): Promise<Weight> {
 
 /** Fails if a program has grown by a tenth. */
 export async function checkWeights(folder: string): Promise<void> {
+  const code = Deno.readTextFileSync(join(ROOT, WHOLE_APP.path));
+  const programs = { ...PROGRAMS, "A whole application": { ...WHOLE_APP, code } };
+
   const grown: string[] = [];
-  for (const [name, program] of Object.entries(PROGRAMS)) {
+  for (const [name, program] of Object.entries(programs)) {
     const { sizeBytes } = await weigh(folder, program.code);
     const line = `${name}: ${sizeBytes} bytes, recorded as ${program.sizeBytes}`;
     if (sizeBytes >= program.sizeBytes * MAX_GROWTH) grown.push(line);
