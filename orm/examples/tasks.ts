@@ -2,7 +2,7 @@
 /**
  * A task manager on the command line, with its tasks in a JSON file or in SQLite.
  *
- * Usage: `deno task script orm/examples/tasks.ts`
+ * Usage: `deno task tasks`
  *
  * @internal
  * @module

@@ -2,7 +2,7 @@
 /**
  * A chat on the command line.
  *
- * Usage: `deno task script rpc/examples/chat/chat.ts connect`
+ * Usage: `deno task chat connect`
  *
  * @internal
  * @module

@@ -2,7 +2,7 @@
 /**
  * A chat server that speaks gRPC.
  *
- * Usage: `deno task script rpc/examples/chat/chat_server.ts`
+ * Usage: `deno task chat-server`
  *
  * @internal
  * @module
