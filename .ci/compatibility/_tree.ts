@@ -5,6 +5,7 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { listFiles, pathFromRoot, ROOT } from "../_project.ts";
 import { type Choice, isTestCode } from "./_choice.ts";
+import { correct, type Correction } from "./_correct.ts";
 import type { Read } from "./_names.ts";
 
 /** The commit whose programs must keep working. */
@@ -69,5 +70,17 @@ export function replaceSource(
     const specifier = `./${posix.relative(posix.dirname(used.path), entry.path)}`;
     const statement = `export { ${entry.name} as ${used.name} } from "${specifier}";\n`;
     fs.appendFileSync(prepare(used.path), statement);
+  }
+}
+
+/** Corrects those of the release's files that the folder still has. */
+export function applyCorrections(folder: string, corrections: readonly Correction[]): void {
+  for (const [file, entries] of Map.groupBy(corrections, ({ file }) => file)) {
+    const path = join(folder, file);
+    if (!comesFromRelease(file)) {
+      throw new Error(`Cannot correct ${file}: it is not part of a test`);
+    }
+    if (!fs.existsSync(path)) continue;
+    fs.writeFileSync(path, correct(fs.readFileSync(path, "utf8"), entries));
   }
 }

@@ -1,5 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Choice } from "./_choice.ts";
+import { correct } from "./_correct.ts";
 import { Names } from "./_names.ts";
 import { judge } from "./_verdict.ts";
 
@@ -46,23 +47,71 @@ Deno.test("a public name may move, but its loss does not excuse a test", () => {
   assertEquals([lost.exclusionOf(TEST), lost.movedNames([TEST])], [undefined, []]);
 });
 
-Deno.test("`judge()` requires exactly the listed tests to fail", () => {
-  const corrections = [
-    { file: TEST, tests: ["listed", "of another part (e2e)"], reason: "" },
-    { file: "kv/not_run_test.ts", tests: ["listed"], reason: "" },
-  ];
-  const problemsOf = (...lines: string[]) =>
-    judge({ part: "unit", files: [TEST], output: lines.join("\n") }, corrections).problems;
+Deno.test("`judge()` excuses no failure, and no run that has ended early", () => {
+  const problemsOf = (...lines: string[]) => judge("unit", lines.join("\n")).problems;
 
-  assertEquals(problemsOf(`failed: ${TEST}: listed`, "3 passed, 1 failed, 0 skipped"), []);
-  assertEquals(problemsOf(`skipped: ${TEST}: listed`, "3 passed, 0 failed, 1 skipped"), []);
-  assertEquals(problemsOf(`failed: ${TEST}: other`, "3 passed, 1 failed, 0 skipped"), [
-    `No longer works: ${TEST}: other`,
-    `Is in corrections.ts, but did not fail: ${TEST}: listed`,
+  assertEquals(problemsOf(`skipped: ${TEST}: one`, "3 passed, 0 failed, 1 skipped"), []);
+  assertEquals(problemsOf(`failed: ${TEST}: one`, "3 passed, 1 failed, 0 skipped"), [
+    `No longer works: ${TEST}: one`,
   ]);
   for (const last of ["error: Uncaught", "3 passed, 2 failed, 0 skipped"]) {
-    assertEquals(problemsOf(`failed: ${TEST}: listed`, last), [
-      'The run of "unit" did not complete.',
-    ]);
+    assertEquals(problemsOf(`failed: ${TEST}: one`, last), ['The run of "unit" did not complete.']);
+  }
+});
+
+const PLACE = { file: TEST, reason: "It was wrong." };
+const ASSERTIONS = "assertEquals(a, 1);\nassertEquals(a, 1);\nassertEquals(b, 2);\n";
+const CASES = `# Recorded from a server.
+== keys
+get a => 1
+  differs: Old. => 2
+get b => 3
+  differs: Old. => 4
+get c => 5
+  differs: Old. => 6
+get d => 7
+`;
+
+Deno.test("`correct()` changes the listed assertions, and leaves the others", () => {
+  assertEquals(
+    correct(ASSERTIONS, [
+      { ...PLACE, line: 2, was: "a, 1", now: 'a,\n"$&"' },
+      { ...PLACE, line: 3, was: "assertEquals(b, 2)", now: "assertEquals(b, 3)" },
+    ]),
+    'assertEquals(a, 1);\nassertEquals(a,\n"$&");\nassertEquals(b, 3);\n',
+  );
+});
+
+Deno.test("`correct()` changes the listed steps of a case, and leaves the others", () => {
+  assertEquals(
+    correct(CASES, [
+      { ...PLACE, line: 3, step: "get a" },
+      { ...PLACE, line: 5, step: "get b", ours: "8" },
+    ]),
+    CASES.replace("  differs: Old. => 2\n", "").replace("Old. => 4", "It was wrong. => 8"),
+  );
+});
+
+Deno.test("`correct()` refuses an entry that is misplaced, or excuses more than one result", () => {
+  const assertions = [
+    ["b, 2", "b, 3", "not there"],
+    [ASSERTIONS, "assertEquals(a, 2);", "a single assertion"],
+    ["assertEquals(a, 1)", "a", "the new result"],
+    ["a, 1", "", "the new result"],
+    ["a, 1", "a, 1", "the new result"],
+    ["assertEquals(a, 1)", "return assertEquals(a, 2)", "the whole test"],
+    ["assertEquals(a, 1)", "// assertEquals(a, 2)", "the whole test"],
+  ] as const;
+  for (const [was, now, problem] of assertions) {
+    assertThrows(() => correct(ASSERTIONS, [{ ...PLACE, line: 1, was, now }]), Error, problem);
+  }
+
+  const steps = [
+    [3, "get b", "8", "not there"],
+    [3, "get a", "2", "the same"],
+    [9, "get d", "7", "the same"],
+  ] as const;
+  for (const [line, step, ours, problem] of steps) {
+    assertThrows(() => correct(CASES, [{ ...PLACE, line, step, ours }]), Error, problem);
   }
 });

@@ -12,7 +12,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { type Config, listFiles, ROOT } from "../_project.ts";
 import { Choice } from "./_choice.ts";
 import { Names } from "./_names.ts";
-import { readerOf, RELEASE, replaceSource, unpackRelease } from "./_tree.ts";
+import { applyCorrections, readerOf, RELEASE, replaceSource, unpackRelease } from "./_tree.ts";
 import { judge, type Part, PARTS, type Verdict } from "./_verdict.ts";
 import { CORRECTIONS } from "./corrections.ts";
 
@@ -72,7 +72,7 @@ async function runPart(folder: string, part: Part, files: readonly string[]): Pr
     echo(child.stderr),
     child.status,
   ]);
-  return errors.includes(NO_TESTS) ? none : judge({ part, files, output }, CORRECTIONS);
+  return errors.includes(NO_TESTS) ? none : judge(part, output);
 }
 
 async function main(): Promise<number> {
@@ -100,17 +100,20 @@ async function main(): Promise<number> {
   console.log(`${pages.length} pages have examples.`);
   if (onlyLists) return 0;
 
+  const isLeftOut = (file: string) => file.endsWith("_test.ts") && choice.exclusionOf(file);
   const problems = CORRECTIONS
-    .filter(({ file }) => !releasedFiles.includes(file) || choice.exclusionOf(file) !== undefined)
+    .filter(({ file }) => !releasedFiles.includes(file) || isLeftOut(file))
     .map(({ file }) => `Is in corrections.ts, but never runs: ${file}`);
   const summaries: string[] = [];
   replaceSource(folder.path, releasedFiles, tests, choice);
+  applyCorrections(folder.path, CORRECTIONS);
   for (const part of namedParts.length > 0 ? namedParts : PARTS) {
     const verdict = await runPart(folder.path, part, part === "examples" ? pages : tests);
     problems.push(...verdict.problems);
     summaries.push(verdict.summary);
   }
 
+  summaries.push(`corrections.ts has ${CORRECTIONS.length} steps and assertions.`);
   console.log(["", ...problems, ...summaries].join("\n"));
   return problems.length === 0 ? 0 : 1;
 }
