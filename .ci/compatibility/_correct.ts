@@ -20,7 +20,7 @@ export interface StepCorrection extends Place {
   ours?: string;
 }
 
-/** An assertion, or a row in a table of expected results. */
+/** An assertion, or a part of one. */
 export interface AssertionCorrection extends Place {
   /** The text that expects the wrong result. */
   was: string;
@@ -28,7 +28,15 @@ export interface AssertionCorrection extends Place {
   now: string;
 }
 
-export type Correction = StepCorrection | AssertionCorrection;
+/** A row in a table of cases that cannot express the new result. It becomes a test of its own. */
+export interface RowCorrection extends Place {
+  /** The whole line. */
+  row: string;
+  /** An assertion of our exact result for the row's input. */
+  now: string;
+}
+
+export type Correction = StepCorrection | AssertionCorrection | RowCorrection;
 
 const ASSERTION = /\bassert\w*\(/g;
 /** Code with which a correction could keep the rest of a test from running. */
@@ -36,6 +44,10 @@ const SKIPPING = /\bDeno\.test\b|\b(?:return|continue|break|ignore)\b|(?<!:)\/\/
 
 function refuse({ file, line }: Place, problem: string): never {
   throw new Error(`Cannot correct ${file}:${line}: ${problem}`);
+}
+
+function countAssertions(code: string): number {
+  return code.match(ASSERTION)?.length ?? 0;
 }
 
 function correctStep(text: string, correction: StepCorrection): string {
@@ -63,14 +75,25 @@ function correctAssertion(text: string, correction: AssertionCorrection): string
   const at = rest.indexOf(was);
   if (at < 0 || at >= (lines[line - 1]?.length ?? 0)) refuse(correction, "that text is not there");
 
-  const [before, after] = [was, now].map((code) => code.match(ASSERTION)?.length ?? 0);
-  if (before! > 1) refuse(correction, "an entry is for a single assertion");
-  if (after !== before || now.trim() === "" || now === was) {
+  if (countAssertions(was) > 1) refuse(correction, "an entry is for a single assertion");
+  if (countAssertions(now) !== countAssertions(was) || now.trim() === "" || now === was) {
     refuse(correction, "the entry must state the new result");
   }
   if (SKIPPING.test(was) || SKIPPING.test(now)) refuse(correction, "the whole test must run");
 
   return [...lines.slice(0, line - 1), rest.replace(was, () => now)].join("\n");
+}
+
+function correctRow(text: string, correction: RowCorrection): string {
+  const { line, row, now } = correction;
+  const lines = text.split("\n");
+  if (lines[line - 1]?.trim() !== row) refuse(correction, "that row is not there");
+  if (!row.endsWith(",")) refuse(correction, "that line is not a row");
+  if (countAssertions(now) !== 1) refuse(correction, "the entry must state the new result");
+  if (SKIPPING.test(now)) refuse(correction, "the whole test must run");
+
+  const test = `Deno.test("the corrected row at line ${line}", async () => { ${now}; });\n`;
+  return lines.toSpliced(line - 1, 1).join("\n") + test;
 }
 
 /**
@@ -81,9 +104,9 @@ function correctAssertion(text: string, correction: AssertionCorrection): string
 export function correct(text: string, corrections: readonly Correction[]): string {
   // From the end, since a correction moves the lines below it.
   for (const correction of corrections.toSorted((a, b) => b.line - a.line)) {
-    text = "step" in correction
-      ? correctStep(text, correction)
-      : correctAssertion(text, correction);
+    if ("step" in correction) text = correctStep(text, correction);
+    else if ("row" in correction) text = correctRow(text, correction);
+    else text = correctAssertion(text, correction);
   }
   return text;
 }

@@ -92,6 +92,20 @@ Deno.test("`correct()` changes the listed steps of a case, and leaves the others
   );
 });
 
+Deno.test("`correct()` moves a row of a table into a test of its new result", () => {
+  const table = "const cases = [\n  [1, 2],\n  [3, 4],\n];\n";
+  const entry = { ...PLACE, line: 2, row: "[1, 2],", now: "assertThrows(() => f(1))" };
+  assertEquals(
+    correct(table, [entry]),
+    "const cases = [\n  [3, 4],\n];\n" +
+      'Deno.test("the corrected row at line 2", async () => { assertThrows(() => f(1)); });\n',
+  );
+
+  assertThrows(() => correct(table, [{ ...entry, line: 3 }]), Error, "not there");
+  assertThrows(() => correct(table, [{ ...entry, line: 4, row: "];" }]), Error, "not a row");
+  assertThrows(() => correct(table, [{ ...entry, now: "f(1)" }]), Error, "the new result");
+});
+
 Deno.test("`correct()` refuses an entry that is misplaced, or excuses more than one result", () => {
   const assertions = [
     ["b, 2", "b, 3", "not there"],
