@@ -7,7 +7,7 @@ Deno.test("a skip for want of a program, a release or a privilege is avoidable, 
   const lines = [
     "skipped: a_test.ts: it exchanges files (ignored: git-lfs is not installed)",
     "skipped: a_test.ts: it makes descriptors (needs protoc)",
-    "skipped: a_test.ts: it reads a backup (e2e) (ignored: no etcd)",
+    "skipped: a_test.ts: it reads a backup (Deno) (ignored: no etcd)",
     "skipped: a_test.ts: the commands > etcdctl get a (ignored: the program is not in PATH)",
     "skipped: a_test.ts: it opens a folder (needs GROUNDWORK_RELEASED)",
     "skipped: a_test.ts: it runs beside the core of GROUNDWORK_LATEST",
