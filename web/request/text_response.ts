@@ -101,13 +101,12 @@ function completePrototype(): typeof Response {
   const { prototype } = TextResponse;
   const slots = Object.getOwnPropertySymbols(new Response());
   for (const name of [...Reflect.ownKeys(Response.prototype), ...slots]) {
-    if (Object.hasOwn(prototype, name) || name === Symbol.toStringTag) continue;
-    const method = Object.getOwnPropertyDescriptor(Response.prototype, name)?.value;
-    Object.defineProperty(
-      prototype,
-      name,
-      typeof method === "function" ? passedMethod(method) : passedProperty(name),
-    );
+    if (name === Symbol.toStringTag) continue;
+    const { value, enumerable = false } =
+      Object.getOwnPropertyDescriptor(Response.prototype, name) ?? {};
+    const member = Object.getOwnPropertyDescriptor(prototype, name) ??
+      (typeof value === "function" ? passedMethod(value) : passedProperty(name));
+    Object.defineProperty(prototype, name, { ...member, enumerable });
   }
   Object.defineProperty(prototype, "constructor", { value: Response, configurable: true });
   Object.setPrototypeOf(prototype, Response.prototype);

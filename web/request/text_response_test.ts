@@ -14,6 +14,12 @@ async function viewOf(value: unknown): Promise<unknown> {
   return value instanceof ArrayBuffer ? new Uint8Array(value) : value;
 }
 
+function keysOf(response: Response): string[] {
+  const keys: string[] = [];
+  for (const key in response) keys.push(key);
+  return keys.toSorted();
+}
+
 type Step = (response: Response) => unknown;
 
 /** Each member that this runtime's `Response` has, and what middleware does to one. */
@@ -25,6 +31,7 @@ function stepsByName(): Map<string, Step> {
     ["copy", (response) => new Response(response.body, response)],
     ["lock", (response) => void response.body!.getReader()],
     ["class", (response) => [response instanceof Response, response.constructor === Response]],
+    ["keys", keysOf],
     ["tag", (response) => Object.prototype.toString.call(response)],
   ]);
   for (const name of Object.getOwnPropertyNames(Response.prototype)) {
