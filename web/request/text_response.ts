@@ -35,6 +35,8 @@ export class TextResponse {
   /** Returns `undefined` for a status that cannot have a body: the constructor has words for that. */
   static of(text: string, status: number, contentType: string): Response | undefined {
     if (!mayHaveBody(status)) return undefined;
+    // A subclass that has replaced the global one may do anything, and inherits members that we would miss.
+    if (Object.getPrototypeOf(Response.prototype) !== Object.prototype) return undefined;
     platformResponse ??= completePrototype();
     if (platformResponse !== Response) return undefined;
     return new TextResponse(text, status, contentType) as unknown as Response;

@@ -98,3 +98,14 @@ Deno.test("the server takes a stand-in's text and latest headers, or else its st
   assertEquals(fields, [["content-type", TYPE], ["etag", "2"]]);
   assertEquals(await new Response(body as BodyInit).text(), TEXT);
 });
+
+Deno.test("a text has no stand-in while a subclass replaces the global Response", () => {
+  const original = Response;
+  globalThis.Response = class extends original {};
+  try {
+    assertStrictEquals(TextResponse.of(TEXT, 200, TYPE), undefined);
+  } finally {
+    globalThis.Response = original;
+  }
+  assert(TextResponse.of(TEXT, 200, TYPE) instanceof Response);
+});
