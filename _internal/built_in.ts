@@ -12,6 +12,7 @@ interface BuiltIns {
   "node:stream": typeof import("node:stream");
   "node:tls": typeof import("node:tls");
   "node:tty": typeof import("node:tty");
+  "node:url": typeof import("node:url");
   "node:util": typeof import("node:util");
   "node:v8": typeof import("node:v8");
   "node:vm": typeof import("node:vm");

@@ -8,37 +8,31 @@ import type * as Crypto from "node:crypto";
 import type * as Zlib from "node:zlib";
 import type * as Url from "node:url";
 import type * as AsyncHooks from "node:async_hooks";
+import { requireBuiltIn } from "../_internal/built_in.ts";
 
-interface BuiltinLoader {
-  getBuiltinModule(name: string): unknown;
-}
-
-function load<T>(name: string): T {
-  const loader = (globalThis as unknown as { process: BuiltinLoader }).process;
-  return loader.getBuiltinModule(name) as T;
-}
+const TASK = "use Git";
 
 let zlibModule: typeof Zlib | undefined;
 let cryptoModule: typeof Crypto | undefined;
 
 /** `node:zlib`. */
 export function zlib(): typeof Zlib {
-  return zlibModule ??= load<typeof Zlib>("node:zlib");
+  return zlibModule ??= requireBuiltIn("node:zlib", TASK);
 }
 
 /** `node:crypto`. */
 export function nodeCrypto(): typeof Crypto {
-  return cryptoModule ??= load<typeof Crypto>("node:crypto");
+  return cryptoModule ??= requireBuiltIn("node:crypto", TASK);
 }
 
 /** `node:async_hooks`. */
 export function asyncHooks(): typeof AsyncHooks {
-  return load("node:async_hooks");
+  return requireBuiltIn("node:async_hooks", TASK);
 }
 
 /** `node:url`. */
 export function nodeUrl(): typeof Url {
-  return load("node:url");
+  return requireBuiltIn("node:url", TASK);
 }
 
 /** Whether `node:zlib` is in memory already. */

@@ -3,6 +3,7 @@ import type { Readable } from "node:stream";
 import { builtIn, requireBuiltIn } from "../_internal/built_in.ts";
 import { listOf } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
+import { bytesOf } from "./request/body_readers.ts";
 import { LazyRequest, type RequestSource } from "./server/http1_request.ts";
 
 /** The most codings of one body: each costs an engine. */
@@ -109,7 +110,7 @@ export function inflated(request: Request, maxBytes: number): Request {
           duplex: "half",
         } as RequestInit,
       ),
-    readBody: () => new Response(body()).bytes(),
+    readBody: () => bytesOf(new Response(body())),
   };
   return new LazyRequest(source) as unknown as Request;
 }

@@ -165,7 +165,7 @@ function hold(path: string, file: Deno.FsFile, options: LockOptions): StorageLoc
   try {
     clear(file);
     const sqlite = options.excludeLevelDb && Deno.build.os === "linux"
-      ? process.getBuiltinModule("node:sqlite")
+      ? process.getBuiltinModule?.("node:sqlite")
       : undefined;
     if (sqlite !== undefined) {
       const taken = lockAsLevelDb(sqlite.DatabaseSync, path, file);

@@ -6,6 +6,11 @@ export const CONTENT = Symbol("content");
 
 const decoder = new TextDecoder();
 
+/** Reads the body of a platform's request or response. Node.js has `bytes()` only from 20.16. */
+export async function bytesOf(message: Body): Promise<Uint8Array<ArrayBuffer>> {
+  return new Uint8Array(await message.arrayBuffer());
+}
+
 /** A mixin with the methods of `Request` that read the body, for a request with {@linkcode CONTENT}. */
 export abstract class BodyReaders {
   abstract readonly headers: Headers;

@@ -9,7 +9,7 @@
  */
 import { GIVEN } from "../_request_origin.ts";
 import { readForm } from "../multipart.ts";
-import { BodyReaders, CONTENT } from "../request/body_readers.ts";
+import { BodyReaders, bytesOf, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
@@ -192,7 +192,7 @@ export class LazyRequest {
       }
       // The platform's request leaves the body of a GET where it is.
       const real = this.method === "GET" || this.method === "HEAD" ? undefined : this.#real;
-      const reading = real === undefined ? this.#source.readBody() : real.bytes();
+      const reading = real === undefined ? this.#source.readBody() : bytesOf(real);
       this.#content = reading.then((bytes) => this.#bytes = bytes);
     }
     return this.#content;
@@ -291,7 +291,7 @@ class GivenRequest implements RequestSource {
   }
 
   readBody(): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#request.bytes();
+    return bytesOf(this.#request);
   }
 }
 
