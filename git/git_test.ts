@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { setting } from "../_internal/testing/settings.ts";
 import { temporaryDirectory } from "./_files.ts";
 import { withProcess } from "./_process.ts";
 import { ENV } from "./_test_support.ts";
@@ -9,7 +10,7 @@ import { commit } from "./porcelain.ts";
 import { Repository } from "./repository.ts";
 import { accessRules, createGitHost } from "./transport/host.ts";
 
-const options = { env: { ...ENV, PATH: Deno.env.get("PATH") ?? "" } };
+const options = { env: { ...ENV, PATH: setting("PATH") ?? "" } };
 
 async function save(git: Git, path: string, text: string): Promise<string> {
   await Deno.writeTextFile(`${git.directory}/${path}`, text);

@@ -264,11 +264,13 @@ Deno.test("`Database.changes()` gives batches from the logs and then as they com
       if (seen.length === 230) abort.abort(new Error("done"));
     }
   })();
+  // The reader may end before the last write has returned.
+  const aborted = assertRejects(() => reading, Error, "done");
   for (let i = 200; i < 250; i++) {
     await db.batch().put(key(i), bytes("later")).write();
     if (i % 10 === 0) await new Promise((resolve) => setTimeout(resolve, 0));
   }
-  await assertRejects(() => reading, Error, "done");
+  await aborted;
   assertEquals(seen, Array.from({ length: 230 }, (_, i) => text(key(i + 20))!));
   await using small = await Database.open("/small", {
     fileSystem,

@@ -2,8 +2,6 @@
  * The one runner of recorded cases; `case_file.ts` has their format. `deno task record TEST_FILE` records them
  * anew. After `--` it takes the names of some files, and `--ours` to record only our side of the differences.
  */
-// First, since it lets plain `deno test` skip a file that cannot load without a permission.
-import "@std/assert";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import {
   type Case,
@@ -14,6 +12,7 @@ import {
   type Step,
   USUAL,
 } from "./case_file.ts";
+import { IS_ALLOWED } from "./permissions.ts";
 import { IS_SOAK, setting } from "./settings.ts";
 
 /** Where a case runs. */
@@ -205,6 +204,11 @@ function isInShare(position: number, share: number): boolean {
 
 /** Registers a test for each case and variant. `subject` begins their names. */
 export function recordedCases(subject: string, system: System): void {
+  if (!IS_ALLOWED) {
+    Deno.test.ignore(`${subject}: the recorded cases (ignored: needs -A)`, () => {});
+    return;
+  }
+
   const names = readdirSync(system.folder).filter((name) => name.endsWith(EXTENSION))
     .map((name) => name.slice(0, -EXTENSION.length))
     .filter((name) => system.files?.test(name) ?? true);

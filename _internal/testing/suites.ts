@@ -1,6 +1,7 @@
 /** Published test data, which `deno task suites` fetches. */
 import { existsSync } from "node:fs";
 import { fromFileUrl, join, resolve } from "@std/path";
+import { IS_ALLOWED } from "./permissions.ts";
 import { setting } from "./settings.ts";
 import { isInstalled } from "./programs.ts";
 
@@ -23,8 +24,8 @@ export function conformanceTest(
 ): void {
   const folder = join(SUITES, suite ?? "");
   let reason = "";
-  if (Deno.permissions.querySync({ name: "read" }).state !== "granted") {
-    reason = " (ignored: needs --allow-read)";
+  if (!IS_ALLOWED) {
+    reason = " (ignored: needs -A)";
   } else if (suite !== undefined && !existsSync(folder)) {
     reason = ` (ignored: the suite ${suite} is absent)`;
   } else if (program !== undefined && !isInstalled(program)) {

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { Config, ConfigError } from "./_config.ts";
 import { quote } from "./_quote.ts";
@@ -61,7 +62,6 @@ for (
     ["sentinel monitor a 127.0.0.1 1 1", "sentinel is not supported"],
     ["constructor 1", 'unknown parameter "constructor"'],
     ["include a b", "Line 2: include: wrong number of arguments"],
-    ["include missing.conf", "missing.conf: "],
     ["rename-command get", "Line 2: rename-command: wrong number of arguments"],
     ["maxmemory -1", "Line 2: maxmemory: argument must be a memory value"],
   ] as const
@@ -70,6 +70,11 @@ for (
     assertThrows(() => new Config().load(`port 1\n${line}\n`), ConfigError, message);
   });
 }
+
+ifAllowed.test("`Config.load()` refuses include missing.conf", () => {
+  const load = () => new Config().load("port 1\ninclude missing.conf\n");
+  assertThrows(load, ConfigError, "missing.conf: ");
+});
 
 Deno.test("`Config.load()` stores what only tunes Redis, and warns of what it does not do", () => {
   const config = new Config();

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
+import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { parseRedisUrl } from "./_settings.ts";
 import {
   RedisClient,
@@ -212,7 +213,7 @@ async function makeCertificates(): Promise<
   }
 }
 
-const certificates = await makeCertificates();
+const certificates = IS_ALLOWED ? await makeCertificates() : undefined;
 process.on("exit", () => {
   if (certificates !== undefined) Deno.removeSync(certificates.dir, { recursive: true });
 });

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { existsSync, statSync } from "node:fs";
+import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { withDiskAdvice } from "./disk_advice.ts";
 
@@ -11,7 +12,7 @@ async function adviceFor(folder: string, message: string): Promise<string> {
 }
 
 Deno.test("the advice on a full disk names the disk that was written to", {
-  ignore: !existsSync(OTHER_DISK),
+  ignore: !IS_ALLOWED || !existsSync(OTHER_DISK),
 }, async () => {
   using store = temporaryFolder();
   const [own, other] = [`${store.path}/shop/a`, `${OTHER_DISK}/missing checkout/a`];

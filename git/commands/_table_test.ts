@@ -1,5 +1,6 @@
 // Needs Deno: it reads the TypeScript source.
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { main } from "./main.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";
@@ -21,10 +22,10 @@ const SHARED = ["cli.ts", "help.ts", "main.ts", "merge_options.ts"];
 /** An entry of a table of options. `key` is its last name, with the quotes. */
 const OPTION_SPEC = /\{\s+names: \[[^\]]*(?<key>"[\w-]+")\](?<rest>[^}]*)\}/g;
 
-const FILES = sources(HERE);
+const FILES = IS_ALLOWED ? sources(HERE) : new Map<string, string>();
 const CODE = [...FILES].filter(([name]) => !name.endsWith("_test.ts"));
 
-Deno.test("every command has a file of its name, and every such file is a command", async () => {
+ifAllowed.test("every command has a file of its name, and every such file is a command", async () => {
   const aliases: Record<string, string> = {
     "annotate": "blame",
     "init-db": "init",
@@ -42,7 +43,7 @@ Deno.test("every command has a file of its name, and every such file is a comman
   );
 });
 
-Deno.test("every option that a command takes is read, or is marked as not read", () => {
+ifAllowed.test("every option that a command takes is read, or is marked as not read", () => {
   const unread = CODE.flatMap(([name, text]) => {
     const imported = Array.from(
       text.matchAll(/from "\.\/(\w+\.ts)"/g),
@@ -65,7 +66,7 @@ Deno.test("every option that a command takes is read, or is marked as not read",
   assertEquals(unread, []);
 });
 
-Deno.test("every command is named in a test", () => {
+ifAllowed.test("every command is named in a test", () => {
   const tests = ["./", "../", "../objects/", "../refs/", "../transport/", "../lfs/"].flatMap((
     folder,
   ) => [...sources(new URL(folder, HERE))]).filter(([name]) => name.endsWith("_test.ts")).join();
@@ -109,14 +110,14 @@ Deno.test("what is not there says so", async () => {
   );
 });
 
-Deno.test("the verbs do not depend on the commands, but for a setting that holds options", () => {
+ifAllowed.test("the verbs do not depend on the commands, but for a setting that holds options", () => {
   const imports = [...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
     Array.from(text.matchAll(/"\.\.\/commands\/(.*)"/g), ([, file]) => `${name}: ${file}`)
   );
   assertEquals(imports, ["merge.ts: merge_options.ts"]);
 });
 
-Deno.test("no function of a command or verb has more than 150 lines", () => {
+ifAllowed.test("no function of a command or verb has more than 150 lines", () => {
   const long = [...CODE, ...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
     [
       /^(?:export )?(?:async )?function[^]*?^\}$/gm,

@@ -1,9 +1,10 @@
 /** Repositories for the tests of the class `Git`. */
+import { setting } from "../../_internal/testing/settings.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ENV } from "../_test_support.ts";
 import { Git } from "../git.ts";
 
-export const env = { ...ENV, PATH: Deno.env.get("PATH") ?? "" };
+export const env = { ...ENV, PATH: setting("PATH") ?? "" };
 
 export function write(git: Git, path: string, content: string | Uint8Array): void {
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { toByteString } from "../_bytes.ts";
 import { exists, temporaryDirectory } from "../_files.ts";
@@ -10,7 +11,7 @@ import { formatReftable, logKey, parseReftable } from "./reftable.ts";
 
 /** Git 2.45 or later, which may stand beside the one in `PATH`. */
 const PEER = setting("GROUNDWORK_REFTABLE_GIT") ?? "git";
-const HAS_PEER = toByteString(
+const HAS_PEER = IS_ALLOWED && toByteString(
   runProgram([PEER, "init", "-h"], { stdout: "capture", stderr: "stdout" }).stdout,
 ).includes("ref-format");
 const STEPS = [

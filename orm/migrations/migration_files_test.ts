@@ -64,6 +64,7 @@ databaseTest(
     assertEquals(await migrateUp(db, migrations), ["1_a", "2_b", "10_c", "11_d"]);
     assertEquals(await revertAll(), ["11_d", "10_c", "2_b", "1_a"]);
   },
+  { needsPermissions: true },
 );
 
 Deno.test("`generateMigration()` numbers a migration after the last one", async () => {

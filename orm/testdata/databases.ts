@@ -1,4 +1,5 @@
 /** Runs one test on every database: SQLite in memory, the SQL engine, and an empty database of PostgreSQL. */
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type Database, memory, postgres } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
@@ -6,9 +7,9 @@ import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts"
 export function databaseTest(
   name: string,
   run: (db: Database) => Promise<void>,
-  { onEngine = true } = {},
+  { onEngine = true, needsPermissions = false } = {},
 ): void {
-  Deno.test(`${name} (SQLite)`, async () => {
+  (needsPermissions ? ifAllowed : Deno).test(`${name} (SQLite)`, async () => {
     await using db = memory();
     await run(db);
   });

@@ -9,7 +9,7 @@ import { simulateTransactions } from "./_test_workloads.ts";
 const [FIRST_SEED, END_SEED] = (setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? "0-10000" : "0-2"))
   .split("-").map(Number);
 /** A seed that is asked for runs as in soak. */
-const DURATION_MS = IS_SOAK || Deno.env.has("GROUNDWORK_SEEDS") ? undefined : 600;
+const DURATION_MS = IS_SOAK || setting("GROUNDWORK_SEEDS") !== undefined ? undefined : 600;
 
 const MUTANTS = [
   {

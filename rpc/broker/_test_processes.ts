@@ -1,8 +1,7 @@
 /** A broker and Debian's RabbitMQ as programs of their own, on loopback. */
-// First, since it lets plain `deno test` skip a file that cannot load without a permission.
-import "@std/assert";
 import { existsSync } from "node:fs";
 import { fromFileUrl } from "@std/path";
+import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
@@ -10,7 +9,7 @@ import { sleep } from "../../_internal/time.ts";
 import { AmqpClient } from "./amqp/client.ts";
 
 const RABBITMQ = "/usr/lib/rabbitmq/bin/rabbitmq-server";
-export const HAS_RABBITMQ = existsSync(RABBITMQ);
+export const HAS_RABBITMQ = IS_ALLOWED && existsSync(RABBITMQ);
 const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
 
 export interface BrokerProcess extends AsyncDisposable {

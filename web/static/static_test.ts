@@ -6,6 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { join } from "@std/path";
+import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/http1.ts";
@@ -238,7 +239,7 @@ Deno.test("`staticFiles()` answers HEAD without a body and refuses other methods
 Deno.test(
   "`staticFiles()` answers 403 for a file it may not read (needs a Unix user other than root)",
   {
-    ignore: Deno.build.os === "windows" || Deno.uid() === 0,
+    ignore: !IS_ALLOWED || Deno.build.os === "windows" || Deno.uid() === 0,
   },
   async () => {
     using site = new Site({ "a.txt": "hello" });

@@ -1,12 +1,13 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { IS_ALLOWED } from "../../../_internal/testing/permissions.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { setUp } from "./_test_rig.ts";
 
 const WRITER = setting("GROUNDWORK_JOURNAL_REMOTE") ?? "/lib/systemd/systemd-journal-remote";
-const hasReader = spawnSync("journalctl", ["--version"]).status === 0;
+const hasReader = IS_ALLOWED && spawnSync("journalctl", ["--version"]).status === 0;
 
 Deno.test(
   "A `journal` source reads all boots, and goes on where it stopped (needs systemd-journal-remote)",

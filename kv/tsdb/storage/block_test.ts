@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { gunzipSync } from "node:zlib";
+import { ifAllowed, IS_ALLOWED } from "../../../_internal/testing/permissions.ts";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { parseFloat64 } from "../../../_internal/go_text.ts";
 import { labelsKey, Samples } from "../../series/internal.ts";
@@ -13,7 +14,7 @@ import { FileCache } from "./_files.ts";
 import { View } from "./view.ts";
 
 const FOLDER = fromFileUrl(new URL("testdata", import.meta.url)), files = new RealFileSystem();
-const names = files.list(FOLDER).filter((name) => name.length === 26).sort();
+const names = IS_ALLOWED ? files.list(FOLDER).filter((name) => name.length === 26).sort() : [];
 
 function open() {
   const caches = { files: new FileCache(files), indexes: new Map() };
@@ -24,7 +25,7 @@ function open() {
   };
 }
 
-Deno.test(`all 472 of Prometheus' chunks are decoded and encoded again to the same bytes`, () => {
+ifAllowed.test(`all 472 of Prometheus' chunks are decoded and encoded again to the same bytes`, () => {
   using opened = open();
   let count = 0;
   for (const block of opened.blocks) {
@@ -44,7 +45,7 @@ Deno.test(`all 472 of Prometheus' chunks are decoded and encoded again to the sa
   assertEquals(count, 472);
 });
 
-Deno.test(
+ifAllowed.test(
   `Prometheus' blocks hold the 45,393 samples that they were made of`,
   async () => {
     const expected = new Map(), actual = new Map();
