@@ -1,7 +1,8 @@
 import { assert } from "@std/assert";
+import { ifAllowed } from "./testing/permissions.ts";
 import { turn, turnIfDue } from "./event_loop.ts";
 
-Deno.test("`turn()` lets timers run and sockets in", async () => {
+ifAllowed.test("`turn()` lets timers run and sockets in", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   using client = await Deno.connect({ hostname: "127.0.0.1", port: listener.addr.port });
   using server = await listener.accept();

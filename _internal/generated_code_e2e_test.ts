@@ -1,4 +1,5 @@
 import { assertLess, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "./testing/permissions.ts";
 
 async function run(flag: string, code: string) {
   const head = `import { compileFunction } from "${import.meta.resolve("./generated_code.ts")}";`;
@@ -7,7 +8,7 @@ async function run(flag: string, code: string) {
   return new TextDecoder().decode(stdout);
 }
 
-Deno.test("`compileFunction()` keeps nothing of 50 MB of sources", async () => {
+ifAllowed.test("`compileFunction()` keeps nothing of 50 MB of sources", async () => {
   const output = await run(
     "--expose-gc",
     `for (let i = 0; i < 500; i++) compileFunction([], " ".repeat(1e5) + "return " + i)();
@@ -17,7 +18,7 @@ Deno.test("`compileFunction()` keeps nothing of 50 MB of sources", async () => {
   assertLess(parseInt(output), 25e6);
 });
 
-Deno.test("`compileFunction()` fails where code generation is forbidden", async () => {
+ifAllowed.test("`compileFunction()` fails where code generation is forbidden", async () => {
   const code = `try { compileFunction([], "") } catch ({ name }) { console.log(name) }`;
   assertStringIncludes(await run("--disallow-code-generation-from-strings", code), "EvalError");
 });

@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "./testing/permissions.ts";
 import { runWithHeap } from "./testing/deno.ts";
 
 const IMPORTS = `
   import { heapGuard, heapLimitBytes } from "${import.meta.resolve("./memory.ts")}";
   import { detach } from "${import.meta.resolve("./detach.ts")}";`;
 
-Deno.test("`heapGuard` stops endless growth before V8 does, and notices free room again", async () => {
+ifAllowed.test("`heapGuard` stops endless growth before V8 does, and notices free room again", async () => {
   const output = await runWithHeap(
     64,
     `${IMPORTS}
@@ -19,7 +20,7 @@ Deno.test("`heapGuard` stops endless growth before V8 does, and notices free roo
   assertEquals(output, "64 true undefined");
 });
 
-Deno.test("`heapGuard` lets a caller that evicts go on for ever (soak)", async () => {
+ifAllowed.test("`heapGuard` lets a caller that evicts go on for ever (soak)", async () => {
   const output = await runWithHeap(
     64,
     `${IMPORTS}
@@ -37,7 +38,7 @@ Deno.test("`heapGuard` lets a caller that evicts go on for ever (soak)", async (
   assertEquals(output, "true true");
 });
 
-Deno.test("`heapGuard` counts the gaps that large values leave in pages", async () => {
+ifAllowed.test("`heapGuard` counts the gaps that large values leave in pages", async () => {
   const output = await runWithHeap(
     96,
     `${IMPORTS}
@@ -48,7 +49,7 @@ Deno.test("`heapGuard` counts the gaps that large values leave in pages", async 
   assertEquals(output, "true");
 });
 
-Deno.test("`detach()` lets go of a substring's parent", async () => {
+ifAllowed.test("`detach()` lets go of a substring's parent", async () => {
   const output = await runWithHeap(
     64,
     `${IMPORTS}

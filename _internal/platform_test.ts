@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
+import { ifAllowed } from "./testing/permissions.ts";
 import { absolutePath, homeFolder, isWindows, replaceFile, syncFolder } from "./platform.ts";
 
 Deno.test("absolutePath() fixes a relative path, a URL and an absolute path", () => {
@@ -9,7 +10,7 @@ Deno.test("absolutePath() fixes a relative path, a URL and an absolute path", ()
   assertThrows(() => absolutePath(new URL("https://example.com/x")), TypeError, "Not the URL");
 });
 
-Deno.test("replaceFile() replaces a file, and syncFolder() takes the folder", async () => {
+ifAllowed.test("replaceFile() replaces a file, and syncFolder() takes the folder", async () => {
   const folder = await Deno.makeTempDir();
   await Deno.writeTextFile(join(folder, "a"), "new");
   await Deno.writeTextFile(join(folder, "b"), "old");
@@ -21,11 +22,11 @@ Deno.test("replaceFile() replaces a file, and syncFolder() takes the folder", as
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("homeFolder() is what the environment says", () => {
+ifAllowed.test("homeFolder() is what the environment says", () => {
   assertEquals(homeFolder(), Deno.env.get("HOME") || Deno.env.get("USERPROFILE") || undefined);
 });
 
-Deno.test({
+ifAllowed.test({
   name: "onStopSignal() counts a signal that comes twice at once as one (e2e)",
   ignore: isWindows(), // signals can't be sent there
   async fn() {

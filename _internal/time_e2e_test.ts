@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "./testing/permissions.ts";
 import { runWithHeap } from "./testing/deno.ts";
 
-Deno.test("`systemClock` ignores Sinon's timers, installed before or after its import", async () => {
+ifAllowed.test("`systemClock` ignores Sinon's timers, installed before or after its import", async () => {
   const load = `const { sleep, systemClock } = await import("${
     import.meta.resolve("./time.ts")
   }");`;

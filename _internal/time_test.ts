@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
+import { ifAllowed } from "./testing/permissions.ts";
 import { backoffMs } from "./backoff.ts";
 import { ManualClock } from "./manual_clock.ts";
 import {
@@ -24,7 +25,7 @@ Deno.test("fake timers move `callerClock` and not `systemClock`", async () => {
   assertEquals(fired, ["caller"]);
 });
 
-Deno.test("`systemClock` is real where `Date` was mocked before the import", async () => {
+ifAllowed.test("`systemClock` is real where `Date` was mocked before the import", async () => {
   using _time = new FakeTime(0);
   const { systemClock } = await import(`${import.meta.resolve("./time.ts")}?again`);
   assert(systemClock.now() > Date.UTC(2025));

@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import type { LogEntry } from "../_internal/log.ts";
 import { startGroup } from "./_group_cli.ts";
 
-Deno.test("`cache serve`: two peers give one answer, load it once, and require the password", async () => {
+ifAllowed.test("`cache serve`: two peers give one answer, load it once, and require the password", async () => {
   const entries: LogEntry[] = [];
   const options = { password: "s", port: 0, log: (entry: LogEntry) => void entries.push(entry) };
   const one = await startGroup({ ...options, peers: [] });

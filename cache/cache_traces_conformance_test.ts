@@ -1,3 +1,4 @@
+import "../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertLess } from "@std/assert";
 import { SUITES } from "../_internal/testing/suites.ts";
 import { type Cache, FifoCache, LruCache, SieveCache, TinyLfuCache } from "./mod.ts";

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { main, parseRedisArguments, UsageError } from "./cli.ts";
 
 Deno.test("`parseRedisArguments()` reads what the server needs", () => {
@@ -21,7 +22,7 @@ for (
   });
 }
 
-Deno.test("`main()` exits with 2 for a command that does not exist", async () => {
+ifAllowed.test("`main()` exits with 2 for a command that does not exist", async () => {
   const error = console.error;
   const lines: string[] = [];
   console.error = (line: string) => lines.push(line);
@@ -40,7 +41,7 @@ Deno.test("`main()` exits with 2 for a command that does not exist", async () =>
   ]);
 });
 
-Deno.test("a redis.conf in UTF-16 is read as text", async () => {
+ifAllowed.test("a redis.conf in UTF-16 is read as text", async () => {
   const file = await Deno.makeTempFile();
   const { error } = console;
   let printed = "";

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // Models with stalls, failures and several processes: every wait ends, and no load undoes a later write or removal.
 import { stub } from "@std/testing/mock";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { chooseSeed } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
@@ -186,7 +187,7 @@ async function runTiers(world, storeOf, peek, options = {}) {
   await checkRecovery(world, KEYS, { read, passDay });
 }
 
-Deno.test("No load of a `TieredCache` undoes another process's write in Redis", async () => {
+ifAllowed.test("No load of a `TieredCache` undoes another process's write in Redis", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   for (const world of worlds(6)) {

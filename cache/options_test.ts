@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Group, LruCache, PeerPool, TieredCache } from "./mod.ts";
 import { RedisServer, ReplyParser } from "./redis/mod.ts";
 import { RedisClient, RedisCluster, RedisUsageError } from "./redis_client/mod.ts";
@@ -18,7 +19,7 @@ Deno.test("caches refuse values that they would misread, and keep those that wor
   assertThrows(() => tiered.set("a", 1, { ttl: 1 } as never), TypeError, "ttlMs");
 });
 
-Deno.test("Redis clients refuse values that they would misread, and keep those that work", async () => {
+ifAllowed.test("Redis clients refuse values that they would misread, and keep those that work", async () => {
   await using server = await RedisServer.start({ port: 0 });
   for (const wrong of [{ tls: "false" }, { db: "1" }, { reconnect: { maxMs: "soon" } }]) {
     await assertRejects(() => RedisClient.connect(server.url, wrong as never), RedisUsageError);

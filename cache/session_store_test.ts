@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
 import { App, type Session, session, type SessionOptions } from "../web/mod.ts";
 import {
@@ -69,7 +70,7 @@ Deno.test("`session()` keeps sessions in a kv database or namespace, with a TTL"
   }
 });
 
-Deno.test("`session()` keeps sessions in Redis, with a TTL", async () => {
+ifAllowed.test("`session()` keeps sessions in Redis, with a TTL", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   await checkStore(redis, async (id) => {
@@ -78,7 +79,7 @@ Deno.test("`session()` keeps sessions in Redis, with a TTL", async () => {
   });
 });
 
-Deno.test("`session()` keeps sessions in a Redis cluster", async () => {
+ifAllowed.test("`session()` keeps sessions in a Redis cluster", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 3 });
   await using redis = await RedisCluster.connect(cluster.urls);
   await checkStore(redis, async (id) => assert(await redis.pttl(`session:${id}`) > 0));

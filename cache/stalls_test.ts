@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { until } from "../_internal/testing/until.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
@@ -86,7 +87,7 @@ async function afterOvertaking(storeOf, write, key = "k") {
 const set = (cache, key) => cache.set(key, "new");
 const remove = (cache, key) => cache.delete(key);
 
-Deno.test("A slow load of a `TieredCache` undoes neither `set()` nor `delete()` of another", async () => {
+ifAllowed.test("A slow load of a `TieredCache` undoes neither `set()` nor `delete()` of another", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
@@ -105,7 +106,7 @@ Deno.test("A slow load of a `TieredCache` undoes neither `set()` nor `delete()` 
   await until(async () => (await redis.command("KEYS", "*")).join() === "k");
 });
 
-Deno.test("A lease has the slot of its key, as a cluster needs", async () => {
+ifAllowed.test("A lease has the slot of its key, as a cluster needs", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   for (const key of ["a", "", "{a}b", "a{b", "a}b", "{}a{b}", "}{ä}", "{{a}}"]) {
@@ -119,7 +120,7 @@ Deno.test("A lease has the slot of its key, as a cluster needs", async () => {
   }
 });
 
-Deno.test("`TieredCache` works, with a warning, where an ACL forbids its leases", async () => {
+ifAllowed.test("`TieredCache` works, with a warning, where an ACL forbids its leases", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   for (const rules of [["~*", "+@all", "-eval"], ["resetkeys", "~k", "+@all"]]) {
@@ -135,7 +136,7 @@ Deno.test("`TieredCache` works, with a warning, where an ACL forbids its leases"
   }
 });
 
-Deno.test("`TieredCache` stores a load through the `set()` of a wrapped `redisStore()`", async () => {
+ifAllowed.test("`TieredCache` stores a load through the `set()` of a wrapped `redisStore()`", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   const store = redisStore(redis);

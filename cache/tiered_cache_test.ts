@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
 import { LruCache, redisStore, TieredCache } from "./mod.ts";
@@ -25,7 +26,7 @@ Deno.test("`TieredCache.set()` during a load is not undone by it", async () => {
   assertEquals([store.get("a"), await cache.getOrLoad("a", () => 3)], [2, 2]);
 });
 
-Deno.test("`TieredCache` works with Redis, and takes `null` from a store for a miss", async () => {
+ifAllowed.test("`TieredCache` works with Redis, and takes `null` from a store for a miss", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   const cacheOn = (store) => new TieredCache(new LruCache({ maxEntries: 9 }), store);
@@ -80,7 +81,7 @@ Deno.test("a local copy of `TieredCache` ends with the lifetime in the store", a
   assertEquals([await readAll(cache), await readAll(other)], [[2, 2, 1], [2, 2, 1]]);
 });
 
-Deno.test("`redisStore()` tells the rest of a lifetime, and does not change a `Date` in silence", async () => {
+ifAllowed.test("`redisStore()` tells the rest of a lifetime, and does not change a `Date` in silence", async () => {
   using warnings = collectWarnings();
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
@@ -142,7 +143,7 @@ Deno.test("`TieredCache` takes a `kv` database as its store", async () => {
   assertEquals(await other.get(7), undefined);
 });
 
-Deno.test("two `TieredCache`s on one store keep their values apart by `prefix`", async () => {
+ifAllowed.test("two `TieredCache`s on one store keep their values apart by `prefix`", async () => {
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);

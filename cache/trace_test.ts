@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import type { FinishedSpan } from "../_internal/trace/span.ts";
 import { activeSpan, outsideTrace, Tracer } from "../_internal/trace/tracer.ts";
 import { Group, PeerPool } from "./mod.ts";
@@ -10,7 +11,7 @@ function recorder(): { spans: FinishedSpan[]; tracer: Tracer } {
   return { spans, tracer: new Tracer({ exporter: { export: (span) => spans.push(span) } }) };
 }
 
-Deno.test("`RedisClient` makes a span for each request of a trace, without its arguments", async () => {
+ifAllowed.test("`RedisClient` makes a span for each request of a trace, without its arguments", async () => {
   const { spans, tracer } = recorder();
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
@@ -34,7 +35,7 @@ Deno.test("`RedisClient` makes a span for each request of a trace, without its a
   });
 });
 
-Deno.test("`RedisServer` does not stay in the trace that started it", async () => {
+ifAllowed.test("`RedisServer` does not stay in the trace that started it", async () => {
   const { tracer } = recorder();
   const heard: unknown[] = [];
   const log = () => heard.push(activeSpan());

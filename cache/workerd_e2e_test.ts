@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import workerd from "npm:workerd@1.20261217.1";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { until } from "../_internal/testing/until.ts";
 import { startWorkerd } from "../_internal/testing/workerd.ts";
 
-Deno.test("a cache outlives the requests of workerd", async (t) => {
+ifAllowed.test("a cache outlives the requests of workerd", async (t) => {
   const entry = `${import.meta.dirname}/testdata/edge_caches.ts`;
   await using worker = await startWorkerd(workerd.default, entry);
   const get = async (path: string) => await (await fetch(`${worker.url}/${path}`)).text();

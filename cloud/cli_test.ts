@@ -1,9 +1,10 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { commandLine as arguments_, run } from "./stack/_test_cli.ts";
 import { formatServices, parseStartArguments, UsageError } from "./cli.ts";
 
-Deno.test("`parseStartArguments()` reads options and refuses others", () => {
+ifAllowed.test("`parseStartArguments()` reads options and refuses others", () => {
   assertEquals(parseStartArguments([]), {
     port: undefined,
     filesPort: undefined,
@@ -80,7 +81,7 @@ Deno.test("`formatServices()` shortens nothing in a narrow table", () => {
   ]);
 });
 
-Deno.test("the command line says how it is used (e2e)", async () => {
+ifAllowed.test("the command line says how it is used (e2e)", async () => {
   const [help, none, unknown, operand, misspelt, bad] = await Promise.all([
     run(["--help"]),
     run([]),
@@ -106,7 +107,7 @@ Deno.test("the command line says how it is used (e2e)", async () => {
   }
 });
 
-Deno.test("`install --print` gives a unit and a Dockerfile that start the stack directly (e2e)", async () => {
+ifAllowed.test("`install --print` gives a unit and a Dockerfile that start the stack directly (e2e)", async () => {
   const { code, stdout } = await run(["install", "--print", "--port", "80", "--data", "/a b%c"]);
   assertEquals(code, 0);
   const command = /^ExecStart=(.*)$/m.exec(stdout)![1]!;
@@ -125,7 +126,7 @@ Deno.test("`install --print` gives a unit and a Dockerfile that start the stack 
   assertEquals(entry.slice(-2), ["--port", "80"]);
 });
 
-Deno.test("`start` takes the password from a file or a variable, and no empty one (e2e)", async () => {
+ifAllowed.test("`start` takes the password from a file or a variable, and no empty one (e2e)", async () => {
   const folder = await Deno.makeTempDir();
   const file = `${folder}/password`;
   await Deno.writeTextFile(file, "\r\n");
@@ -147,7 +148,7 @@ Deno.test("`start` takes the password from a file or a variable, and no empty on
   assertMatch(url!, /^Cannot use the public URL "stack.example.com"/);
 });
 
-Deno.test("`start` fails in one line when its port is taken (e2e)", async () => {
+ifAllowed.test("`start` fails in one line when its port is taken (e2e)", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr as Deno.NetAddr;
   const data = await Deno.makeTempDir();
@@ -171,7 +172,7 @@ Deno.test("`start` fails in one line when its port is taken (e2e)", async () => 
   );
 });
 
-Deno.test("`start` prints what runs where, and stops cleanly on a signal (e2e)", {
+ifAllowed.test("`start` prints what runs where, and stops cleanly on a signal (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const data = await Deno.makeTempDir();
@@ -215,7 +216,7 @@ Deno.test("`start` prints what runs where, and stops cleanly on a signal (e2e)",
   await Deno.remove(data, { recursive: true });
 });
 
-Deno.test("`start` names the encoding of a password file that it cannot read exactly (e2e)", async () => {
+ifAllowed.test("`start` names the encoding of a password file that it cannot read exactly (e2e)", async () => {
   const folder = await Deno.makeTempDir();
   await Deno.writeFile(`${folder}/password`, Uint8Array.of(0x63, 0x61, 0x66, 0xe9));
   const { code, stderr } = await run([
@@ -231,7 +232,7 @@ Deno.test("`start` names the encoding of a password file that it cannot read exa
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("`backup` refuses a folder that is not a stack's, and leaves it as it is", async () => {
+ifAllowed.test("`backup` refuses a folder that is not a stack's, and leaves it as it is", async () => {
   using folder = temporaryFolder();
   Deno.mkdirSync(`${folder.path}/notes/files`, { recursive: true });
   const { code, stderr } = await run([
@@ -246,7 +247,7 @@ Deno.test("`backup` refuses a folder that is not a stack's, and leaves it as it 
   assertEquals([names(folder.path), names(`${folder.path}/notes`)], [["notes"], ["files"]]);
 });
 
-Deno.test("`start` names a password file with several lines", async () => {
+ifAllowed.test("`start` names a password file with several lines", async () => {
   using folder = temporaryFolder();
   Deno.writeTextFileSync(`${folder.path}/pw`, "one\ntwo\n\n");
   const { code, stderr } = await run([

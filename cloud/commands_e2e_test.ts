@@ -9,6 +9,7 @@ import { serverFlags } from "../_internal/cli/server_options.ts";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { isInstalled } from "../_internal/testing/programs.ts";
 import { until } from "../_internal/testing/until.ts";
 import { commandTable, NAMES, SECTIONS } from "./_commands.ts";
@@ -77,7 +78,7 @@ function splitWords(example) {
     .map((word) => word.replace(/'([^']*)'|"((?:\\.|[^"])*)"/g, "$1$2"));
 }
 
-Deno.test("every command has its own help, with examples that it accepts", async () => {
+ifAllowed.test("every command has its own help, with examples that it accepts", async () => {
   const entries = await allEntries();
   assert(entries.length > 300);
   const results = await runAll(entries.map(({ path }) => [...path, "--help"]));
@@ -107,7 +108,7 @@ Deno.test("every command has its own help, with examples that it accepts", async
   assertEquals(problems, []);
 });
 
-Deno.test("no command has two places in the help, and a service's command has its name", async () => {
+ifAllowed.test("no command has two places in the help, and a service's command has its name", async () => {
   assertEquals([...new Set(NAMES)], NAMES);
   const entries = await allEntries();
   const elsewhere = entries.filter(({ path, entry }) => path.length > 1 && entry.name);
@@ -116,7 +117,7 @@ Deno.test("no command has two places in the help, and a service's command has it
   assertEquals(withoutCommand.map(({ name }) => name), ["sqlite", "console"]);
 });
 
-Deno.test("a typo gets a suggestion, and creates nothing", async () => {
+ifAllowed.test("a typo gets a suggestion, and creates nothing", async () => {
   const cases = [];
   for (const { path, name, entry, names } of await allEntries()) {
     const option = optionsOf(entry).find(({ name, help }) => help !== null && name.length > 3);
@@ -140,7 +141,7 @@ Deno.test("a typo gets a suggestion, and creates nothing", async () => {
 });
 
 for (const name of SERVERS) {
-  Deno.test(`\`groundwork ${name} serve\` takes the options of every server`, async () => {
+  ifAllowed.test(`\`groundwork ${name} serve\` takes the options of every server`, async () => {
     const { entry } = (await allEntries()).find((it) => it.name === `${name} serve`);
     const shown = optionsOf(entry).filter(({ help }) => help !== null).map(({ name }) => name);
     const refused = Object.keys(entry.refuses ?? {});
@@ -197,7 +198,7 @@ const COMPLETERS = {
 for (const [shell, completer] of Object.entries(COMPLETERS)) {
   const ignore = !isInstalled(shell);
   const name = `${shell} completes commands and options${ignore ? " (not installed)" : ""}`;
-  Deno.test(name, { ignore }, async () => {
+  ifAllowed.test(name, { ignore }, async () => {
     using folder = temporaryFolder();
     const script = await underGroundwork(() => formatCompletions(shell, commandTable()));
     Deno.writeTextFileSync(`${folder.path}/.script`, script);

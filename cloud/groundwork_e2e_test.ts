@@ -2,6 +2,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Engine, EngineServer } from "../orm/engine/mod.ts";
 
 fixEnvironment();
@@ -23,7 +24,7 @@ async function groundwork(args: string[], cwd = ".", flags: string[] = []) {
   return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
 }
 
-Deno.test("`groundwork` lists each command once, and still knows their older names", async () => {
+ifAllowed.test("`groundwork` lists each command once, and still knows their older names", async () => {
   const { out } = await groundwork(["--help"]);
   const names = [...out.matchAll(/^ {2}(\w+) /gm)].map(([, name]) => name);
   assertEquals(names, [...new Set(names)]);
@@ -47,7 +48,7 @@ Deno.test("`groundwork` lists each command once, and still knows their older nam
   }
 });
 
-Deno.test("`groundwork` passes on arguments, output and exit codes", async () => {
+ifAllowed.test("`groundwork` passes on arguments, output and exit codes", async () => {
   using folder = temporaryFolder();
   assertEquals((await groundwork(["kv", "--db", "db", "set", "a", "1"], folder.path)).code, 0);
   assertEquals((await groundwork(["kv", "--db", "db", "get", "a"], folder.path)).out, "1\n");
@@ -64,7 +65,7 @@ Deno.test("`groundwork` passes on arguments, output and exit codes", async () =>
   });
 });
 
-Deno.test("`groundwork postgres pg_dump` reads a server of this machine", async () => {
+ifAllowed.test("`groundwork postgres pg_dump` reads a server of this machine", async () => {
   await using engine = await Engine.open();
   await using server = await EngineServer.start({ engine });
   await engine.query("CREATE TABLE people AS SELECT 'Ada' AS name");
@@ -73,7 +74,7 @@ Deno.test("`groundwork postgres pg_dump` reads a server of this machine", async 
   assertStringIncludes(out, "COPY public.people (name) FROM stdin;\nAda\n");
 });
 
-Deno.test("`groundwork` loads only the module that it runs (Deno)", async () => {
+ifAllowed.test("`groundwork` loads only the module that it runs (Deno)", async () => {
   const hook = `import { registerHooks } from "node:module";
     registerHooks({ load: (url, context, next) => (console.error(url), next(url, context)) });`;
   const { err } = await groundwork(["kv", "--version"], ".", [
@@ -83,7 +84,7 @@ Deno.test("`groundwork` loads only the module that it runs (Deno)", async () => 
   assertEquals(err.split("\n").filter((url) => /\/(?:web|orm|git|raft|cache)\//.test(url)), []);
 });
 
-Deno.test("`groundwork start` stops when npm's command, its parent, is killed", async () => {
+ifAllowed.test("`groundwork start` stops when npm's command, its parent, is killed", async () => {
   using folder = temporaryFolder();
   const entry = import.meta.resolve("./groundwork.ts");
   const run = [

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   encodeText,
   toByteString,
@@ -43,7 +44,7 @@ Deno.test("reading past the end and paths with NUL are typed errors", () => {
   assertEquals(assertThrows(() => nativePath("a\0b"), GitError).code, "invalid");
 });
 
-Deno.test("conversions give the same before and after `Buffer` takes over", async () => {
+ifAllowed.test("conversions give the same before and after `Buffer` takes over", async () => {
   const fresh = await import(new URL("./_bytes.ts?fresh", import.meta.url).href);
   const data = Uint8Array.of(0xef, 0xbb, 0xbf, 0, 0x80);
   for (let round = 0; round < 2; round++) {

@@ -7,10 +7,11 @@ import { stage } from "./porcelain.ts";
 import { Repository } from "./repository.ts";
 import { diffIndexWorktree } from "./status.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
-Deno.test({
+ifAllowed.test({
   name: "A status is the same with a StatThread, without one, and with one that is far behind",
   ignore: Deno.build.os === "windows",
   async fn() {

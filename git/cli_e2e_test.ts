@@ -1,10 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { maskOutput } from "./_test_prose.ts";
 import { HAVE_GIT, ourGit, ourGitHere, realGit } from "./_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 
-Deno.test({
+ifAllowed.test({
   name: `\`git\` the transcript's session agrees with real git at each step${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {
@@ -49,7 +50,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ifAllowed.test({
   name: `\`git merge\` of diverged branches writes the tree that real git writes${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {
@@ -81,7 +82,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ifAllowed.test({
   name: `\`git\` reads what real git writes at each step of the transcript's session${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {
@@ -132,7 +133,7 @@ async function writeHook(directory: string, name: string, body = ""): Promise<vo
   await Deno.chmod(`${directory}/${name}`, 0o755);
 }
 
-Deno.test({
+ifAllowed.test({
   name: `\`git\` runs the hooks of a client where real git runs them${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {
@@ -201,7 +202,7 @@ Deno.test({
   },
 });
 
-Deno.test("`git` ends with 129 and the usage for an option that it does not know", async () => {
+ifAllowed.test("`git` ends with 129 and the usage for an option that it does not know", async () => {
   const cwd = await Deno.makeTempDir();
   try {
     await ourGitHere(cwd, "init", "-q");
@@ -220,7 +221,7 @@ Deno.test("`git` ends with 129 and the usage for an option that it does not know
   }
 });
 
-Deno.test({
+ifAllowed.test({
   name: `\`git clean\` leaves ignored files and repositories inside alone${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Config, editConfig, renameSection } from "./config.ts";
 import { GitError } from "./errors.ts";
 import { loadConfig } from "./config_files.ts";
@@ -49,7 +50,7 @@ Deno.test("`Config.parse()` names the line of a mistake", () => {
   assertEquals(Config.parse("[a]\n\tb = 4k\n").int("a.b"), 4096);
 });
 
-Deno.test("`loadConfig()` includes by a remote's URL, wherever that is set", () => {
+ifAllowed.test("`loadConfig()` includes by a remote's URL, wherever that is set", () => {
   const directory = Deno.makeTempDirSync();
   try {
     Deno.writeTextFileSync(`${directory}/inc`, "[user]\n\tname = included\n");

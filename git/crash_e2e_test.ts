@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { TextLineStream } from "@std/streams";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
 
@@ -114,7 +115,7 @@ for (
   ] as const
 ) {
   const kills = IS_SOAK ? 100 : few;
-  Deno.test({
+  ifAllowed.test({
     name: `${kills} times SIGKILL while ${what} loses nothing${suffix}`,
     ignore: !HAVE_GIT,
     fn: () => killAgainAndAgain(mode, kills),

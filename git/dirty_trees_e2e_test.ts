@@ -4,6 +4,7 @@
  * `GIT_SEEDS=100-200` runs those seeds.
  */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { DIRTY_SCENE } from "./_test_dirty_scene.ts";
 import { randomSteps } from "./_test_sequences.ts";
@@ -15,7 +16,7 @@ const SEEDS_PER_TEST = 100;
 const STEPS = 4;
 
 function test(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
-  Deno.test({
+  ifAllowed.test({
     name: `${name}${HAVE_GIT ? "" : " (ignored: git is not installed)"}`,
     ignore: !HAVE_GIT,
     fn,

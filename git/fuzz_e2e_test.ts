@@ -1,5 +1,6 @@
 import { TextLineStream } from "@std/streams";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { concatBytes } from "./_bytes.ts";
@@ -134,7 +135,7 @@ async function makeSamples(root: string): Promise<string[]> {
 
 const MUTATIONS = IS_SOAK ? 3_000 : 30;
 
-Deno.test("damaged files: every parser throws `GitError` or succeeds, in time and memory", async () => {
+ifAllowed.test("damaged files: every parser throws `GitError` or succeeds, in time and memory", async () => {
   const root = await Deno.realPath(await Deno.makeTempDir());
   const seed = chooseSeed(1);
   try {
@@ -161,7 +162,7 @@ Deno.test("damaged files: every parser throws `GitError` or succeeds, in time an
   }
 });
 
-Deno.test("damaged files: a crash, a hang and too much memory are noticed", async () => {
+ifAllowed.test("damaged files: a crash, a hang and too much memory are noticed", async () => {
   await assertRejects(() => watch(["self:crash"]), Error, "crash in self:crash");
   await assertRejects(() => watch(["self:hang"], 200), Error, "hang in self:hang");
   await assertRejects(() => watch(["self:memory"]), Error, "too much memory: self:memory");

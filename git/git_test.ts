@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { setting } from "../_internal/testing/settings.ts";
 import { temporaryDirectory } from "./_files.ts";
 import { withProcess } from "./_process.ts";
@@ -24,7 +25,7 @@ async function started(directory: string): Promise<Git> {
   return git;
 }
 
-Deno.test("`Git` takes and gives text", async () => {
+ifAllowed.test("`Git` takes and gives text", async () => {
   using root = temporaryDirectory();
   const git = await started(`${root.path}/größe`);
   await git.remove(["ü"]);
@@ -55,7 +56,7 @@ Deno.test("`Git` takes and gives text", async () => {
   await assertRejects(() => git.commit("x", { ammend: true } as never), GitError, "unknown option");
 });
 
-Deno.test("`Git.diff()` compares the working tree, the index and revisions", async () => {
+ifAllowed.test("`Git.diff()` compares the working tree, the index and revisions", async () => {
   using root = temporaryDirectory();
   const config = { "color.ui": "always", "diff.noprefix": "true" };
   const git = await Git.init(root.path, { ...options, config });
@@ -78,7 +79,7 @@ Deno.test("`Git.diff()` compares the working tree, the index and revisions", asy
   await assertRejects(() => git.diff({ from: "--output=x" }), GitError, "not a valid name");
 });
 
-Deno.test("`Git` stops at conflicts, continues and aborts", async () => {
+ifAllowed.test("`Git` stops at conflicts, continues and aborts", async () => {
   using root = temporaryDirectory();
   const git = await started(root.path);
   await git.branch("side");
@@ -117,7 +118,7 @@ Deno.test("`Git` stops at conflicts, continues and aborts", async () => {
   ]);
 });
 
-Deno.test("`Git` exchanges history, in several repositories at once", async () => {
+ifAllowed.test("`Git` exchanges history, in several repositories at once", async () => {
   using root = temporaryDirectory();
   const cwd = Deno.cwd();
   const hub = await Git.clone((await started(`${root.path}/first`)).directory, `${root.path}/hub`, {
@@ -135,7 +136,7 @@ Deno.test("`Git` exchanges history, in several repositories at once", async () =
   assertEquals(Deno.cwd(), cwd);
 });
 
-Deno.test("`Git` runs hooks unless told not to, and `commit()` runs none (e2e)", async () => {
+ifAllowed.test("`Git` runs hooks unless told not to, and `commit()` runs none (e2e)", async () => {
   using root = temporaryDirectory();
   const git = await started(root.path);
   await Deno.writeTextFile(`${root.path}/.git/hooks/pre-commit`, "echo not today; exit 1", {
@@ -148,7 +149,7 @@ Deno.test("`Git` runs hooks unless told not to, and `commit()` runs none (e2e)",
   assertEquals((await git.log()).length, 3);
 });
 
-Deno.test("`Git.pull()` and `Git.push()` follow the settings", async () => {
+ifAllowed.test("`Git.pull()` and `Git.push()` follow the settings", async () => {
   using root = temporaryDirectory();
   const first = await started(`${root.path}/first`);
   const bare = (name: string) =>
@@ -183,7 +184,7 @@ async function reasonOf(call: Promise<unknown>): Promise<unknown[]> {
   return [code, reason];
 }
 
-Deno.test("`Git` asks for credentials, reports progress and says why it was refused", async () => {
+ifAllowed.test("`Git` asks for credentials, reports progress and says why it was refused", async () => {
   using root = temporaryDirectory();
   const authorize = accessRules("ada s3cret write *");
   const host = createGitHost({ root: `${root.path}/host`, create: true, authorize });
@@ -222,7 +223,7 @@ Deno.test("`Git` asks for credentials, reports progress and says why it was refu
   assertEquals(error, stop.signal.reason);
 });
 
-Deno.test("`Git.abort()` undoes the conflicts of a squash merge and of a stash", async () => {
+ifAllowed.test("`Git.abort()` undoes the conflicts of a squash merge and of a stash", async () => {
   using root = temporaryDirectory();
   const git = await started(root.path);
   await git.branch("side");
@@ -239,7 +240,7 @@ Deno.test("`Git.abort()` undoes the conflicts of a squash merge and of a stash",
   assertEquals(await git.readTextFile("stash", "ü"), "stashed");
 });
 
-Deno.test("`Git` keeps bytes whole, and refuses arguments of the wrong kind", async () => {
+ifAllowed.test("`Git` keeps bytes whole, and refuses arguments of the wrong kind", async () => {
   using root = temporaryDirectory();
   const git = await started(root.path);
   const bytes = Uint8Array.of(0xff, 0, 0x80);
@@ -254,7 +255,7 @@ Deno.test("`Git` keeps bytes whole, and refuses arguments of the wrong kind", as
   ) assertEquals(await reasonOf(call()), ["usage", undefined]);
 });
 
-Deno.test("Commands report a conflict in the line that programs match", async () => {
+ifAllowed.test("Commands report a conflict in the line that programs match", async () => {
   using root = temporaryDirectory();
   const git = await started(root.path);
   const run = (...args: string[]) => runCommand(args, { ...options, cwd: root.path });
@@ -272,7 +273,7 @@ Deno.test("Commands report a conflict in the line that programs match", async ()
   }
 });
 
-Deno.test("`git pack-objects --no-reuse-delta` copies no delta", async () => {
+ifAllowed.test("`git pack-objects --no-reuse-delta` copies no delta", async () => {
   using root = temporaryDirectory();
   const git = await started(root.path);
   const run = (...args: string[]) =>
@@ -287,7 +288,7 @@ Deno.test("`git pack-objects --no-reuse-delta` copies no delta", async () => {
   assertMatch((await run(...pack, "--no-reuse-delta")).err, /reused \d+ \(delta 0\)/);
 });
 
-Deno.test("`Git.commit()` with `paths` leaves the files of other callers staged", async () => {
+ifAllowed.test("`Git.commit()` with `paths` leaves the files of other callers staged", async () => {
   using root = temporaryDirectory();
   const git = await started(`${root.path}/shared`);
   const date = new Date("2020-02-03T04:05:06Z");
@@ -306,7 +307,7 @@ Deno.test("`Git.commit()` with `paths` leaves the files of other callers staged"
   await assertRejects(() => git.commit("never", { date: new Date(NaN) }), GitError, "date");
 });
 
-Deno.test("`Git.open()` does not inherit the `config` of another instance's command", async () => {
+ifAllowed.test("`Git.open()` does not inherit the `config` of another instance's command", async () => {
   using root = temporaryDirectory();
   await Git.init(root.path, options);
 

@@ -1,6 +1,7 @@
 /** Walks over seeded random histories, beside the real Git. */
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { compare } from "./_test_compare.ts";
@@ -50,7 +51,7 @@ function historyTest(
   clocks: "right" | "wrong",
   check: (history: History) => Promise<void>,
 ): void {
-  Deno.test({ name, ignore: !HAVE_GIT }, async () => {
+  ifAllowed.test({ name, ignore: !HAVE_GIT }, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       using folder = temporaryFolder();
       const { path } = folder;

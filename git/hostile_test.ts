@@ -7,6 +7,7 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
 import { rounds } from "../_internal/testing/depth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "./_bytes.ts";
@@ -158,7 +159,7 @@ const COMMANDS: readonly string[][] = [
   ["clone", "-q", "-b", "evil", ".", "../clone"],
 ];
 
-Deno.test("no tree gets out of the worktree or into the Git directory, whatever command writes it", async () => {
+ifAllowed.test("no tree gets out of the worktree or into the Git directory, whatever command writes it", async () => {
   const root = await Deno.makeTempDir();
   try {
     await Deno.mkdir(`${root}/outside/hooks`, { recursive: true });
@@ -320,7 +321,7 @@ async function sandbox(
   }
 }
 
-Deno.test("patches, index entries and refs do not lead out of the worktree", async () => {
+ifAllowed.test("patches, index entries and refs do not lead out of the worktree", async () => {
   const patches: [name: string, text: string][] = [
     ["parent", "--- /dev/null\n+++ b/../outside/pwned\n@@ -0,0 +1 @@\n+pwned\n"],
     ["absolute", "--- /dev/null\n+++ /tmp/pwned\n@@ -0,0 +1 @@\n+pwned\n"],
@@ -418,7 +419,7 @@ Deno.test("patches, index entries and refs do not lead out of the worktree", asy
   });
 });
 
-Deno.test("an index with paths that lead out is read, and nothing is written by it", async () => {
+ifAllowed.test("an index with paths that lead out is read, and nothing is written by it", async () => {
   const paths = ["../outside/pwned", "link/pwned", "/tmp/pwned", ".git/hooks/post-checkout"];
   for (const path of IS_SOAK ? paths : paths.slice(0, 2)) {
     await sandbox((root, repository) => {
@@ -441,7 +442,7 @@ Deno.test("an index with paths that lead out is read, and nothing is written by 
   }
 });
 
-Deno.test("addresses that are options, unknown helpers and forbidden protocols are refused", async () => {
+ifAllowed.test("addresses that are options, unknown helpers and forbidden protocols are refused", async () => {
   for (
     const [url, code] of [
       ["-u./payload", "unsafe"],
@@ -496,7 +497,7 @@ Deno.test("addresses that are options, unknown helpers and forbidden protocols a
   });
 });
 
-Deno.test("bundles with evil ref names and evil trees write nothing outside", async () => {
+ifAllowed.test("bundles with evil ref names and evil trees write nothing outside", async () => {
   await sandbox((root, repository) => {
     const head = repository.refs.id("refs/heads/master")!;
     const evil = evilTrees(repository).slice(0, 40).map(([, tree]) =>
@@ -535,7 +536,7 @@ Deno.test("bundles with evil ref names and evil trees write nothing outside", as
   }, () => {});
 });
 
-Deno.test("bad names in packed-refs, loops of symbolic refs and garbage in reflogs are survived", () => {
+ifAllowed.test("bad names in packed-refs, loops of symbolic refs and garbage in reflogs are survived", () => {
   const root = Deno.makeTempDirSync();
   try {
     const id = "1".repeat(40);
@@ -586,7 +587,7 @@ Deno.test("bad names in packed-refs, loops of symbolic refs and garbage in reflo
   }
 });
 
-Deno.test("alternates and included settings that go in circles end", () => {
+ifAllowed.test("alternates and included settings that go in circles end", () => {
   const root = Deno.makeTempDirSync();
   try {
     const names = ["a", "b", "c", "d", "e", "f", "g", "h"];
@@ -618,7 +619,7 @@ Deno.test("alternates and included settings that go in circles end", () => {
   }
 });
 
-Deno.test("`safe.directory` and `safe.bareRepository` are read from settings that a repository cannot make", () => {
+ifAllowed.test("`safe.directory` and `safe.bareRepository` are read from settings that a repository cannot make", () => {
   const root = Deno.realPathSync(Deno.makeTempDirSync());
   try {
     const path = encodeText(root);
@@ -754,7 +755,7 @@ Deno.test("a chain of 20,000 deltas is read without recursion", () => {
   assertEquals(file.describe(last.offset, () => undefined), { type: "blob", size: 1 });
 });
 
-Deno.test("sizes that lie take no memory: bombs are refused before or while they inflate", () => {
+ifAllowed.test("sizes that lie take no memory: bombs are refused before or while they inflate", () => {
   const zeros = deflateSync(new Uint8Array(8 << 20));
   const announce = (size: number): Uint8Array =>
     pack([concatBytes([packEntryHeader(3, size), zeros])]);

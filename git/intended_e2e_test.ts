@@ -1,5 +1,6 @@
 /** The intended differences from Git accept the steps that show them, and no other result of ours. */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import type { DiskState } from "./_test_disk_state.ts";
 import { INTENDED, intendedDifference } from "./_test_intended.ts";
@@ -256,12 +257,12 @@ function remembering(step: Case): Case {
   return { ...step, askGit: once(step.askGit), askOurs: once(step.askOurs), gitInstead };
 }
 
-Deno.test("each intended difference has an example", () => {
+ifAllowed.test("each intended difference has an example", () => {
   const shown = new Set([...EXAMPLES.map(([name]) => name), ...WITHOUT_EXAMPLE]);
   assertEquals(shown, new Set(Object.keys(INTENDED)));
 });
 
-Deno.test({
+ifAllowed.test({
   name: `an intended difference accepts only our result${
     HAVE_GIT ? "" : " (ignored: git is not installed)"
   }`,
@@ -285,7 +286,7 @@ Deno.test({
   },
 });
 
-Deno.test("the rule above all differences sees a lost line, a lost file and a crash", async () => {
+ifAllowed.test("the rule above all differences sees a lost line, a lost file and a crash", async () => {
   const before = new Map([["r/.git/HEAD", "ref: x"], ["r/a", "old\nmine\n"], ["r/empty", ""]]);
   const side = (state: DiskState) => ({ state, readObjects: () => Promise.resolve("old\n") });
   const after = (...entries: [string, string][]) =>

@@ -31,6 +31,7 @@ import {
   walkObjects,
 } from "./mod.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -54,7 +55,7 @@ function short(repository: Repository): string[] {
   );
 }
 
-Deno.test("a repository on disk: init, stage, commit, branches, merge, log, diff", async () => {
+ifAllowed.test("a repository on disk: init, stage, commit, branches, merge, log, diff", async () => {
   await inFolder(async (root) => {
     const write = (name: string, content: string): void =>
       Deno.writeTextFileSync(`${root}/${name}`, content);
@@ -126,7 +127,7 @@ Deno.test("a repository on disk: init, stage, commit, branches, merge, log, diff
   });
 });
 
-Deno.test("a merge with conflicts is resolved in the worktree and committed", async () => {
+ifAllowed.test("a merge with conflicts is resolved in the worktree and committed", async () => {
   await inFolder((root) => {
     using repository = Repository.init(root, { initialBranch: "main" });
     const save = (content: string, message: string): string => {
@@ -160,7 +161,7 @@ Deno.test("a merge with conflicts is resolved in the worktree and committed", as
   });
 });
 
-Deno.test("what is in the way of a checkout is named, and nothing is touched", async () => {
+ifAllowed.test("what is in the way of a checkout is named, and nothing is touched", async () => {
   await inFolder((root) => {
     using repository = Repository.init(root, { initialBranch: "main" });
     const write = (content: string): void => Deno.writeTextFileSync(`${root}/f`, content);
@@ -199,7 +200,7 @@ Deno.test("what is in the way of a checkout is named, and nothing is touched", a
   });
 });
 
-Deno.test("clone, fetch and push, with progress and signals", async () => {
+ifAllowed.test("clone, fetch and push, with progress and signals", async () => {
   await inFolder(async (root) => {
     using hub = Repository.init(`${root}/hub`, { bare: true, initialBranch: "main" });
     using one = Repository.init(`${root}/one`, { initialBranch: "main" });

@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { temporaryDirectory } from "./_files.ts";
 import { ENV } from "./_test_support.ts";
 import { Git } from "./git.ts";
@@ -19,7 +20,7 @@ async function makeSource(directory: string): Promise<Git> {
   return git;
 }
 
-Deno.test("a partial clone fetches from a host in the same process", async () => {
+ifAllowed.test("a partial clone fetches from a host in the same process", async () => {
   using root = temporaryDirectory();
   const source = await makeSource(`${root.path}/source`);
   await source.run(["clone", "--bare", ".", "../host/r.git"]);
@@ -60,7 +61,7 @@ Deno.test("a partial clone fetches from a host in the same process", async () =>
   }
 });
 
-Deno.test("a bundled program uses a partial clone and packs what it hosts", async () => {
+ifAllowed.test("a bundled program uses a partial clone and packs what it hosts", async () => {
   using root = temporaryDirectory();
   await makeSource(`${root.path}/source`);
   // A copy outside its folder sees the same `import.meta.url` as a bundle, and needs no bundler.

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 const PROGRAM = `
 import { Git } from ${JSON.stringify(import.meta.resolve("./mod.ts"))};
@@ -17,7 +18,7 @@ await copy.run(["merge", "--allow-unrelated-histories", "v1"]);
 console.log(await copy.readTextFile("HEAD", "a.txt"));
 `;
 
-Deno.test("`Git` works on local repositories with only the permissions to read and write", async () => {
+ifAllowed.test("`Git` works on local repositories with only the permissions to read and write", async () => {
   using folder = temporaryFolder();
   const audit = `${folder.path}/audit.jsonl`;
   await Deno.writeTextFile(`${folder.path}/program.js`, PROGRAM);

@@ -7,6 +7,7 @@ import { readBlob } from "./objects/object_store.ts";
 import { checkout, commit, merge, stage } from "./porcelain.ts";
 import { Repository } from "./repository.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -16,7 +17,7 @@ function save(repository: Repository, message: string): string {
   return commit(repository, { message, author, allowEmpty: true });
 }
 
-Deno.test("`merge()` refuses unrelated histories", () => {
+ifAllowed.test("`merge()` refuses unrelated histories", () => {
   using root = temporaryDirectory(), repository = Repository.init(root.path, { fsync: false });
   const first = save(repository, "first");
   repository.refs.setSymbolic("HEAD", "refs/heads/other");
@@ -28,7 +29,7 @@ Deno.test("`merge()` refuses unrelated histories", () => {
   assertEquals(repository.head(), head);
 });
 
-Deno.test("`commit()` does not overwrite a commit that came meanwhile", () => {
+ifAllowed.test("`commit()` does not overwrite a commit that came meanwhile", () => {
   using root = temporaryDirectory(), repository = Repository.init(root.path, { fsync: false });
   save(repository, "first");
   let theirs = "";
@@ -44,7 +45,7 @@ Deno.test("`commit()` does not overwrite a commit that came meanwhile", () => {
   assertEquals(repository.head(), theirs);
 });
 
-Deno.test("`fetchRemote()` only fast-forwards without a plus, and `checkout()` finds its branches", async () => {
+ifAllowed.test("`fetchRemote()` only fast-forwards without a plus, and `checkout()` finds its branches", async () => {
   using root = temporaryDirectory(),
     source = Repository.init(`${root.path}/a`, { fsync: false, initialBranch: "side" });
   const first = save(source, "first"), id = save(source, "second");
@@ -63,7 +64,7 @@ Deno.test("`fetchRemote()` only fast-forwards without a plus, and `checkout()` f
   assertEquals([copy.headBranch(), copy.head()], ["refs/heads/side", id]);
 });
 
-Deno.test("`stage()` puts many files into one pack", () => {
+ifAllowed.test("`stage()` puts many files into one pack", () => {
   using root = temporaryDirectory(), repository = Repository.init(root.path);
   for (let i = 0; i < 150; i++) writeFile(`${root.path}/${i}`, `${i}`);
   assertEquals(stage(repository, ["."]).length, 150);
@@ -74,7 +75,7 @@ Deno.test("`stage()` puts many files into one pack", () => {
   );
 });
 
-Deno.test("`fetchRemote()` moves the current branch if told to, and skips a ref that is missing", async () => {
+ifAllowed.test("`fetchRemote()` moves the current branch if told to, and skips a ref that is missing", async () => {
   using root = temporaryDirectory();
   const options = { fsync: false, initialBranch: "main" };
   using source = Repository.init(`${root.path}/a`, options);

@@ -3,10 +3,11 @@ import { GitError } from "./errors.ts";
 import { Repository } from "./repository.ts";
 import { discoverRepository } from "./discovery.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
-Deno.test("`discoverRepository()` opens a stranger's repository only where `safe.directory` says so", async () => {
+ifAllowed.test("`discoverRepository()` opens a stranger's repository only where `safe.directory` says so", async () => {
   const root = await Deno.realPath(await Deno.makeTempDir());
   const home = `${root}/home`, work = `${home}/work`, bare = `${root}/bare.git`;
   try {
@@ -59,7 +60,7 @@ Deno.test("`discoverRepository()` opens a stranger's repository only where `safe
   }
 });
 
-Deno.test("`discoverRepository()` stops at ceilings and says what a `.git` file lacks", async () => {
+ifAllowed.test("`discoverRepository()` stops at ceilings and says what a `.git` file lacks", async () => {
   const root = await Deno.realPath(await Deno.makeTempDir());
   try {
     Repository.init(root).close();

@@ -4,6 +4,7 @@
  * `GIT_SEEDS=100-200` runs those seeds. With TMPDIR in memory, a sequence takes about a second.
  */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
@@ -14,7 +15,7 @@ const SEEDS_PER_TEST = 100;
 const STEPS = 30;
 
 function test(name: string, fn: (twins: Twins, t: Deno.TestContext) => Promise<void>): void {
-  Deno.test({
+  ifAllowed.test({
     name: `${name}${HAVE_GIT ? "" : " (ignored: git is not installed)"}`,
     ignore: !HAVE_GIT,
     async fn(t) {

@@ -2,6 +2,7 @@
  * Repositories whose objects are named by SHA-256, with real Git on the other side at every step.
  */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { HAVE_GIT, ourGitHere, type Ran, shell } from "./_test_support.ts";
 import { createGitHost } from "./transport/host.ts";
 
@@ -46,7 +47,7 @@ const QUESTIONS = [
   "fsck --strict --no-dangling",
 ];
 
-Deno.test({
+ifAllowed.test({
   name: `SHA-256 repositories are what git makes them, locally and on the wire${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {

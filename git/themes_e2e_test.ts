@@ -2,6 +2,7 @@
  * Random sequences that dwell on one group of commands, run by the real Git and by ours. Each file
  * of `testdata/themes` has the patterns of a group. `GIT_SEEDS=100-200` runs those seeds.
  */
+import "../_internal/testing/whole_file_if_allowed.ts";
 import { assert } from "@std/assert";
 import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { randomSteps } from "./_test_sequences.ts";

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { encodeText, fromByteString } from "./_bytes.ts";
 import { directoryName, exists, makeDirectories, temporaryDirectory, writeFile } from "./_files.ts";
 import { runCommand } from "./commands/main.ts";
@@ -46,7 +47,7 @@ const ACTIONS: Record<string, (gate: WorktreeGate, folder: string) => void> = {
   },
 };
 
-Deno.test("`WorktreeGate` destroys only the kinds of work that its force covers", () => {
+ifAllowed.test("`WorktreeGate` destroys only the kinds of work that its force covers", () => {
   for (const [name, act] of Object.entries(ACTIONS)) {
     using root = temporaryDirectory();
     using repository = Repository.init(root.path);
@@ -62,7 +63,7 @@ Deno.test("`WorktreeGate` destroys only the kinds of work that its force covers"
   }
 });
 
-Deno.test("`WorktreeGate` removes a file whose bytes are stored, but not the current folder", () => {
+ifAllowed.test("`WorktreeGate` removes a file whose bytes are stored, but not the current folder", () => {
   using root = temporaryDirectory();
   using repository = Repository.init(root.path);
   fill(repository);
@@ -78,7 +79,7 @@ Deno.test("`WorktreeGate` removes a file whose bytes are stored, but not the cur
   assertThrows(() => gate.makeRoom("untracked", MODE_FILE), GitError, "the current folder");
 });
 
-Deno.test("`includeIf` takes its folder for a name, and `lfs track` writes no comment", async () => {
+ifAllowed.test("`includeIf` takes its folder for a name, and `lfs track` writes no comment", async () => {
   using root = temporaryDirectory();
   const home = `${root.path}/[id]`;
   Repository.init(`${home}/r`).close();

@@ -8,6 +8,7 @@ import { Buffer } from "node:buffer";
 import { AbstractIterator, AbstractLevel, AbstractSnapshot } from "npm:abstract-level@3.1.1";
 import suite from "npm:abstract-level@3.1.1/test/index.js";
 import tape from "npm:tape@5.9.0";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Database, type DatabaseIterator, type IteratorOptions, type Operation } from "./mod.ts";
 
 /** A key or value in one of the three formats that the adapter stores: text or bytes. */
@@ -259,7 +260,7 @@ function runSuite(
   return promise;
 }
 
-Deno.test("`Database` passes the suite of abstract-level, as many assertions as classic-level runs", async () => {
+ifAllowed.test("`Database` passes the suite of abstract-level, as many assertions as classic-level runs", async () => {
   const root = await Deno.makeTempDir();
   const levels: Level[] = [];
   try {

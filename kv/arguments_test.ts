@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   Database,
   DatabaseOptionsError,
@@ -236,7 +237,7 @@ Deno.test("`codecs.json` refuses what would lose its contents", async () => {
   assertEquals(values.getSync("k"), fine);
 });
 
-Deno.test("`Database.open()` takes a URL, and keeps its folder when the process goes to another (e2e)", async () => {
+ifAllowed.test("`Database.open()` takes a URL, and keeps its folder when the process goes to another (e2e)", async () => {
   const root = await Deno.makeTempDir();
   await Deno.mkdir(`${root}/other`);
   // In a process of its own, since tests share their working directory.

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { main } from "./cli.ts";
 import { Database } from "./mod.ts";
 
@@ -38,7 +39,7 @@ async function withFolder(
   }
 }
 
-Deno.test("`kv` sets, gets, scans and removes", () =>
+ifAllowed.test("`kv` sets, gets, scans and removes", () =>
   withFolder(async (db) => {
     assertEquals(await db("set", "a", "1"), { code: 0, output: "", errors: [] });
     for (
@@ -76,7 +77,7 @@ Deno.test("`kv` sets, gets, scans and removes", () =>
     assertStringIncludes(missing.errors[0]!, 'no key "a"');
   }));
 
-Deno.test("`kv export` and `kv import` carry every byte over, through files and streams", () =>
+ifAllowed.test("`kv export` and `kv import` carry every byte over, through files and streams", () =>
   withFolder(async (db, path, any) => {
     {
       await using own = await Database.open(path);
@@ -106,7 +107,7 @@ Deno.test("`kv export` and `kv import` carry every byte over, through files and 
     assertEquals(none.code, 1);
   }));
 
-Deno.test("`kv stats`, `verify`, `compact` and `backup` show and do what their names say", () =>
+ifAllowed.test("`kv stats`, `verify`, `compact` and `backup` show and do what their names say", () =>
   withFolder(async (db, path, any) => {
     await db("set", "a", "1");
     const { levels, sequence } = JSON.parse((await db("stats", "--format", "json")).output);
@@ -125,7 +126,7 @@ Deno.test("`kv stats`, `verify`, `compact` and `backup` show and do what their n
     assertStringIncludes(again.errors[0]!, "name a new folder");
   }));
 
-Deno.test("`kv verify` names what is damaged, and `kv repair` keeps the rest", () =>
+ifAllowed.test("`kv verify` names what is damaged, and `kv repair` keeps the rest", () =>
   withFolder(async (db, path) => {
     {
       await using own = await Database.open(path, { compression: "none" });
@@ -152,7 +153,7 @@ Deno.test("`kv verify` names what is damaged, and `kv repair` keeps the rest", (
     assertEquals(left > 1800 && left < 2000, true, `${left} are left`);
   }));
 
-Deno.test("`kv set --ttl` makes a database whose entries end", () =>
+ifAllowed.test("`kv set --ttl` makes a database whose entries end", () =>
   withFolder(async (db, path, any) => {
     assertEquals((await db("set", "--ttl", "1", "a", "1")).code, 0);
     assertEquals((await db("set", "--ttl", "15m", "b", "1")).code, 0);
@@ -177,7 +178,7 @@ Deno.test("`kv set --ttl` makes a database whose entries end", () =>
     assertEquals((await any(["--db", copy, "export"])).output, output);
   }));
 
-Deno.test("`kv` says what is wrong with a database that is missing or no database", () =>
+ifAllowed.test("`kv` says what is wrong with a database that is missing or no database", () =>
   withFolder(async (db, path) => {
     for (
       const command of [["get", "a"], ["scan"], ["stats"], ["verify"], ["del", "a"], ["export"]]
@@ -193,7 +194,7 @@ Deno.test("`kv` says what is wrong with a database that is missing or no databas
     assertStringIncludes(broken.errors[0]!, "CURRENT");
   }));
 
-Deno.test("`kv` names the process that holds the database", () =>
+ifAllowed.test("`kv` names the process that holds the database", () =>
   withFolder(async (db, path) => {
     await using held = await Database.open(path);
     await held.put(new TextEncoder().encode("a"), new TextEncoder().encode("1"));
@@ -203,7 +204,7 @@ Deno.test("`kv` names the process that holds the database", () =>
     assertStringIncludes(errors[0]!, `held by process ${Deno.pid}; close it there first`);
   }));
 
-Deno.test("`kv bench` runs workloads by name in a new folder, and leaves nothing there", () =>
+ifAllowed.test("`kv bench` runs workloads by name in a new folder, and leaves nothing there", () =>
   withFolder(async (db, path) => {
     const names = ["fillseq", "fillsync", "fillrandom", "overwrite", "readrandom", "readmissing"];
     names.push("readhot", "readseq", "readreverse", "seekrandom", "compact");
@@ -237,7 +238,7 @@ for (
     [[], "A command is missing"],
   ] as [string[], string][]
 ) {
-  Deno.test(`\`kv ${args.join(" ")}\` exits with 2`, () =>
+  ifAllowed.test(`\`kv ${args.join(" ")}\` exits with 2`, () =>
     withFolder(async (_db, _path, any) => {
       const { code, errors, output } = await any(args);
       assertEquals([code, output], [2, ""]);
@@ -245,7 +246,7 @@ for (
     }));
 }
 
-Deno.test("`kv --help` states commands and permissions", () =>
+ifAllowed.test("`kv --help` states commands and permissions", () =>
   withFolder(async (_db, _path, any) => {
     const { code, output } = await any(["--help"]);
     assertEquals(code, 0);

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { ManualClock } from "../_internal/manual_clock.ts";
 import { Database, MemoryFileSystem } from "./mod.ts";
 
@@ -22,7 +23,7 @@ Deno.test("`Database` expires entries by its `clock`", async () => {
   assertEquals(db.getSync(KEY, { snapshot }), KEY);
 });
 
-Deno.test("`Database` syncs, compacts and closes while fake timers stand still", async () => {
+ifAllowed.test("`Database` syncs, compacts and closes while fake timers stand still", async () => {
   const path = Deno.makeTempDirSync();
   {
     const never = (() => 0) as never;

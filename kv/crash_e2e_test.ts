@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { Database } from "./mod.ts";
 
@@ -15,7 +16,7 @@ for (let i = Number(from); ; i++) {
   Deno.stdout.writeSync(bytes(i + "\\n"));
 }`;
 
-Deno.test("`Database` keeps every acknowledged batch, whole, when its process is killed", async () => {
+ifAllowed.test("`Database` keeps every acknowledged batch, whole, when its process is killed", async () => {
   const path = await Deno.makeTempDir();
   const module = import.meta.resolve("./mod.ts");
   const map = new URL("../.ci/std_npm.json", import.meta.url).pathname;

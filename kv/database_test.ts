@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   CorruptionError,
@@ -22,7 +23,7 @@ function same(db: Database, model: Map<string, string>): void {
 }
 
 for (const seed of [1, 2, 3]) {
-  Deno.test(`\`Database\` agrees with a sorted map over reopening, seed ${seed}`, async () => {
+  ifAllowed.test(`\`Database\` agrees with a sorted map over reopening, seed ${seed}`, async () => {
     const path = await Deno.makeTempDir();
     const next = randomIntegers(seed);
     const model = new Map<string, string>();
@@ -50,7 +51,7 @@ for (const seed of [1, 2, 3]) {
   });
 }
 
-Deno.test("`Database.open()` cuts a torn tail and refuses damage in the middle", async () => {
+ifAllowed.test("`Database.open()` cuts a torn tail and refuses damage in the middle", async () => {
   const path = await Deno.makeTempDir();
   {
     await using db = await Database.open(path);
@@ -115,7 +116,7 @@ Deno.test("`Database.open()` cuts an unsynced tail and refuses damage before dur
   }]);
 });
 
-Deno.test("`Database` keeps a snapshot through compaction and bounds an iterator", async () => {
+ifAllowed.test("`Database` keeps a snapshot through compaction and bounds an iterator", async () => {
   const path = await Deno.makeTempDir();
   await using db = await Database.open(path, { memtableBytes: 4096 });
   await db.put(bytes("a"), bytes("old"));
@@ -138,7 +139,7 @@ Deno.test("`Database` keeps a snapshot through compaction and bounds an iterator
   await Deno.remove(path, { recursive: true });
 });
 
-Deno.test("`Database` refuses a second opener and keys over 1 MiB", async () => {
+ifAllowed.test("`Database` refuses a second opener and keys over 1 MiB", async () => {
   const path = await Deno.makeTempDir();
   await using db = await Database.open(path);
   const error = await assertRejects(() => Database.open(path), DatabaseLockedError);
@@ -147,7 +148,7 @@ Deno.test("`Database` refuses a second opener and keys over 1 MiB", async () => 
   await Deno.remove(path, { recursive: true });
 });
 
-Deno.test("`Database` is read-only after a failed fsync, and readable", async () => {
+ifAllowed.test("`Database` is read-only after a failed fsync, and readable", async () => {
   class Failing extends RealFileSystem {
     on = false;
     override create(path: string): ReturnType<RealFileSystem["create"]> {
@@ -174,7 +175,7 @@ Deno.test("`Database` is read-only after a failed fsync, and readable", async ()
   await Deno.remove(path, { recursive: true });
 });
 
-Deno.test("`Database` throws `CorruptionError` for a bit that flipped in a table", async () => {
+ifAllowed.test("`Database` throws `CorruptionError` for a bit that flipped in a table", async () => {
   const path = await Deno.makeTempDir();
   {
     await using db = await Database.open(path, { memtableBytes: 2000 });
@@ -217,7 +218,7 @@ Deno.test("`Database.write()` makes writers pay for compaction that falls behind
   assert(most >= 4 && most <= 13, `${most} tables in level 0`);
 });
 
-Deno.test("`Database` hands a batch to listeners as it becomes visible, and survives one that throws", async () => {
+ifAllowed.test("`Database` hands a batch to listeners as it becomes visible, and survives one that throws", async () => {
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
   const seen: unknown[] = [];
   using _failing = db.onCommit(() => {

@@ -1,6 +1,7 @@
 // Slow: it opens a store again after each of many faults.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../_internal/manual_clock.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { until } from "../_internal/testing/until.ts";
 import { areWorkersUseful, FLUSH_THREAD, FlushThread } from "./_flush_thread.ts";
 import { Memtable } from "./_memtable.ts";
@@ -86,7 +87,7 @@ function replaceWorker(encode: FlushThread["encode"]): Disposable {
   return { [Symbol.dispose]: () => Reflect.deleteProperty(FLUSH_THREAD, "encode") };
 }
 
-Deno.test("A worker's flush gives the same tables as one in this thread", async () => {
+ifAllowed.test("A worker's flush gives the same tables as one in this thread", async () => {
   const replies: unknown[][] = [];
   const encode = FLUSH_THREAD.encode.bind(FLUSH_THREAD);
   using _ = replaceWorker(async (request) => replies[replies.length] = await encode(request));
@@ -97,7 +98,7 @@ Deno.test("A worker's flush gives the same tables as one in this thread", async 
   assertEquals(tablesOf(away.fileSystem), tablesOf(here.fileSystem));
 });
 
-Deno.test("A worker flushes a memtable that a reader has put in order in part", async () => {
+ifAllowed.test("A worker flushes a memtable that a reader has put in order in part", async () => {
   await workerStarted();
   const fileSystem = new MemoryFileSystem();
   await using db = await Database.open("/db", { fileSystem, ...IN_WORKER });
@@ -109,7 +110,7 @@ Deno.test("A worker flushes a memtable that a reader has put in order in part", 
   assertEquals([...db.keys()], Array.from({ length: 1000 }, (_, i) => keyOf(i)));
 });
 
-Deno.test("Writers that don't wait take a flush back from a worker that is behind", async () => {
+ifAllowed.test("Writers that don't wait take a flush back from a worker that is behind", async () => {
   const late = Promise.withResolvers<void>();
   const encode = FLUSH_THREAD.encode.bind(FLUSH_THREAD);
   using _ = replaceWorker((request) => late.promise.then(() => encode(request)));
@@ -127,7 +128,7 @@ Deno.test("Writers that don't wait take a flush back from a worker that is behin
   assertEquals(count(again), written + writes.length);
 });
 
-Deno.test("A flush goes on in this thread when the worker fails", async () => {
+ifAllowed.test("A flush goes on in this thread when the worker fails", async () => {
   const broken = new FlushThread(new URL("data:text/javascript,throw new Error('broken')"));
   using _ = replaceWorker((request) => broken.encode(request));
   const { db, written } = await justRotated(IN_WORKER);

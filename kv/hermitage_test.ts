@@ -5,6 +5,7 @@
  * with locks makes a writer wait, the second to commit conflicts.
  */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Database, type Namespace, type Transaction, type TransactionIsolation } from "./mod.ts";
 
 type Rows = Namespace<number, number>;
@@ -88,7 +89,7 @@ function anomaly<T = undefined>(
   run: (table: Table, expected: T) => Promise<void>,
 ): void {
   for (const isolation of ["snapshot", "serializable"] as const) {
-    Deno.test(`Hermitage, ${isolation}: ${name}`, async () => {
+    ifAllowed.test(`Hermitage, ${isolation}: ${name}`, async () => {
       const path = await Deno.makeTempDir();
       try {
         await using db = await Database.open(path);

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   Database,
@@ -68,7 +69,7 @@ for (
   });
 }
 
-Deno.test("`exportJsonLines()` and `importJsonLines()` carry every byte over", () =>
+ifAllowed.test("`exportJsonLines()` and `importJsonLines()` carry every byte over", () =>
   withDatabases(async (a, b) => {
     const next = randomIntegers(5);
     for (let i = 0; i < 3000; i++) {
@@ -96,7 +97,7 @@ Deno.test("`exportJsonLines()` and `importJsonLines()` carry every byte over", (
     assertEquals([...b.iterator()], [...a.iterator()]);
   }));
 
-Deno.test("`exportJsonLines()` takes a range", () =>
+ifAllowed.test("`exportJsonLines()` takes a range", () =>
   withDatabases(async (a) => {
     for (const key of "abcd") await a.put(bytes(key), bytes("1"));
     const lines = exportJsonLines(a, { gt: bytes("a"), limit: 2, reverse: true });
@@ -107,7 +108,7 @@ Deno.test("`exportJsonLines()` takes a range", () =>
     assertEquals(await Array.fromAsync(exportJsonLines(a, { gt: bytes("d") })), []);
   }));
 
-Deno.test("`importJsonLines()` takes empty lines, CRLF and a last line without an end", () =>
+ifAllowed.test("`importJsonLines()` takes empty lines, CRLF and a last line without an end", () =>
   withDatabases(async (a) => {
     const text = '\n{"key":"a","value":"1"}\r\n\r\n  \n{"key":"b","value":"2"}';
     assertEquals((await importJsonLines(a, new Response(text).body!)).entries, 2);
@@ -118,7 +119,7 @@ Deno.test("`importJsonLines()` takes empty lines, CRLF and a last line without a
     });
   }));
 
-Deno.test("`importJsonLines()` names the line that is malformed", () =>
+ifAllowed.test("`importJsonLines()` names the line that is malformed", () =>
   withDatabases(async (a) => {
     const text = '{"key":"a","value":"1"}\n\n{"key":"b"}\n';
     await assertRejects(
@@ -130,7 +131,7 @@ Deno.test("`importJsonLines()` names the line that is malformed", () =>
     await assertRejects(() => importJsonLines(a, notText), EncodingError, "line 2:");
   }));
 
-Deno.test("`importJsonLines()` ends with the reason of its signal", () =>
+ifAllowed.test("`importJsonLines()` ends with the reason of its signal", () =>
   withDatabases(async (a) => {
     const controller = new AbortController();
     const line = bytes('{"key":"a","value":"1"}\n');
@@ -144,7 +145,7 @@ Deno.test("`importJsonLines()` ends with the reason of its signal", () =>
     await assertRejects(() => running, RangeError, "enough");
   }));
 
-Deno.test("`exportJsonLines()` and `importJsonLines()` keep the ends of lives", async () => {
+ifAllowed.test("`exportJsonLines()` and `importJsonLines()` keep the ends of lives", async () => {
   const path = await Deno.makeTempDir();
   try {
     await using a = await Database.open(`${path}/a`, { ttl: true });

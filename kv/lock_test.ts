@@ -1,3 +1,4 @@
+import "../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
 import { encodeEdit, LEVELDB_COMPARATOR } from "./_version.ts";

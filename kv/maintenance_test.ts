@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { stub } from "@std/testing/mock";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { until } from "../_internal/testing/until.ts";
 import { CompactionWorker } from "./_compaction_client.ts";
 import {
@@ -108,7 +109,7 @@ Deno.test("`Database.compactRange()` drops what is deleted, and `approximateSize
   assert(db.approximateSize() < whole / 10);
 });
 
-Deno.test("`Database.checkpoint()` copies the state of one moment while writes go on", async () => {
+ifAllowed.test("`Database.checkpoint()` copies the state of one moment while writes go on", async () => {
   for (const fileSystem of [new MemoryFileSystem(), new RealFileSystem()]) {
     const path = fileSystem instanceof RealFileSystem ? await Deno.makeTempDir() : "/top";
     await using db = await Database.open(`${path}/db`, { fileSystem, memtableBytes: 20_000 });
@@ -181,7 +182,7 @@ Deno.test("`Database.repair()` saves what can be read and keeps deleted keys del
   assertEquals(keysOf(db).length, second.entries);
 });
 
-Deno.test("`Database.destroy()` removes its files only, and not under an open database", async () => {
+ifAllowed.test("`Database.destroy()` removes its files only, and not under an open database", async () => {
   const path = await Deno.makeTempDir();
   {
     await using _db = await Database.open(path);
@@ -325,7 +326,7 @@ const IN_WORKER = { compaction: "worker", memtableBytes: 500_000, compression: "
 /** The two tests of the worker have only been seen to pass on Deno. */
 const ONLY_DENO = { ignore: !("deno" in process.versions) };
 
-Deno.test(
+ifAllowed.test(
   "`Database` compacts in a worker as in its own thread (needs Deno)",
   ONLY_DENO,
   async () => {
@@ -356,7 +357,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "`Database` compacts in its own thread where a worker does not start or dies (needs Deno)",
   ONLY_DENO,
   async () => {

@@ -11,6 +11,7 @@ import { Buffer } from "node:buffer";
 import { chooseSeed } from "../_internal/testing/random.ts";
 import { runtimeHas } from "../_internal/runtime_has.ts";
 import { rounds } from "../_internal/testing/depth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   codecs,
@@ -495,7 +496,7 @@ class ModelTest {
 for (const ttl of [false, true]) {
   const count = OPERATIONS.toLocaleString("en-US");
   const lifetimes = ttl ? ", some with lifetimes" : "";
-  Deno.test(`\`Database\` agrees with a sorted map on ${count} random operations${lifetimes}`, async () => {
+  ifAllowed.test(`\`Database\` agrees with a sorted map on ${count} random operations${lifetimes}`, async () => {
     const path = await Deno.makeTempDir();
     try {
       await new ModelTest(path, random(SEED), ttl).run(OPERATIONS);
@@ -505,7 +506,7 @@ for (const ttl of [false, true]) {
   });
 }
 
-Deno.test("`Database` keeps deleted keys deleted when its log is longer than a memtable", async () => {
+ifAllowed.test("`Database` keeps deleted keys deleted when its log is longer than a memtable", async () => {
   const path = await Deno.makeTempDir();
   try {
     {

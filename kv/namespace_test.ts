@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   type Codec,
@@ -23,7 +24,7 @@ async function withDatabase(run: (db: Database) => Promise<void>): Promise<void>
   }
 }
 
-Deno.test("`Database.namespace()` keeps entries at the keys that its format documents", () =>
+ifAllowed.test("`Database.namespace()` keeps entries at the keys that its format documents", () =>
   withDatabase(async (db) => {
     const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "json" });
     const posts = users.namespace("posts", { keyEncoding: "utf8", valueEncoding: "utf8" });
@@ -37,7 +38,7 @@ Deno.test("`Database.namespace()` keeps entries at the keys that its format docu
     assertEquals([users.path, posts.path], [["users"], ["users", "posts"]]);
   }));
 
-Deno.test("`Namespace` reads in every form that a database does", () =>
+ifAllowed.test("`Namespace` reads in every form that a database does", () =>
   withDatabase(async (db) => {
     const scores = db.namespace("scores", { keyEncoding: "number", valueEncoding: "utf8" });
     for (const key of [10, -1, 2.5, 0]) await scores.put(key, `v${key}`);
@@ -63,7 +64,7 @@ Deno.test("`Namespace` reads in every form that a database does", () =>
     assertEquals([...scores.keys()], [-1]);
   }));
 
-Deno.test("`Namespace` iterates over what begins with a prefix, element by element in tuples", () =>
+ifAllowed.test("`Namespace` iterates over what begins with a prefix, element by element in tuples", () =>
   withDatabase(async (db) => {
     const words = db.namespace("words", { keyEncoding: "utf8", valueEncoding: "bytes" });
     for (const key of ["a", "ab", "ab\uffff", "ac", "b"]) await words.put(key, bytes(""));
@@ -84,7 +85,7 @@ Deno.test("`Namespace` iterates over what begins with a prefix, element by eleme
     assertEquals([...pairs.keys()].length, 3);
   }));
 
-Deno.test("`Namespace` takes part in a batch with others, all or nothing", () =>
+ifAllowed.test("`Namespace` takes part in a batch with others, all or nothing", () =>
   withDatabase(async (db) => {
     const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "json" });
     const names = db.namespace("names", { keyEncoding: "utf8", valueEncoding: "utf8" });
@@ -105,7 +106,7 @@ Deno.test("`Namespace` takes part in a batch with others, all or nothing", () =>
     assertEquals([users.getSync("2"), db.getSync(bytes("x"))], [null, bytes("y")]);
   }));
 
-Deno.test("`Transaction.namespace()` gives a namespace that the transaction reads and writes", () =>
+ifAllowed.test("`Transaction.namespace()` gives a namespace that the transaction reads and writes", () =>
   withDatabase(async (db) => {
     const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "number" });
     await users.put("a", 1);
@@ -127,7 +128,7 @@ Deno.test("`Transaction.namespace()` gives a namespace that the transaction read
     );
   }));
 
-Deno.test("`Namespace.clear()` removes the namespaces inside too, and nothing else", () =>
+ifAllowed.test("`Namespace.clear()` removes the namespaces inside too, and nothing else", () =>
   withDatabase(async (db) => {
     const open = (name: string) =>
       db.namespace(name, { keyEncoding: "utf8", valueEncoding: "utf8" });
@@ -146,7 +147,7 @@ Deno.test("`Namespace.clear()` removes the namespaces inside too, and nothing el
     ]);
   }));
 
-Deno.test("`Namespace.watch()` gives decoded operations on its own keys", () =>
+ifAllowed.test("`Namespace.watch()` gives decoded operations on its own keys", () =>
   withDatabase(async (db) => {
     const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "json" });
     const inner = users.namespace("inner", { keyEncoding: "utf8", valueEncoding: "utf8" });
@@ -169,7 +170,7 @@ Deno.test("`Namespace.watch()` gives decoded operations on its own keys", () =>
     });
   }));
 
-Deno.test("`Namespace` takes a codec of the caller's own, with its type", () =>
+ifAllowed.test("`Namespace` takes a codec of the caller's own, with its type", () =>
   withDatabase(async (db) => {
     interface Point {
       x: number;
@@ -184,7 +185,7 @@ Deno.test("`Namespace` takes a codec of the caller's own, with its type", () =>
     assertEquals(point?.y, 2);
   }));
 
-Deno.test("`Database.namespace()` refuses names that could meet another's, and `get()` foreign bytes", () =>
+ifAllowed.test("`Database.namespace()` refuses names that could meet another's, and `get()` foreign bytes", () =>
   withDatabase(async (db) => {
     for (const name of ["", "a!b", "!", "x".repeat(256), "\ud800"]) {
       assertThrows(() => db.namespace(name), EncodingError);
@@ -199,7 +200,7 @@ Deno.test("`Database.namespace()` refuses names that could meet another's, and `
     await assertRejects(() => json.put("b", undefined), EncodingError);
   }));
 
-Deno.test("`Namespace` shares no entry with others under random operations", () =>
+ifAllowed.test("`Namespace` shares no entry with others under random operations", () =>
   withDatabase(async (db) => {
     for (const first of [1, 2, 3]) {
       const next = randomIntegers(first);

@@ -1,6 +1,7 @@
 // Slow: it opens a store again after each of many faults.
 import { assertEquals } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
@@ -188,7 +189,7 @@ async function check(
   );
 }
 
-Deno.test("`Database` opens after any power cut with every durable batch and no half one", async () => {
+ifAllowed.test("`Database` opens after any power cut with every durable batch and no half one", async () => {
   const first = chooseSeed(11);
   const [runs, cuts] = IS_SOAK ? [250, 40] : [rounds(5), 20];
   for (let run = 0; run < runs; run++) {

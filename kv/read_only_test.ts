@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   CorruptionError,
   Database,
@@ -27,7 +28,7 @@ class ReadOnlyDisk extends RealFileSystem {
   override lock = () => this.#refuse();
 }
 
-Deno.test("`Database.open()` with `readOnly` reads a disk that can't be written, log and tables", async () => {
+ifAllowed.test("`Database.open()` with `readOnly` reads a disk that can't be written, log and tables", async () => {
   const path = await Deno.makeTempDir();
   {
     await using db = await Database.open(path, { memtableBytes: 4000 });

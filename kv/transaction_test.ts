@@ -1,5 +1,6 @@
 // Slow: it reaches limits with large inputs.
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
@@ -54,7 +55,7 @@ async function conflict(
   }
 }
 
-Deno.test("`Database.transaction()` reads its own writes, which others see once it has committed", () =>
+ifAllowed.test("`Database.transaction()` reads its own writes, which others see once it has committed", () =>
   withDatabase(async (db) => {
     await fill(db, "abc");
     const result = await db.transaction({}, async (tx) => {
@@ -76,7 +77,7 @@ Deno.test("`Database.transaction()` reads its own writes, which others see once 
     assertEquals(list(db), "a=a b=B d=D");
   }));
 
-Deno.test("`Transaction.put()` keeps copies, and hands out copies", () =>
+ifAllowed.test("`Transaction.put()` keeps copies, and hands out copies", () =>
   withDatabase(async (db) => {
     await db.transaction({}, (tx) => {
       const key = bytes("k");
@@ -90,7 +91,7 @@ Deno.test("`Transaction.put()` keeps copies, and hands out copies", () =>
     assertEquals(list(db), "k=v");
   }));
 
-Deno.test("`Transaction.iterator()` merges puts, deletes and deleted ranges, with bounds, seek and reverse", () =>
+ifAllowed.test("`Transaction.iterator()` merges puts, deletes and deleted ranges, with bounds, seek and reverse", () =>
   withDatabase(async (db) => {
     await fill(db, "acegikmo");
     await db.transaction({}, (tx) => {
@@ -131,7 +132,7 @@ Deno.test("`Transaction.iterator()` merges puts, deletes and deleted ranges, wit
     assertEquals(list(db), "a=a b=B c=c e=E h=H m=m z=Z");
   }));
 
-Deno.test("`Transaction.iterator()` shows what was written before it was made", () =>
+ifAllowed.test("`Transaction.iterator()` shows what was written before it was made", () =>
   withDatabase(async (db) => {
     await fill(db, "ac");
     await db.transaction({}, (tx) => {
@@ -145,7 +146,7 @@ Deno.test("`Transaction.iterator()` shows what was written before it was made", 
     });
   }));
 
-Deno.test("`Transaction.deleteRange()` removes what came before it and leaves what comes after", () =>
+ifAllowed.test("`Transaction.deleteRange()` removes what came before it and leaves what comes after", () =>
   withDatabase(async (db) => {
     await fill(db, "abcdef");
     await db.transaction({}, (tx) => {
@@ -161,7 +162,7 @@ Deno.test("`Transaction.deleteRange()` removes what came before it and leaves wh
     assertEquals(list(db), "a=a c=C e=e f=f");
   }));
 
-Deno.test("`Database.transaction()` writes nothing when its function throws, and is of no use after it", () =>
+ifAllowed.test("`Database.transaction()` writes nothing when its function throws, and is of no use after it", () =>
   withDatabase(async (db) => {
     await fill(db, "a");
     let kept: Transaction | undefined;
@@ -185,7 +186,7 @@ Deno.test("`Database.transaction()` writes nothing when its function throws, and
   }));
 
 for (const isolation of ["snapshot", "serializable"] as const) {
-  Deno.test(`\`Database.transaction()\` (${isolation}) conflicts on a key that it has written`, () =>
+  ifAllowed.test(`\`Database.transaction()\` (${isolation}) conflicts on a key that it has written`, () =>
     withDatabase(async (db) => {
       const put = (key: string) => () => db.put(bytes(key), bytes("!"));
       assertEquals(
@@ -212,7 +213,7 @@ for (const isolation of ["snapshot", "serializable"] as const) {
     }));
 }
 
-Deno.test("`Database.transaction()` (serializable) conflicts on keys that it has read, there or not", () =>
+ifAllowed.test("`Database.transaction()` (serializable) conflicts on keys that it has read, there or not", () =>
   withDatabase(async (db) => {
     await fill(db, "ab");
     const read = (key: string) => (tx: Transaction) => {
@@ -234,7 +235,7 @@ Deno.test("`Database.transaction()` (serializable) conflicts on keys that it has
     assertEquals(await conflict(db, {}, own, put("a0")), "written a0");
   }));
 
-Deno.test("`Database.transaction()` (serializable) conflicts on the part of a range that an iterator has seen", () =>
+ifAllowed.test("`Database.transaction()` (serializable) conflicts on the part of a range that an iterator has seen", () =>
   withDatabase(async (db) => {
     const scan = (options: object, count: number, seek?: string) => (tx: Transaction) => {
       using iterator = tx.iterator(options);
@@ -281,7 +282,7 @@ Deno.test("`Database.transaction()` (serializable) conflicts on the part of a ra
     }
   }));
 
-Deno.test("`Database.transaction()` (serializable) counts as seen what stands before its own writes", () =>
+ifAllowed.test("`Database.transaction()` (serializable) counts as seen what stands before its own writes", () =>
   withDatabase(async (db) => {
     const scan = (options: object) => (tx: Transaction) => {
       tx.put(bytes("d"), bytes("1"));
@@ -309,7 +310,7 @@ Deno.test("`Database.transaction()` (serializable) counts as seen what stands be
     }
   }));
 
-Deno.test("`Database.transaction()` counts what a listener of commits writes in turn", () =>
+ifAllowed.test("`Database.transaction()` counts what a listener of commits writes in turn", () =>
   withDatabase(async (db) => {
     using _listener = db.onCommit(({ operations }) => {
       if (text(operations[0]!.key) === "cause") db.put(bytes("effect"), bytes("1"));
@@ -321,7 +322,7 @@ Deno.test("`Database.transaction()` counts what a listener of commits writes in 
     );
   }));
 
-Deno.test("`Database.transaction()` conflicts with a run that was ingested over what it has used", () =>
+ifAllowed.test("`Database.transaction()` conflicts with a run that was ingested over what it has used", () =>
   withDatabase(async (db) => {
     const ingest = (keys: string) => async () => {
       await db.ingest([...keys].map((key) => [bytes(key), bytes("!")] as const));
@@ -351,7 +352,7 @@ Deno.test("`Database.transaction()` conflicts with a run that was ingested over 
     });
   }));
 
-Deno.test("`Database.transaction()` that has written nothing, or is read-only, never conflicts", () =>
+ifAllowed.test("`Database.transaction()` that has written nothing, or is read-only, never conflicts", () =>
   withDatabase(async (db) => {
     await fill(db, "ab");
     for (const readOnly of [false, true]) {
@@ -370,7 +371,7 @@ Deno.test("`Database.transaction()` that has written nothing, or is read-only, n
     );
   }));
 
-Deno.test("`Database.transaction()` runs again after a conflict until its retries are used up", () =>
+ifAllowed.test("`Database.transaction()` runs again after a conflict until its retries are used up", () =>
   withDatabase(async (db) => {
     let runs = 0;
     const key = bytes("a");
@@ -390,7 +391,7 @@ Deno.test("`Database.transaction()` runs again after a conflict until its retrie
     await assertRejects(() => disturbed(0, -1), RangeError);
   }));
 
-Deno.test("`Database.transaction()` loses no update of 200 that run at the same time on one key", () =>
+ifAllowed.test("`Database.transaction()` loses no update of 200 that run at the same time on one key", () =>
   withDatabase(async (db) => {
     const counter = db.namespace("counters", { keyEncoding: "utf8", valueEncoding: "number" });
     let runs = 0;
@@ -407,7 +408,7 @@ Deno.test("`Database.transaction()` loses no update of 200 that run at the same 
     assertEquals(runs > 200, true);
   }));
 
-Deno.test("`Database.transaction()` ends with the reason of its signal, in the wait for a retry too", () =>
+ifAllowed.test("`Database.transaction()` ends with the reason of its signal, in the wait for a retry too", () =>
   withDatabase(async (db) => {
     const key = bytes("a");
     const controller = new AbortController();
@@ -438,7 +439,7 @@ Deno.test("`Database.transaction()` ends with the reason of its signal, in the w
     assertEquals(db.getSync(key), bytes("other"));
   }));
 
-Deno.test("`Database.transaction()` conflicts without a key when too much was committed to remember", () =>
+ifAllowed.test("`Database.transaction()` conflicts without a key when too much was committed to remember", () =>
   withDatabase(async (db) => {
     const empty = bytes("");
     const small = Array.from({ length: 65_537 }, (_, index) => ({
@@ -467,7 +468,7 @@ Deno.test("`Database.transaction()` conflicts without a key when too much was co
     assertEquals([error.key, error.use], [undefined, undefined]);
   }));
 
-Deno.test("`Database.transaction()` refuses too large a key before anything is written", () =>
+ifAllowed.test("`Database.transaction()` refuses too large a key before anything is written", () =>
   withDatabase(async (db) => {
     await assertRejects(
       () =>
@@ -480,7 +481,7 @@ Deno.test("`Database.transaction()` refuses too large a key before anything is w
     assertEquals(list(db), "");
   }));
 
-Deno.test("`Transaction.put()` sets the lives of entries, from the commit on or to a time", async () => {
+ifAllowed.test("`Transaction.put()` sets the lives of entries, from the commit on or to a time", async () => {
   const path = await Deno.makeTempDir();
   const { now } = Date;
   try {
@@ -503,7 +504,7 @@ Deno.test("`Transaction.put()` sets the lives of entries, from the commit on or 
   }
 });
 
-Deno.test("`Database.transaction()` keeps the sum of accounts under concurrent transfers and checks", () =>
+ifAllowed.test("`Database.transaction()` keeps the sum of accounts under concurrent transfers and checks", () =>
   withDatabase(async (db) => {
     const accounts = db.namespace("accounts", { keyEncoding: "number", valueEncoding: "number" });
     for (let id = 0; id < 8; id++) await accounts.put(id, 100);
@@ -568,7 +569,7 @@ function replay(map: Map<string, string>, step: Step): string | undefined {
 }
 
 for (const isolation of ["serializable", "snapshot"] as const) {
-  Deno.test(`\`Database.transaction()\` (${isolation}) gives random transactions that interleave what it promises`, () =>
+  ifAllowed.test(`\`Database.transaction()\` (${isolation}) gives random transactions that interleave what it promises`, () =>
     withDatabase(async (db) => {
       const rounds = IS_SOAK ? 500 : 60;
       for (let seed = 1; seed <= rounds; seed++) {

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { serve } from "../web/mod.ts";
 
 const ROOT = new URL("..", import.meta.url);
@@ -29,7 +30,7 @@ const REGISTRIES: Record<string, (released: Promise<void>) => Promise<Response>>
 };
 
 for (const [name, respond] of Object.entries(REGISTRIES)) {
-  Deno.test(`\`Database\` writes on, in silence, where the registry ${name} for its workers`, async () => {
+  ifAllowed.test(`\`Database\` writes on, in silence, where the registry ${name} for its workers`, async () => {
     using folder = temporaryFolder();
     const released = Promise.withResolvers<void>();
     const workers = new Set<string>();

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 /** Has both workers do a job, and does not close the database. */
 const WRITER = `
@@ -9,7 +10,7 @@ for (let i = 0; i < 300; i++) await db.put(random(8), random(10_000));
 await db.compactRange();
 console.log([...db.keys()].length);`;
 
-Deno.test("A program whose database uses workers", async (t) => {
+ifAllowed.test("A program whose database uses workers", async (t) => {
   const folder = Deno.makeTempDirSync();
   Deno.writeTextFileSync(`${folder}/writer.ts`, WRITER);
   const map = import.meta.resolve("../.ci/std_npm.json");

@@ -2,6 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { fromFileUrl, toFileUrl } from "@std/path";
 import { runInNewContext } from "node:vm";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { denoRun } from "./testdata/deno_run.ts";
 
 async function deno(...args: string[]): Promise<{ stdout: string; stderr: string }> {
@@ -12,7 +13,7 @@ async function deno(...args: string[]): Promise<{ stdout: string; stderr: string
   return { stdout, stderr };
 }
 
-Deno.test("a bundle holds the SQL engine, and starts no file that lies beside it", async () => {
+ifAllowed.test("a bundle holds the SQL engine, and starts no file that lies beside it", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const [, , , ...source] = denoRun("./testdata/bundled_app.ts", import.meta);
@@ -31,7 +32,7 @@ Deno.test("a bundle holds the SQL engine, and starts no file that lies beside it
   }
 });
 
-Deno.test("`deno check` of the ORM does not read the SQL engine", async () => {
+ifAllowed.test("`deno check` of the ORM does not read the SQL engine", async () => {
   using folder = temporaryFolder();
   const illTyped = `${folder.path}/engine.ts`;
   Deno.writeTextFileSync(illTyped, "export const isChecked: false = true;");
@@ -44,7 +45,7 @@ Deno.test("`deno check` of the ORM does not read the SQL engine", async () => {
   await deno("check", `--import-map=${folder.path}/map.json`, import.meta.resolve("./mod.ts"));
 });
 
-Deno.test("models and validators run from a browser's bundle, without a runtime's globals", async () => {
+ifAllowed.test("models and validators run from a browser's bundle, without a runtime's globals", async () => {
   const [, , , ...source] = denoRun("./testdata/bundled_models.ts", import.meta);
   const entry = fromFileUrl(source.pop()!);
   const { stdout } = await deno("bundle", "--quiet", "--platform=browser", ...source, entry);

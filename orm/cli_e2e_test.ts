@@ -3,9 +3,10 @@ import { fromFileUrl } from "@std/path";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { PostgresError, PostgresPool } from "./postgres/mod.ts";
 
-Deno.test("`sql serve` takes memory limits, and one PEM file as an editor saves it", async () => {
+ifAllowed.test("`sql serve` takes memory limits, and one PEM file as an editor saves it", async () => {
   using folder = temporaryFolder();
   const { ca, cert, key } = makeCertificates();
   const [both, authority] = [`${folder.path}/both.pem`, `${folder.path}/ca.pem`];

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import process from "node:process";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { main } from "./cli.ts";
 import { cluster, freePort, postgresTest } from "./postgres/_test_cluster.ts";
 import { PostgresConnection } from "./postgres/mod.ts";
@@ -23,7 +24,7 @@ const running = async (...args: string[]) => {
   }
 };
 
-Deno.test("`main()` generates, applies, checks and takes back migrations", async () => {
+ifAllowed.test("`main()` generates, applies, checks and takes back migrations", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const models = fromFileUrl(new URL("./examples/tasks.ts", import.meta.url));
@@ -49,7 +50,7 @@ Deno.test("`main()` generates, applies, checks and takes back migrations", async
   }
 });
 
-Deno.test("`main()` gives 2 for a wrong command line and 1 for a failure", async () => {
+ifAllowed.test("`main()` gives 2 for a wrong command line and 1 for a failure", async () => {
   for (
     const args of [
       [],
@@ -73,7 +74,7 @@ Deno.test("`main()` gives 2 for a wrong command line and 1 for a failure", async
   assertEquals((await running("--help")).code, 0);
 });
 
-Deno.test("`main()` adopts a database, pushes models to it, and makes no file that is looked at", async () => {
+ifAllowed.test("`main()` adopts a database, pushes models to it, and makes no file that is looked at", async () => {
   const folder = await Deno.makeTempDir();
   const models = fromFileUrl(new URL("./examples/tasks.ts", import.meta.url));
   const database = `sqlite:${folder}/a.db`;
@@ -147,7 +148,7 @@ postgresTest(
   },
 );
 
-Deno.test("`main()` names a missing folder of migrations, and files that it skips", async () => {
+ifAllowed.test("`main()` names a missing folder of migrations, and files that it skips", async () => {
   const folder = await Deno.makeTempDir();
   const dir = `${folder}/m`;
   const up = async (code: number, message: string) => {
@@ -194,7 +195,7 @@ Deno.test("`main()` runs piped statements to their end, and gives 1 if one has f
   }
 });
 
-Deno.test("`main()` gives the engine its options, and repairs its folder", async () => {
+ifAllowed.test("`main()` gives the engine its options, and repairs its folder", async () => {
   using folder = temporaryFolder();
   const shell = async (input: string, ...args: string[]) =>
     (await piping(input, "postgres", "shell", ...args)).lines.join("\n");
@@ -210,7 +211,7 @@ Deno.test("`main()` gives the engine its options, and repairs its folder", async
   assertEquals(await shell("SELECT count(*) FROM t", "--csv", "--data", folder.path), "count\n0");
 });
 
-Deno.test("`main()` says what is wrong with its flags", async () => {
+ifAllowed.test("`main()` says what is wrong with its flags", async () => {
   using folder = temporaryFolder();
   const [secret, empty] = [`${folder.path}/secret`, `${folder.path}/empty.js`];
   Deno.writeTextFileSync(secret, "x");
@@ -239,7 +240,7 @@ Deno.test("`main()` says what is wrong with its flags", async () => {
   }
 });
 
-Deno.test("`main()` renames tables and columns, and takes as many steps as it is told", async () => {
+ifAllowed.test("`main()` renames tables and columns, and takes as many steps as it is told", async () => {
   using folder = temporaryFolder();
   const models = `${folder.path}/models.js`;
   Deno.writeTextFileSync(
@@ -265,7 +266,7 @@ Deno.test("`main()` renames tables and columns, and takes as many steps as it is
   assertEquals(await migrate("check"), { code: 1, lines: ["The migration 0002_b is pending"] });
 });
 
-Deno.test("`main()` serves the engine until a signal, and prints only a random password", async () => {
+ifAllowed.test("`main()` serves the engine until a signal, and prints only a random password", async () => {
   using folder = temporaryFolder();
   const { cert, key } = makeCertificates();
   const [pem, hba] = [`${folder.path}/both.pem`, `${folder.path}/hba`];
@@ -324,7 +325,7 @@ function runAdvice(lines: readonly string[]) {
   return running(...words.map((word) => word.replace(/^"(.*)"$/, "$1")));
 }
 
-Deno.test("`migrate check` and `generate` report branches, and the command that joins them", async () => {
+ifAllowed.test("`migrate check` and `generate` report branches, and the command that joins them", async () => {
   using folder = temporaryFolder();
   const [phone, name] = ["phone: orm.text()", 'name: orm.text().notNull().default("x")'];
   await makeBranches(folder.path, `name: orm.text(), ${phone}`, name);
@@ -346,7 +347,7 @@ Deno.test("`migrate check` and `generate` report branches, and the command that 
   });
 });
 
-Deno.test("`migrate merge --replace` generates a conflicting migration again", async () => {
+ifAllowed.test("`migrate merge --replace` generates a conflicting migration again", async () => {
   using folder = temporaryFolder();
   const columns = "name: orm.text(), age: orm.integer()";
   await makeBranches(folder.path, columns, `${columns}, city: orm.text()`);
@@ -365,7 +366,7 @@ Deno.test("`migrate merge --replace` generates a conflicting migration again", a
   assertEquals((await running("migrate", "check", ...flags)).code, 0);
 });
 
-Deno.test("`migrate up --allow-newer` accepts the database of a newer release", async () => {
+ifAllowed.test("`migrate up --allow-newer` accepts the database of a newer release", async () => {
   using folder = temporaryFolder();
   await makeBranches(
     folder.path,
@@ -384,7 +385,7 @@ Deno.test("`migrate up --allow-newer` accepts the database of a newer release", 
   assertStringIncludes(lines[0]!, "0002_a");
 });
 
-Deno.test("`migrate up` lists what it applied before a refusal, and names the flag", async () => {
+ifAllowed.test("`migrate up` lists what it applied before a refusal, and names the flag", async () => {
   using folder = temporaryFolder();
   await running("migrate", "generate", "start", ...projectWith(folder.path, "name: orm.text()"));
   const flags = projectWith(folder.path, "");
@@ -396,7 +397,7 @@ Deno.test("`migrate up` lists what it applied before a refusal, and names the fl
   assertStringIncludes(lines[1]!, '--allow-loss-of "column users.name"');
 });
 
-Deno.test("`migrate check` introduces the statements that the models need", async () => {
+ifAllowed.test("`migrate check` introduces the statements that the models need", async () => {
   using folder = temporaryFolder();
   await running("migrate", "push", ...projectWith(folder.path, "name: orm.text()"));
   const { code, lines } = await running("migrate", "check", ...projectWith(folder.path, ""));
@@ -404,7 +405,7 @@ Deno.test("`migrate check` introduces the statements that the models need", asyn
   assertEquals(lines.includes('  DROP TABLE "users";'), true);
 });
 
-Deno.test("`migrate down --name` reverts a migration so that `merge` can replace it", async () => {
+ifAllowed.test("`migrate down --name` reverts a migration so that `merge` can replace it", async () => {
   using folder = temporaryFolder();
   const columns = "name: orm.text(), age: orm.integer()";
   await makeBranches(folder.path, columns, "name: orm.text().unique()");

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { relative } from "@std/path";
 import { DatabaseSync } from "node:sqlite";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   DatabaseError,
   eq,
@@ -130,7 +131,7 @@ Deno.test("`Database.transaction()` runs again after a busy database", async () 
   assertEquals(result, 3);
 });
 
-Deno.test("Two processes' writers exclude each other", async () => {
+ifAllowed.test("Two processes' writers exclude each other", async () => {
   const path = await Deno.makeTempFile();
   try {
     await using one = sqlite(path, { busyTimeoutMs: 0 });
@@ -240,7 +241,7 @@ Deno.test("`createTable()` writes keys, checks, indexes and generated columns", 
   assertEquals(await db.hasTable(parts), false);
 });
 
-Deno.test("A session is handed on without what the last one left open", async () => {
+ifAllowed.test("A session is handed on without what the last one left open", async () => {
   const folder = await Deno.makeTempDir();
   for (const workers of [0, 1]) {
     const path = `${folder}/${workers}.db`;
@@ -280,7 +281,7 @@ Deno.test("A transaction that SQLite has rolled back does not go on", async () =
   assertEquals(await db.select().from(items).count(), 2);
 });
 
-Deno.test("`SELECT *` has the columns that the table has now", async () => {
+ifAllowed.test("`SELECT *` has the columns that the table has now", async () => {
   const folder = await Deno.makeTempDir();
   const path = `${folder}/a.db`;
   for (const workers of [0, 2]) {
@@ -317,7 +318,7 @@ Deno.test("Options that do not exist, or protect something and are undefined, ar
   }
 });
 
-Deno.test("`open()` takes SQLite's URLs as they are meant", async () => {
+ifAllowed.test("`open()` takes SQLite's URLs as they are meant", async () => {
   const folder = await Deno.makeTempDir();
   const nearby = relative(Deno.cwd(), folder);
   try {
@@ -351,7 +352,7 @@ Deno.test("`open()` takes SQLite's URLs as they are meant", async () => {
   }
 });
 
-Deno.test("A file that somebody reads is opened at once", async () => {
+ifAllowed.test("A file that somebody reads is opened at once", async () => {
   const path = await Deno.makeTempFile({ suffix: ".db" });
   const reader = new DatabaseSync(path);
   reader.exec("CREATE TABLE t (a); INSERT INTO t VALUES (1), (2); BEGIN");

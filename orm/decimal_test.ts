@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { calculateDecimals, decimalKey } from "./_decimal.ts";
 import { portableKey } from "./sqlite/sqlite_portable.ts";
@@ -130,7 +131,7 @@ databaseTest("Checks of decimals hold, and their order is that of their values",
   assertEquals(await ids(desc(goods.price)), ["10", "9.75"]);
 });
 
-Deno.test("A file with checks of decimals is written by other programs, too", async () => {
+ifAllowed.test("A file with checks of decimals is written by other programs, too", async () => {
   const folder = await Deno.makeTempDir();
   const goods = table("goods", { price: numeric().check(gt(accounts.price, "9.5")) });
   {

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   between,
   DatabaseError,
@@ -17,7 +18,7 @@ import { databaseTest } from "./testdata/databases.ts";
 
 const prices = table("prices", { cents: integer() });
 
-Deno.test("an integer column is compared and calculated with fractions", async () => {
+ifAllowed.test("an integer column is compared and calculated with fractions", async () => {
   await using server = await EngineServer.start({ port: 0, password: "secret" });
   const postgres = `postgres://postgres:secret@127.0.0.1:${server.port}/postgres`;
 

@@ -1,10 +1,11 @@
 import { assertLess } from "@std/assert";
 import { heapGrowthPerStep } from "../_internal/testing/heap_growth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 
 const specifier = (path: string) => JSON.stringify(import.meta.resolve(path));
 
-Deno.test("The code that reads rows is freed, however many shapes a program selects", async () => {
+ifAllowed.test("The code that reads rows is freed, however many shapes a program selects", async () => {
   const bytes = await heapGrowthPerStep(
     `import { integer, memory, table } from ${specifier("./mod.ts")};
     import { compileRow } from ${specifier("./postgres/_rows.ts")};

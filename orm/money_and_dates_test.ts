@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import * as orm from "./mod.ts";
 import { DatabaseError, eq, gt, integer, now, numeric, raw, sql, table } from "./mod.ts";
 import { cluster, serverTest } from "./postgres/_test_cluster.ts";
@@ -212,7 +213,7 @@ Deno.test("SQLite tables of release 0.3 read correctly, and only wrong definitio
   assertEquals(await column(db, offers, offers.pct), ["10.00", "20.00"]);
 });
 
-Deno.test("Other programs write a SQLite table with exact decimals and dates", async () => {
+ifAllowed.test("Other programs write a SQLite table with exact decimals and dates", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/shop.db`;
   const tokens = table("tokens", { until: orm.timestamp().default(orm.dateAdd(now(), "P1M")) });

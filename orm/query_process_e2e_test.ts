@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { DatabaseError, runInProcess, type RunInProcessOptions, sqlite } from "./mod.ts";
 
-Deno.test("`runInProcess()` runs one statement, bounded in rows, cells and time", async () => {
+ifAllowed.test("`runInProcess()` runs one statement, bounded in rows, cells and time", async () => {
   const folder = await Deno.makeTempDir();
   const path = `${folder}/a.db`;
   const run = (text: string, options: RunInProcessOptions = {}) =>

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { type Database, DatabaseError, open, sql } from "./mod.ts";
 import { databaseTest } from "./testdata/databases.ts";
 
@@ -30,7 +31,7 @@ async function streamsRawSql(db: Database): Promise<void> {
 
 databaseTest("`queryStream()` gives the rows of `query()`", streamsRawSql);
 
-Deno.test("`queryStream()` gives the rows of `query()` (SQLite in workers)", async () => {
+ifAllowed.test("`queryStream()` gives the rows of `query()` (SQLite in workers)", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await using db = open(`sqlite:${folder}/app.db`, { workers: 2 });

@@ -2,6 +2,7 @@
  * Public databases are taken over and migrated. They are not kept here: their scripts are expected in
  * `$GROUNDWORK_SUITES/sample_databases/{sqlite,postgres}/NAME.sql`.
  */
+import "../_internal/testing/whole_file_if_allowed.ts";
 import { existsSync } from "node:fs";
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { SUITES } from "../_internal/testing/suites.ts";

@@ -1,5 +1,6 @@
 /** PostgreSQL behind a pooler, and beside replicas. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { findProgram } from "../_internal/testing/programs.ts";
 import {
   blob,
@@ -65,7 +66,11 @@ const jobs = table("jobs", { id: integer().primaryKey(), span: interval(), data:
 for (const mode of ["session", "transaction"]) {
   const name = `Migrations, queries, streams and batches pass through PgBouncer in ${mode} mode`;
   if (PGBOUNCER === undefined) {
-    Deno.test({ name: `${name} (ignored: pgbouncer is not installed)`, ignore: true, fn() {} });
+    ifAllowed.test({
+      name: `${name} (ignored: pgbouncer is not installed)`,
+      ignore: true,
+      fn() {},
+    });
     continue;
   }
   postgresTest(name, async () => {

@@ -1,4 +1,5 @@
 import { assertEquals, assertInstanceOf, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { formatTextLog, type Log, type LogEntry } from "../_internal/log.ts";
 import type { FinishedSpan } from "../_internal/trace/span.ts";
 import { activeSpan, Tracer } from "../_internal/trace/tracer.ts";
@@ -44,7 +45,7 @@ for (const [url, system] of [["sqlite::memory:", "sqlite"], ["engine::memory:", 
   });
 }
 
-Deno.test("PostgresPool traces its callers' statements, not its own, and sends them unchanged", async () => {
+ifAllowed.test("PostgresPool traces its callers' statements, not its own, and sends them unchanged", async () => {
   const [client, served] = [recorder(), recorder()];
   await using engine = await Engine.open();
   await using server = await EngineServer.start({ engine, tracer: served.tracer });
@@ -75,7 +76,7 @@ Deno.test("PostgresPool traces its callers' statements, not its own, and sends t
   ]);
 });
 
-Deno.test("EngineServer continues the trace in sqlcommenter's comment", async () => {
+ifAllowed.test("EngineServer continues the trace in sqlcommenter's comment", async () => {
   const { tracer, spans } = recorder();
   const [traceId, spanId] = ["4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"];
   const comment = `/*action='a%2Cb',traceparent='00-${traceId}-${spanId}-01',tracestate='k%3Dv'*/`;

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   asc,
   bigint,
@@ -199,7 +200,7 @@ Deno.test("One foreign value among many is found, in every part of a statement",
   }
 });
 
-Deno.test("Foreign values are noticed when a default or another connection adds them", async () => {
+ifAllowed.test("Foreign values are noticed when a default or another connection adds them", async () => {
   const events = table("events", { at: timestamp(), done: boolean() });
   const folder = await Deno.makeTempDir();
   {

@@ -1,5 +1,6 @@
 /** The command lines as processes: pipes, exit codes, signals and files. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { encodeText } from "../_internal/text_file.ts";
 
 const ignore = Deno.build.os === "windows";
@@ -18,13 +19,13 @@ async function run(args: string[], input: string | Uint8Array = "") {
   return { code, text: await new Blob([stdout, stderr]).text() };
 }
 
-Deno.test("`monkey` fails when a piped program does", async () => {
+ifAllowed.test("`monkey` fails when a piped program does", async () => {
   assertEquals((await run([...CLI, "monkey"], "3*\n")).code, 1);
   const { code, text } = await run([...CLI, "monkey", "-"], "puts(6 * 7); 1 / 0");
   assertEquals([code, ...text.split("\n", 2)], [1, "42", "error: division by zero"]);
 });
 
-Deno.test("`monkey` reads a pipe as it reads a file: UTF-16, CR, and no other code page", async () => {
+ifAllowed.test("`monkey` reads a pipe as it reads a file: UTF-16, CR, and no other code page", async () => {
   const utf16 = encodeText('// note\rputs("é")\r', { encoding: "utf-16le", mark: true });
   for (const args of [["monkey"], ["monkey", "-"]]) {
     const { code, text } = await run([...CLI, ...args], utf16);
@@ -35,7 +36,7 @@ Deno.test("`monkey` reads a pipe as it reads a file: UTF-16, CR, and no other co
   assertStringIncludes(latin1.text, "UTF-8");
 });
 
-Deno.test("`monkey` ends when the reader of its output has left", async () => {
+ifAllowed.test("`monkey` ends when the reader of its output has left", async () => {
   const child = await start(
     [...CLI, "monkey", "--max-steps=200000", "-"],
     "while (true) { puts(1) }",
@@ -44,7 +45,7 @@ Deno.test("`monkey` ends when the reader of its output has left", async () => {
   assertEquals([await new Response(child.stderr).text(), (await child.status).code], ["", 0]);
 });
 
-Deno.test(
+ifAllowed.test(
   "Ctrl-C ends an endless loop of the REPL and keeps its definitions",
   { ignore },
   async () => {
@@ -63,7 +64,7 @@ Deno.test(
   },
 );
 
-Deno.test("`json set` keeps the mode of a file, whatever the umask", { ignore }, async () => {
+ifAllowed.test("`json set` keeps the mode of a file, whatever the umask", { ignore }, async () => {
   const file = await Deno.makeTempFile();
   try {
     await Deno.chmod(file, 0o666);

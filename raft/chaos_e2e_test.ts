@@ -10,6 +10,7 @@ import { EtcdClient } from "./etcd/client.ts";
 import { RaftError } from "./errors.ts";
 import { pause, RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
 import { freePort } from "../_internal/testing/free_port.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { type Command, registerModel } from "./simulation/register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
@@ -270,13 +271,13 @@ async function survive(chaos: Chaos): Promise<void> {
 
 const CAN_STOP = Deno.build.os !== "windows";
 
-Deno.test(
+ifAllowed.test(
   `three processes keep their promises through ${ROUNDS} rounds of kills, stops and cuts`,
   { ignore: !CAN_STOP },
   () => survive(new Chaos([0, 1, 2].map(() => new Member([RAFT_COMMAND])))),
 );
 
-Deno.test(
+ifAllowed.test(
   `members of this version and of GROUNDWORK_LATEST keep them together through ${ROUNDS} rounds (soak)`,
   { ignore: !CAN_STOP || LATEST === undefined },
   () => {

@@ -7,6 +7,7 @@ import { Flags, serverOptionsOf } from "./etcd/_test_internal.ts";
 import { EtcdServer } from "./etcd/mod.ts";
 import { enableAuth, temporaryFolder } from "./testdata/cluster.ts";
 import { freePort } from "../_internal/testing/free_port.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 async function run(
   ...args: string[]
@@ -20,7 +21,7 @@ async function run(
   return { code: await main(args, streams), output, error };
 }
 
-Deno.test("raft node, set, get, status and lock, as in the manual (e2e)", async () => {
+ifAllowed.test("raft node, set, get, status and lock, as in the manual (e2e)", async () => {
   const cluster = [freePort(), freePort(), freePort()].map((port) => `localhost:${port}`).join(",");
   const folder = await Deno.makeTempDir();
   const stops = [1, 2, 3].map(() => new AbortController());
@@ -77,7 +78,7 @@ Deno.test("raft node, set, get, status and lock, as in the manual (e2e)", async 
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("raft simulate and its usage", async () => {
+ifAllowed.test("raft simulate and its usage", async () => {
   const { code, output } = await run("simulate", "--seed", "3", "--runs", "2");
   assertEquals(code, 0);
   assert(output[0]!.startsWith("2 of 2 runs, 0 violations, last trace "), output[0]);
@@ -89,7 +90,7 @@ Deno.test("raft simulate and its usage", async () => {
   assertEquals((await run("--help")).code, 0);
 });
 
-Deno.test("raft etcd refuses flags that it cannot honour", async () => {
+ifAllowed.test("raft etcd refuses flags that it cannot honour", async () => {
   const cases = {
     "--client-cert-auth": "needs a --trusted-ca-file",
     "--enable-v2": "v2 API is not supported",
@@ -105,7 +106,7 @@ Deno.test("raft etcd refuses flags that it cannot honour", async () => {
 });
 
 for (const group of [["etcd"], []]) {
-  Deno.test(`${group[0] ?? "raft"} serve takes the options of every server`, async () => {
+  ifAllowed.test(`${group[0] ?? "raft"} serve takes the options of every server`, async () => {
     using folder = temporaryFolder();
     const password = ["--password-file", `${folder.path}/password`];
     Deno.writeTextFileSync(password[1]!, "sesame\n");

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { storeContract } from "../_internal/testing/store_contract.ts";
 import { MemoryNetwork, RaftError, RaftNode, type RaftNodeOptions, repairLog } from "./mod.ts";
 import { encode, Group, Journal } from "./testdata/group.ts";
@@ -49,7 +50,7 @@ storeContract({
   notApplicable: { "bounded reads": "the state machine serves the reads" },
 });
 
-Deno.test("a member that is alone does not start afresh when its whole log is gone", async () => {
+ifAllowed.test("a member that is alone does not start afresh when its whole log is gone", async () => {
   using folder = temporaryFolder();
   await (await startAlone({ dataDir: folder.path })).close();
   fs.rmSync(`${folder.path}/member/wal`, { recursive: true });
@@ -58,7 +59,7 @@ Deno.test("a member that is alone does not start afresh when its whole log is go
   }
 });
 
-Deno.test("one member of several with a shortened log neither starts nor can be repaired", async () => {
+ifAllowed.test("one member of several with a shortened log neither starts nor can be repaired", async () => {
   using folder = temporaryFolder();
   await using group = new Group(3);
   const start = (id: bigint) => group.start(id, { dataDir: `${folder.path}/${id}` });

@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { RealDisk } from "./disk.ts";
 
-Deno.test("`RealDisk.idle()` waits for the sync of a closed file, and for one that follows it", async () => {
+ifAllowed.test("`RealDisk.idle()` waits for the sync of a closed file, and for one that follows it", async () => {
   const [disk, folder] = [new RealDisk(), Deno.makeTempDirSync()];
   const file = disk.create(`${folder}/snapshot`);
   const outcomes: unknown[] = [];

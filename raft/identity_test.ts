@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { RaftError } from "./errors.ts";
 import { EtcdMember, LocalCluster, restoreBackup } from "./etcd/mod.ts";
@@ -50,7 +51,7 @@ async function stopCode({ finished }: { finished: Promise<void> }): Promise<stri
   return (await assertRejects(() => finished, RaftError)).code;
 }
 
-Deno.test("a member that has lost its log is refused, so an acknowledged write survives", async () => {
+ifAllowed.test("a member that has lost its log is refused, so an acknowledged write survives", async () => {
   for (const part of ["", "/member/wal"]) {
     await using group = new StoredGroup();
     await group.run(1n, 2n, 3n);
@@ -67,7 +68,7 @@ Deno.test("a member that has lost its log is refused, so an acknowledged write s
   }
 });
 
-Deno.test("a member stops when the others have begun again without it", async () => {
+ifAllowed.test("a member stops when the others have begun again without it", async () => {
   await using group = new StoredGroup();
   await group.run(1n, 2n);
   await group.write(1n, 2n);
@@ -79,7 +80,7 @@ Deno.test("a member stops when the others have begun again without it", async ()
   assertEquals(group.journals.get(1n)!.lines, ["at 1", "at 2"]);
 });
 
-Deno.test("a member that ran alone keeps its data, and no new cluster is founded beside it", async () => {
+ifAllowed.test("a member that ran alone keeps its data, and no new cluster is founded beside it", async () => {
   for (const isFromFirstRelease of [false, true]) {
     for (const snapshotEntries of [1, 10_000]) {
       await using group = new StoredGroup();
@@ -99,7 +100,7 @@ Deno.test("a member that ran alone keeps its data, and no new cluster is founded
   }
 });
 
-Deno.test("learners that start without `join` stop, and the only voter goes on", async () => {
+ifAllowed.test("learners that start without `join` stop, and the only voter goes on", async () => {
   await using group = new StoredGroup();
   const lines: string[] = [];
   const voter = await group.start(1n, {
@@ -130,7 +131,7 @@ Deno.test("learners that start without `join` stop, and the only voter goes on",
   assertEquals(group.journals.get(2n)!.lines, ["at 1", "at 2"]);
 });
 
-Deno.test("members that are started on foreign directories in turn do not stop the sound one", async () => {
+ifAllowed.test("members that are started on foreign directories in turn do not stop the sound one", async () => {
   await using ours = new StoredGroup();
   await using theirs = new StoredGroup();
   for (const group of [ours, theirs]) {
@@ -161,7 +162,7 @@ Deno.test("members that are started on foreign directories in turn do not stop t
   assertEquals(ours.journals.get(2n), ours.journals.get(1n));
 });
 
-Deno.test("a directory of another cluster with the same ids stops its member, and no other", async () => {
+ifAllowed.test("a directory of another cluster with the same ids stops its member, and no other", async () => {
   await using ours = new StoredGroup();
   await using theirs = new StoredGroup();
   for (const group of [ours, theirs]) {
@@ -178,7 +179,7 @@ Deno.test("a directory of another cluster with the same ids stops its member, an
   assertEquals(ours.journals.get(2n), ours.journals.get(1n));
 });
 
-Deno.test("an id that was removed can be added again with an empty directory", async () => {
+ifAllowed.test("an id that was removed can be added again with an empty directory", async () => {
   await using group = new StoredGroup();
   const one = await group.run(1n, 2n, 3n);
   await group.write(1n, 2n, 3n);
@@ -199,7 +200,7 @@ Deno.test("an id that was removed can be added again with an empty directory", a
   assertEquals(await stopCode(await group.run(3n)), "wrong_member");
 });
 
-Deno.test("directories without an identity get one, one member at a time", async () => {
+ifAllowed.test("directories without an identity get one, one member at a time", async () => {
   await using group = new StoredGroup();
   await group.run(1n, 2n, 3n);
   await group.write(1n, 2n, 3n);
@@ -215,7 +216,7 @@ Deno.test("directories without an identity get one, one member at a time", async
   assertEquals(await stopCode(await group.run(3n)), "wrong_member");
 });
 
-Deno.test("a damaged identity stops the start with the name of the file", async () => {
+ifAllowed.test("a damaged identity stops the start with the name of the file", async () => {
   await using group = new StoredGroup();
   await group.run(1n);
   await group.stop(1n);
@@ -223,7 +224,7 @@ Deno.test("a damaged identity stops the start with the name of the file", async 
   await assertRejects(() => group.run(1n), RaftError, "member/identity: wrong checksum");
 });
 
-Deno.test("a member that was restored from a backup does not join members that were not", async () => {
+ifAllowed.test("a member that was restored from a backup does not join members that were not", async () => {
   using folder = temporaryFolder();
   await using source = await EtcdMember.start();
   const members = new Map([[1n, ""], [2n, ""], [3n, ""]]);

@@ -6,6 +6,7 @@ import { RaftNode } from "./node.ts";
 import type { StateMachine } from "./state_machine.ts";
 import { decode, encode, type Extra, Group, Journal } from "./testdata/group.ts";
 import { freePort } from "../_internal/testing/free_port.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import type { MemberId } from "./types.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
@@ -60,7 +61,7 @@ Deno.test("RaftNode.propose() says that nothing was appended where there is no l
   );
 });
 
-Deno.test("RaftNode keeps what it has answered, over snapshots and restarts", async () => {
+ifAllowed.test("RaftNode keeps what it has answered, over snapshots and restarts", async () => {
   const dataDir = await Deno.makeTempDir();
   try {
     const expected: string[] = [];
@@ -81,7 +82,7 @@ Deno.test("RaftNode keeps what it has answered, over snapshots and restarts", as
   }
 });
 
-Deno.test("RaftNode.start() refuses the data of others, and data in use", async () => {
+ifAllowed.test("RaftNode.start() refuses the data of others, and data in use", async () => {
   const dataDir = await Deno.makeTempDir();
   try {
     await using group = new Group(1);
@@ -172,7 +173,7 @@ Deno.test("RaftNode.changeMembership() waits on a learner that the change remove
   assertEquals(await changed, []);
 });
 
-Deno.test("RaftNode.changeMembership() refuses a voter whose address is not known", async () => {
+ifAllowed.test("RaftNode.changeMembership() refuses a voter whose address is not known", async () => {
   const members = new Map([[1n, "127.0.0.1:0"]]);
   await using node = await RaftNode.start({ id: 1n, members, stateMachine: new Journal() });
   const promote = () => node.changeMembership([{ type: "ConfChangeAddNode", nodeId: 2n }]);
@@ -195,7 +196,7 @@ Deno.test("RaftNode.transferLeadership() and ask()", async () => {
   assertEquals(refused.code, "no_leader");
 });
 
-Deno.test("RaftNode speaks TCP, and is not disturbed by other protocols", async () => {
+ifAllowed.test("RaftNode speaks TCP, and is not disturbed by other protocols", async () => {
   const listeners = [0, 0, 0].map(() => Deno.listen({ port: 0, hostname: "127.0.0.1" }));
   const members = new Map(
     listeners.map(({ addr }, i) => [BigInt(i + 1), `127.0.0.1:${(addr as Deno.NetAddr).port}`]),
@@ -301,7 +302,7 @@ Deno.test("RaftNode refuses the operations of a removed member, and tells it", a
   }
 });
 
-Deno.test("RaftNode keeps the address of an added member over snapshots and restarts", async () => {
+ifAllowed.test("RaftNode keeps the address of an added member over snapshots and restarts", async () => {
   using folder = temporaryFolder();
   const [first, second] = [freePort(), freePort()].map((port) => `127.0.0.1:${port}`) as string[];
   const start = (id: MemberId) =>

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { RaftCore } from "./core.ts";
 import { RaftError } from "./errors.ts";
 import { EtcdClient } from "./etcd/client.ts";
@@ -66,7 +67,7 @@ Deno.test("the ways to start a member refuse wrong options", async () => {
   );
 });
 
-Deno.test("`EtcdClient` refuses wrong options, steps and ranges, and writes nothing", async () => {
+ifAllowed.test("`EtcdClient` refuses wrong options, steps and ranges, and writes nothing", async () => {
   await using server = await EtcdServer.start({ port: 0 });
   await using client = await EtcdClient.connect(server.url, { timeoutMs: 60_000 });
   const revision = await client.put("kept", "1");

@@ -1,5 +1,6 @@
 /** The files of real etcd and ours: each reads the other's. Needs Debian's `etcd`, `etcdctl` and, for some, `etcd-dump-logs`. */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { findProgram } from "../_internal/testing/programs.ts";
 import { setting } from "../_internal/testing/settings.ts";
 import { RealDisk } from "./disk.ts";
@@ -19,7 +20,7 @@ async function run(program: string, args: string[]): Promise<string> {
 const etcdctl = findProgram("etcdctl");
 const hasEtcd = etcdPath !== undefined && etcdctl !== undefined;
 
-Deno.test({
+ifAllowed.test({
   name: `WriteAheadLog reads what etcd has written${hasEtcd ? "" : " (ignored: no etcd)"}`,
   ignore: !hasEtcd,
   async fn() {
@@ -51,7 +52,7 @@ Deno.test({
 
 const dump = setting("GROUNDWORK_ETCD_DUMP_LOGS") ?? findProgram("etcd-dump-logs");
 
-Deno.test({
+ifAllowed.test({
   name: `etcd-dump-logs reads what a node has written${
     dump ? "" : " (ignored: no etcd-dump-logs)"
   }`,

@@ -1,12 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { setting } from "../_internal/testing/settings.ts";
 
 const RELEASED = setting("GROUNDWORK_RELEASED");
 const reason = RELEASED ? "" : " (ignored: needs GROUNDWORK_RELEASED)";
 
-Deno.test(
+ifAllowed.test(
   `the release and this version take turns on the folders of a broker, etcd and a sharded store${reason}`,
   { ignore: !RELEASED },
   async () => {

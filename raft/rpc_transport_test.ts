@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { RpcClient } from "../rpc/mod.ts";
 import { RpcTransport, type RpcTransportOptions } from "./rpc_transport.ts";
@@ -50,7 +51,7 @@ class Peer implements AsyncDisposable {
   }
 }
 
-Deno.test("RpcTransport delivers frames in order, and drops those over the limit of its queue", async () => {
+ifAllowed.test("RpcTransport delivers frames in order, and drops those over the limit of its queue", async () => {
   await using one = await Peer.start(1n, { limits: { maxQueuedBytes: 3_500_000 } });
   await using two = await Peer.start(2n);
   await one.reach(two);
@@ -60,7 +61,7 @@ Deno.test("RpcTransport delivers frames in order, and drops those over the limit
   assertEquals([two.received.filter(Boolean), one.unsent.filter(Boolean)], [[1, 2, 3, 5], [4]]);
 });
 
-Deno.test(
+ifAllowed.test(
   "RpcTransport reconnects, over a Unix socket",
   { ignore: Deno.build.os === "windows" },
   async () => {
@@ -74,7 +75,7 @@ Deno.test(
   },
 );
 
-Deno.test("RpcTransport refuses frames for another cluster or member, and says why", async () => {
+ifAllowed.test("RpcTransport refuses frames for another cluster or member, and says why", async () => {
   await using two = await Peer.start(2n);
   for (
     const [clusterId, to, reason] of [[9n, 2n, "belongs to cluster 1, not 9"], [
@@ -93,7 +94,7 @@ Deno.test("RpcTransport refuses frames for another cluster or member, and says w
   }
 });
 
-Deno.test("RpcTransport passes frames during a snapshot, and never takes a part of one for the whole", async () => {
+ifAllowed.test("RpcTransport passes frames during a snapshot, and never takes a part of one for the whole", async () => {
   await using one = await Peer.start(1n);
   await using two = await Peer.start(2n);
   await one.reach(two);
@@ -111,13 +112,13 @@ Deno.test("RpcTransport passes frames during a snapshot, and never takes a part 
   assertEquals(two.chunks, [1, 2, "end", 3, "broken"]);
 });
 
-Deno.test("RpcTransport says once that an address is missing", async () => {
+ifAllowed.test("RpcTransport says once that an address is missing", async () => {
   await using one = await Peer.start(1n);
   for (const byte of [1, 2]) one.transport.send(4n, Uint8Array.of(byte));
   assertEquals(one.lines, ["cannot connect to member 4: its address is not known"]);
 });
 
-Deno.test("RpcTransport greets a member without a version, and refuses one that is too new", async () => {
+ifAllowed.test("RpcTransport greets a member without a version, and refuses one that is too new", async () => {
   await using two = await Peer.start(2n);
   await using client = await RpcClient.connect(`tcp://127.0.0.1:${two.transport.port}`);
   const hello = (versions: object) =>

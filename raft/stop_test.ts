@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Random } from "../_internal/random.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { chooseSeed } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { MemoryNetwork, RaftNode } from "./mod.ts";
@@ -82,7 +83,7 @@ Deno.test("Every operation of a member that has stopped tells the cause", async 
   }
 });
 
-Deno.test("`RaftNode.start()` tells why a member stops again on its log", async () => {
+ifAllowed.test("`RaftNode.start()` tells why a member stops again on its log", async () => {
   const faults = [
     [{ snapshot: () => "text" }, "snapshot()"],
     [{ apply: throwing(new Error("a bad command")) }, "a bad command"],
@@ -108,7 +109,7 @@ Deno.test("`RaftNode.start()` tells why a member stops again on its log", async 
   }
 });
 
-Deno.test("`RaftNode.start()` tells the error of `restore()`", async () => {
+ifAllowed.test("`RaftNode.start()` tells the error of `restore()`", async () => {
   using folder = temporaryFolder();
   const options = { id: 1n, members: new Map([[1n, "127.0.0.1:0"]]), dataDir: folder.path };
   {

@@ -9,6 +9,7 @@ import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
 import { freePort } from "../_internal/testing/free_port.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 const UPGRADES = [
   ["GROUNDWORK_LATEST", 20],
@@ -23,55 +24,59 @@ for (const [index, [variable, snapshotCount]] of UPGRADES.entries()) {
   const name =
     `an upgrade from ${variable} keeps every write, with --snapshot-count ${snapshotCount}`;
 
-  Deno.test(index === 0 ? name : `${name} (soak)`, { ignore: checkout === undefined }, async () => {
-    using folder = temporaryFolder();
-    const endpoints = [0, 1, 2].map(() => `127.0.0.1:${freePort()}`);
-    const previous = raftCommandIn(checkout!);
-    const start = (i: number, command: readonly string[]) =>
-      spawn([
-        ...command,
-        ...["node", "--id", `${i + 1}`, "--cluster", endpoints.join()],
-        ...["--data-dir", `${folder.path}/${i}`, "--snapshot-count", `${snapshotCount}`],
-      ]);
-    const members = [0, 1, 2].map((i) => start(i, previous));
-    const stop = async (i: number) => {
-      members[i]!.kill("SIGKILL");
-      await members[i]!.status;
-    };
-    const countAt = (i: number) =>
-      eventually(async () => {
-        await using member = await EtcdClient.connect(endpoints[i]!);
-        return (await member.list({ prefix: "key" })).length;
-      });
-    try {
-      await using client = await eventually(() => EtcdClient.connect(endpoints));
-      let written = 0;
-      const write = async () => {
-        for (const end = written + 60; written < end; written++) {
-          await eventually(() => client.put(`key${written}`, "value"));
-        }
+  ifAllowed.test(
+    index === 0 ? name : `${name} (soak)`,
+    { ignore: checkout === undefined },
+    async () => {
+      using folder = temporaryFolder();
+      const endpoints = [0, 1, 2].map(() => `127.0.0.1:${freePort()}`);
+      const previous = raftCommandIn(checkout!);
+      const start = (i: number, command: readonly string[]) =>
+        spawn([
+          ...command,
+          ...["node", "--id", `${i + 1}`, "--cluster", endpoints.join()],
+          ...["--data-dir", `${folder.path}/${i}`, "--snapshot-count", `${snapshotCount}`],
+        ]);
+      const members = [0, 1, 2].map((i) => start(i, previous));
+      const stop = async (i: number) => {
+        members[i]!.kill("SIGKILL");
+        await members[i]!.status;
       };
-      await write();
-      await countAt(2);
-      // The first member is also rolled back once.
-      const steps = [[0, RAFT_COMMAND], [0, previous], [0, RAFT_COMMAND], [1, RAFT_COMMAND], [
-        2,
-        RAFT_COMMAND,
-      ]] as const;
-      for (const [i, command] of steps) {
-        await Promise.all([write(), stop(i)]);
-        members[i] = start(i, command);
+      const countAt = (i: number) =>
+        eventually(async () => {
+          await using member = await EtcdClient.connect(endpoints[i]!);
+          return (await member.list({ prefix: "key" })).length;
+        });
+      try {
+        await using client = await eventually(() => EtcdClient.connect(endpoints));
+        let written = 0;
+        const write = async () => {
+          for (const end = written + 60; written < end; written++) {
+            await eventually(() => client.put(`key${written}`, "value"));
+          }
+        };
         await write();
-        assertEquals(await countAt(i), written);
+        await countAt(2);
+        // The first member is also rolled back once.
+        const steps = [[0, RAFT_COMMAND], [0, previous], [0, RAFT_COMMAND], [1, RAFT_COMMAND], [
+          2,
+          RAFT_COMMAND,
+        ]] as const;
+        for (const [i, command] of steps) {
+          await Promise.all([write(), stop(i)]);
+          members[i] = start(i, command);
+          await write();
+          assertEquals(await countAt(i), written);
+        }
+        assertEquals(await Promise.all([0, 1, 2].map(countAt)), [written, written, written]);
+        await write();
+        await stop(1);
+        Deno.removeSync(`${folder.path}/1`, { recursive: true });
+        members[1] = start(1, RAFT_COMMAND);
+        assertEquals((await members[1].status).code, 1);
+      } finally {
+        await Promise.allSettled([0, 1, 2].map(stop));
       }
-      assertEquals(await Promise.all([0, 1, 2].map(countAt)), [written, written, written]);
-      await write();
-      await stop(1);
-      Deno.removeSync(`${folder.path}/1`, { recursive: true });
-      members[1] = start(1, RAFT_COMMAND);
-      assertEquals((await members[1].status).code, 1);
-    } finally {
-      await Promise.allSettled([0, 1, 2].map(stop));
-    }
-  });
+    },
+  );
 }

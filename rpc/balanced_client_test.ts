@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   BalancedClient,
   type BalancedClientOptions,
@@ -55,7 +56,7 @@ async function names(client: BalancedClient, count: number): Promise<string> {
   return found.sort().join("");
 }
 
-Deno.test("calls go round robin or by chance over two servers", async () => {
+ifAllowed.test("calls go round robin or by chance over two servers", async () => {
   {
     await using rpc = await start(2, { policy: roundRobin() });
     assertEquals(await names(rpc.client, 6), "aaabbb");
@@ -65,14 +66,14 @@ Deno.test("calls go round robin or by chance over two servers", async () => {
   assertEquals(await names(rpc.client, 6), "aaaabb");
 });
 
-Deno.test("a key stays with its endpoint", async () => {
+ifAllowed.test("a key stays with its endpoint", async () => {
   await using rpc = await start(3, { policy: consistentHash() });
   const place = rpc.client.service<Place>("Place", { key: "user-1" });
   const first = await place.name();
   for (let i = 0; i < 5; i++) assertEquals(await place.name(), first);
 });
 
-Deno.test("broadcast() calls all, and the first error cancels the others", async () => {
+ifAllowed.test("broadcast() calls all, and the first error cancels the others", async () => {
   await using rpc = await start(3);
   assertEquals(await rpc.client.broadcast("Place.name"), ["a", "b", "c"]);
   rpc.places[1]!.fail = true;
@@ -81,7 +82,7 @@ Deno.test("broadcast() calls all, and the first error cancels the others", async
   while (rpc.places[0]!.canceled + rpc.places[2]!.canceled < 2) await sleep(5);
 });
 
-Deno.test("race() gives the first success and cancels the others", async () => {
+ifAllowed.test("race() gives the first success and cancels the others", async () => {
   await using rpc = await start(3);
   // A call that is cancelled while it connects never reaches its server.
   await rpc.client.broadcast("Place.name");
@@ -94,7 +95,7 @@ Deno.test("race() gives the first success and cancels the others", async () => {
   assertEquals(error.errors.length, 3);
 });
 
-Deno.test("a call that never started goes to another server, one that may have run only if that is safe", async () => {
+ifAllowed.test("a call that never started goes to another server, one that may have run only if that is safe", async () => {
   await using rpc = await start(2, { policy: roundRobin(), backoff: { baseMs: 1 } });
   await names(rpc.client, 2);
   await rpc.servers[0]!.close();
@@ -122,14 +123,14 @@ function breakConnections(server: RpcServer): Promise<void> {
   return server.close({ timeoutMs: 1 });
 }
 
-Deno.test("what a method throws is not tried again", async () => {
+ifAllowed.test("what a method throws is not tried again", async () => {
   await using rpc = await start(2, { idempotent: ["Place.name"] });
   for (const place of rpc.places) place.fail = true;
   await assertRejects(() => rpc.client.call("Place.name"), Error, "is broken");
   assertEquals(rpc.places[0]!.calls + rpc.places[1]!.calls, 1);
 });
 
-Deno.test("a late call is hedged, and the loser cancelled", async () => {
+ifAllowed.test("a late call is hedged, and the loser cancelled", async () => {
   await using rpc = await start(2, {
     policy: roundRobin(() => 0),
     idempotent: ["Place.name"],
@@ -142,7 +143,7 @@ Deno.test("a late call is hedged, and the loser cancelled", async () => {
   assertEquals(rpc.places.map((place) => place.calls), [2, 2]);
 });
 
-Deno.test("an endpoint that can't be reached rests, and comes back", async () => {
+ifAllowed.test("an endpoint that can't be reached rests, and comes back", async () => {
   let nowMs = 0;
   await using rpc = await start(1, {
     retries: 0,
@@ -158,7 +159,7 @@ Deno.test("an endpoint that can't be reached rests, and comes back", async () =>
   assertEquals(await rpc.client.call("Place.name"), "z");
 });
 
-Deno.test("a timeout covers all tries, and a signal ends them", async () => {
+ifAllowed.test("a timeout covers all tries, and a signal ends them", async () => {
   await using rpc = await start(2, { idempotent: ["Place.*"] });
   for (const place of rpc.places) place.delayMs = 10_000;
   const late = await assertRejects(
@@ -173,7 +174,7 @@ Deno.test("a timeout covers all tries, and a signal ends them", async () => {
   assertEquals((await assertRejects(() => call, RpcError)).code, "canceled");
 });
 
-Deno.test("a resolver's changes are followed, and it is asked again when a connection drops", async () => {
+ifAllowed.test("a resolver's changes are followed, and it is asked again when a connection drops", async () => {
   const places = ["a", "b"].map((label) => new Place(label));
   await using a = await RpcServer.start({ services: { Place: places[0]! } });
   await using b = await RpcServer.start({ services: { Place: places[1]! } });

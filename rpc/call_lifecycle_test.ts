@@ -1,6 +1,7 @@
 /** Calls that are queued, cancelled, retried or pipelined: nothing runs twice, leaks or is cut short silently. */
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { streamPair } from "../web/mod.ts";
 import {
   BalancedClient,
@@ -40,7 +41,7 @@ async function* ticks() {
   for (let tick = 0; tick < 3; tick++) yield await delay(5).then(() => tick);
 }
 
-Deno.test("an argument stream that is cut off throws in the method", async () => {
+ifAllowed.test("an argument stream that is cut off throws in the method", async () => {
   for (const code of ["canceled", "timeout"]) {
     const outcome = Promise.withResolvers<string>();
     await using rpc = await start({
@@ -54,7 +55,7 @@ Deno.test("an argument stream that is cut off throws in the method", async () =>
   }
 });
 
-Deno.test("a method that ran is not retried because a call of its own never started", async () => {
+ifAllowed.test("a method that ran is not retried because a call of its own never started", async () => {
   let runs = 0;
   await using rpc = await start({
     pay() {
@@ -67,7 +68,7 @@ Deno.test("a method that ran is not retried because a call of its own never star
   assertEquals([runs, error.notStarted], [1, false]);
 });
 
-Deno.test("large calls in both directions at once do not deadlock", async () => {
+ifAllowed.test("large calls in both directions at once do not deadlock", async () => {
   await using rpc = await start({ echo });
   const bytes = new Uint8Array(4_000_000);
   const calls = [];
@@ -80,7 +81,7 @@ Deno.test("large calls in both directions at once do not deadlock", async () => 
   }
 });
 
-Deno.test("metadata reaches methods behind an async interceptor, and those of returned objects", async () => {
+ifAllowed.test("metadata reaches methods behind an async interceptor, and those of returned objects", async () => {
   class Session extends RpcTarget {
     user() {
       return callContext().metadata.user;
@@ -93,7 +94,7 @@ Deno.test("metadata reaches methods behind an async interceptor, and those of re
   assertEquals(await rpc.remote.open().result.user(), "ada");
 });
 
-Deno.test("an error subclass keeps its class name, and no stack travels inside an object", async () => {
+ifAllowed.test("an error subclass keeps its class name, and no stack travels inside an object", async () => {
   class OutOfStock extends Error {}
   await using rpc = await start({
     buy: () => Promise.reject(new OutOfStock("none", { cause: { inner: new Error("x") } })),
@@ -103,7 +104,7 @@ Deno.test("an error subclass keeps its class name, and no stack travels inside a
   assert(!(error.cause as Error).message.includes("_test.ts"));
 });
 
-Deno.test("bad metadata, a long name or an unknown method fail one call only", async () => {
+ifAllowed.test("bad metadata, a long name or an unknown method fail one call only", async () => {
   await using rpc = await start({ echo });
   const metadata = { id: 5 as never };
   await assertRejects(() => rpc.client.call("S.echo", [1], { metadata }), RpcError, "metadata");
@@ -115,7 +116,7 @@ Deno.test("bad metadata, a long name or an unknown method fail one call only", a
   assertEquals(await rpc.client.call("Late.echo", [2]), 2);
 });
 
-Deno.test("any async iterable is a stream, and a stream is never split between two readers", async () => {
+ifAllowed.test("any async iterable is a stream, and a stream is never split between two readers", async () => {
   await using rpc = await start({ collect, ticks });
   const { client } = rpc;
   assertEquals(await client.call("S.collect", [{ [Symbol.asyncIterator]: ticks }]), [0, 1, 2]);
@@ -123,7 +124,7 @@ Deno.test("any async iterable is a stream, and a stream is never split between t
   assertEquals(await client.call("S.collect", [await client.call("S.ticks")]), [0, 1, 2]);
 });
 
-Deno.test("pipelined calls work beyond the limit of calls, and beside ordinary promises", async () => {
+ifAllowed.test("pipelined calls work beyond the limit of calls, and beside ordinary promises", async () => {
   await using rpc = await start({ add: (a: number, b: number) => Promise.resolve(a + b) }, {
     limits: { callsPerConnection: 2 },
   });
@@ -133,7 +134,7 @@ Deno.test("pipelined calls work beyond the limit of calls, and beside ordinary p
   assertEquals(await add(add(1, 1), delay(30).then(() => 5)), 7);
 });
 
-Deno.test("a queued call carries the time that remains, and an expired one is not sent", async () => {
+ifAllowed.test("a queued call carries the time that remains, and an expired one is not sent", async () => {
   await using rpc = await start({
     block: () => delay(50),
     remaining: () => callContext().remainingMs,
@@ -144,7 +145,7 @@ Deno.test("a queued call carries the time that remains, and an expired one is no
   assertEquals((await assertRejects(() => remaining(-50), RpcError)).code, "timeout");
 });
 
-Deno.test("an object that a cancelled call returns is disposed", async () => {
+ifAllowed.test("an object that a cancelled call returns is disposed", async () => {
   let open = 0;
   class Handle extends RpcTarget {
     readonly number = ++open;
@@ -165,7 +166,7 @@ Deno.test("an object that a cancelled call returns is disposed", async () => {
   assertEquals(open, 0);
 });
 
-Deno.test("cancelling does not lift the bound on methods that run", async () => {
+ifAllowed.test("cancelling does not lift the bound on methods that run", async () => {
   let running = 0;
   await using rpc = await start({ echo, hang: () => new Promise(() => running++) }, {
     limits: { callsPerConnection: 4 },
@@ -179,7 +180,7 @@ Deno.test("cancelling does not lift the bound on methods that run", async () => 
   assertEquals(running, 8);
 });
 
-Deno.test("a call that is cancelled inside a client interceptor is not sent", async () => {
+ifAllowed.test("a call that is cancelled inside a client interceptor is not sent", async () => {
   await using rpc = await start({ echo }, {}, {
     interceptors: [(_call, next) => delay(1).then(next)],
   });
@@ -204,7 +205,7 @@ Deno.test("a call's timeout covers reconnecting", async () => {
   );
 });
 
-Deno.test("a stream survives winning a race or a hedge, and its endpoint's removal", async () => {
+ifAllowed.test("a stream survives winning a race or a hedge, and its endpoint's removal", async () => {
   await using a = await start({ ticks });
   await using b = await start({ ticks });
   const removal = Promise.withResolvers<[]>();
@@ -221,7 +222,7 @@ Deno.test("a stream survives winning a race or a hedge, and its endpoint's remov
   }
 });
 
-Deno.test("misspelt options are errors", async () => {
+ifAllowed.test("misspelt options are errors", async () => {
   await using rpc = await start({ echo });
   const { server, client } = rpc;
   assertThrows(() => new RpcServer({ interceptor: [] } as never), TypeError, '"interceptor"');

@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { Random } from "../_internal/random.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { chooseSeed } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
@@ -93,7 +94,7 @@ Deno.test("the catalog of middleware has all that `web` exports", () => {
   assertEquals(unlistedExports(), []);
 });
 
-Deno.test("a request's user and trace survive every built-in middleware and `mount()`", async () => {
+ifAllowed.test("a request's user and trace survive every built-in middleware and `mount()`", async () => {
   await using server = new RpcServer({ services: { Who } });
   const first = chooseSeed();
   for (let seed = first; seed < first + CASES; seed++) {
@@ -113,7 +114,7 @@ Deno.test("a request's user and trace survive every built-in middleware and `mou
   }
 });
 
-Deno.test("behind `trace()`, every span of a traced call has an exported parent", async () => {
+ifAllowed.test("behind `trace()`, every span of a traced call has an exported parent", async () => {
   const spans = [];
   const tracer = new web.Tracer({ exporter: { export: (span) => spans.push(span) } });
   const handler = new RpcHandler({ services: { Job: { run: () => tracer.run("step", () => 1) } } });

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { main } from "./cli.ts";
 import { RpcRegistry, RpcServer } from "./mod.ts";
 
@@ -34,7 +35,7 @@ const services = {
   },
 };
 
-Deno.test("call prints results, streams and errors", async () => {
+ifAllowed.test("call prints results, streams and errors", async () => {
   await using server = await RpcServer.start({ services });
   const call = (...args: string[]) => run(["call", server.url, ...args]);
   assertEquals(await call("Text.upper", "hello"), [0, '"HELLO"']);
@@ -48,7 +49,7 @@ Deno.test("call prints results, streams and errors", async () => {
   assertEquals((await run(["call", "127.0.0.1:1", "A.b"]))[0], 1);
 });
 
-Deno.test("registry runs until it is stopped", async () => {
+ifAllowed.test("registry runs until it is stopped", async () => {
   const stop = new AbortController();
   const [code, text] = await run(
     ["registry", "--port", "0", "--token", "secret"],
@@ -62,7 +63,7 @@ Deno.test("registry runs until it is stopped", async () => {
   assertEquals((await run(["registry", "--port", port]))[0], 1);
 });
 
-Deno.test("generate writes types beside the files, and mistakes are usage errors", async () => {
+ifAllowed.test("generate writes types beside the files, and mistakes are usage errors", async () => {
   const folder = await Deno.makeTempDir();
   await Deno.writeTextFile(
     `${folder}/a.proto`,
@@ -84,7 +85,7 @@ Deno.test("generate writes types beside the files, and mistakes are usage errors
   assert((await run(["--help"]))[1].startsWith("Call services"));
 });
 
-Deno.test("call keeps the digits of 64-bit integers", async () => {
+ifAllowed.test("call keeps the digits of 64-bit integers", async () => {
   const Ids = { show: (id: bigint, { low }: { low: bigint }) => `${id} ${low}` };
   await using server = await RpcServer.start({ services: { Ids } });
   const args = ["call", server.url, "Ids.show", "1234567890123456789", '{"low":-9007199254740993}'];

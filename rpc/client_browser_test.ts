@@ -2,6 +2,7 @@ import { assert, assertEquals, assertLess } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { Chromium, findChromium } from "../_internal/testing/browser.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { App, serve } from "../web/mod.ts";
 import { callContext, RpcServer, RpcTarget } from "./mod.ts";
 
@@ -43,7 +44,7 @@ const Shop = {
 
 const Files = { read: async (file: File) => `${file.name}: ${await file.text()}` };
 
-Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
+ifAllowed.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { freePort } from "../_internal/testing/free_port.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { until } from "../_internal/testing/until.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
 import { CLIENTS, serveAll } from "./_test_clients.ts";
@@ -32,13 +33,13 @@ function sendQueue(send) {
 }
 
 for (const [name, connect] of Object.entries(CLIENTS)) {
-  Deno.test(`\`${name}\` sends a list that is emptied right after its first call`, async () => {
+  ifAllowed.test(`\`${name}\` sends a list that is emptied right after its first call`, async () => {
     await using served = await serveAll({ services });
     await using client = await connect(served);
     assertEquals(await sendQueue((queue) => client.call("Values.echo", [queue])), ["a", "b"]);
   });
 
-  Deno.test(`\`${name}\` carries any bigint`, async () => {
+  ifAllowed.test(`\`${name}\` carries any bigint`, async () => {
     await using served = await serveAll({ services });
     for (const codec of [messagePackCodec, cborCodec]) {
       await using client = await connect(served, { codecs: [codec] });
@@ -48,7 +49,7 @@ for (const [name, connect] of Object.entries(CLIENTS)) {
     }
   });
 
-  Deno.test(`\`${name}\` gets the issues of a schema`, async () => {
+  ifAllowed.test(`\`${name}\` gets the issues of a schema`, async () => {
     const issues = [
       { path: ["name"], message: "is required" },
       { path: [{ key: "pets" }, 0], message: "is too old" },
@@ -84,7 +85,7 @@ for (const [name, connect] of Object.entries(CLIENTS)) {
     }
   });
 
-  Deno.test(`\`${name}\` gives interceptors the caller's own instances`, async () => {
+  ifAllowed.test(`\`${name}\` gives interceptors the caller's own instances`, async () => {
     const tally = new Tally();
     const interceptor = (request, next) => {
       request.args[0].isSame = request.args[0].tally === tally;
@@ -152,7 +153,7 @@ Deno.test("MessagePack refuses a mark before any other string or binary data", (
   }
 });
 
-Deno.test("No client has the password of its URL in an error", async () => {
+ifAllowed.test("No client has the password of its URL in an error", async () => {
   const place = `user:secret@127.0.0.1:${await freePort()}`;
   const attempts = [
     () => new HttpRpcClient(`http://${place}/`).call("Values.echo"),

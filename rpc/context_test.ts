@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { sleep } from "../_internal/time.ts";
 import { JsonSchema } from "../parser/json/mod.ts";
 import { App, serve } from "../web/mod.ts";
@@ -16,7 +17,7 @@ function appOf(server: RpcServer): App {
     .post("/_rpc_", (c) => server.post(c.req, c.info));
 }
 
-Deno.test("`CallVariable` gives each connection the value of its own request", async () => {
+ifAllowed.test("`CallVariable` gives each connection the value of its own request", async () => {
   await using server = new RpcServer({ services: { Who } });
   await using http = serve({ port: 0 }, appOf(server));
   const url = `${http.url}/_rpc_`;
@@ -30,7 +31,7 @@ Deno.test("`CallVariable` gives each connection the value of its own request", a
   assertEquals(await direct.call("Who.am"), [undefined, undefined]);
 });
 
-Deno.test("`callContext()` has the request's headers under `Deno.serve` (Deno)", async () => {
+ifAllowed.test("`callContext()` has the request's headers under `Deno.serve` (Deno)", async () => {
   const server = new RpcServer({ services: { Who } });
   const options = { port: 0, hostname: "127.0.0.1", onListen() {} };
   await using http = Deno.serve(options, appOf(server).fetch);
@@ -42,7 +43,7 @@ Deno.test("`callContext()` has the request's headers under `Deno.serve` (Deno)",
   assertEquals(await client.call("Who.am"), ["ADA", "ada"]);
 });
 
-Deno.test("`CallVariable` follows the latest request over fetch", async () => {
+ifAllowed.test("`CallVariable` follows the latest request over fetch", async () => {
   const server = new RpcServer({ services: { Who } });
   await using http = serve({ port: 0 }, appOf(server));
   await using _ = server;

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { serverContract, type SubjectClient } from "../_internal/testing/server_contract.ts";
 import { systemClock } from "../_internal/time.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
@@ -48,7 +49,7 @@ async function connect(url: string, options: RpcClientOptions): Promise<SubjectC
   };
 }
 
-Deno.test("`RpcServer` says why a call without the password fails, and hides its page", async () => {
+ifAllowed.test("`RpcServer` says why a call without the password fails, and hides its page", async () => {
   await using server = await RpcServer.start({ password: "sesame", services: services() });
   await using client = await connect(server.url, {});
   const error = await assertRejects(() => client.get("a"), RemoteError, "password");

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { serve } from "../web/mod.ts";
 import { BrowserRpcClient } from "./browser.ts";
 import { RpcError, RpcServer } from "./mod.ts";
@@ -12,7 +13,7 @@ Deno.test("`RpcServer.post` refuses what is not part of a connection", async () 
   assertEquals(await statusOf({ method: "POST", headers: { "groundwork-rpc": "1" } }), 410);
 });
 
-Deno.test("A server that closes lets a call over fetch finish, and takes no more", async () => {
+ifAllowed.test("A server that closes lets a call over fetch finish, and takes no more", async () => {
   const [started, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
   const wait = () => (started.resolve(), gate.promise);
   const server = new RpcServer({ services: { Gate: { wait } } });
@@ -28,7 +29,7 @@ Deno.test("A server that closes lets a call over fetch finish, and takes no more
   await assertRejects(() => client.call("Gate.wait"), RpcError);
 });
 
-Deno.test("`BrowserRpcClient` says when a route is not that of a server", async () => {
+ifAllowed.test("`BrowserRpcClient` says when a route is not that of a server", async () => {
   await using web = serve({ port: 0, hostname: "127.0.0.1" }, () => new Response("<html>"));
   await assertRejects(
     () => BrowserRpcClient.connect(`http://127.0.0.1:${web.addr.port}`, { transport: "fetch" }),

@@ -3,6 +3,7 @@ import { deepStrictEqual } from "node:assert";
 import { assert } from "@std/assert";
 import { Random } from "../_internal/random.ts";
 import { isPlainObject } from "../_internal/records.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { chooseSeed } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { CLIENTS, serveAll } from "./_test_clients.ts";
@@ -107,7 +108,7 @@ const SITUATIONS = {
 
 for (const [clientName, connect] of Object.entries(CLIENTS)) {
   for (const { name, codec, draw, expect } of CODECS) {
-    Deno.test(`\`${clientName}\` with ${name} carries a value as it was at the call, or refuses it`, async () => {
+    ifAllowed.test(`\`${clientName}\` with ${name} carries a value as it was at the call, or refuses it`, async () => {
       const received = [];
       const Values = {
         echo(value) {

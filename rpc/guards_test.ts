@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { App, serve } from "../web/mod.ts";
 import {
   BalancedClient,
@@ -42,7 +43,7 @@ class Shop {
 
 const services = { Shop: new Shop() };
 
-Deno.test("`RpcClient` sends `headers` through the middleware of an app", async () => {
+ifAllowed.test("`RpcClient` sends `headers` through the middleware of an app", async () => {
   await using server = new RpcServer({ services });
   const app = new App();
   app.use((c, next) => c.req.headers.get("x-key") === "open" ? next() : c.text("no", 401));
@@ -58,7 +59,7 @@ Deno.test("`RpcClient` sends `headers` through the middleware of an app", async 
   await assertRejects(() => RpcClient.connect(server, { headers }), TypeError, '"headers"');
 });
 
-Deno.test("`RpcClient` checks the certificate against `serverName`", async () => {
+ifAllowed.test("`RpcClient` checks the certificate against `serverName`", async () => {
   const { ca, cert, key } = makeCertificates();
   await using server = await RpcServer.start({ tls: { cert, key }, services });
   const connect = (serverName: string) =>
@@ -103,7 +104,7 @@ Deno.test("An error keeps the properties that `errorFields` names, and no others
   assertEquals([status, issues, token], [404, [{ at: 1 }], undefined]);
 });
 
-Deno.test("`BalancedClient` does not count what a method throws against its server", async () => {
+ifAllowed.test("`BalancedClient` does not count what a method throws against its server", async () => {
   await using server = await RpcServer.start({ services });
   await using client = await BalancedClient.connect([server.url]);
   for (let count = 0; count < 15; count++) {

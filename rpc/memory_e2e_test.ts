@@ -1,9 +1,10 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { runWithHeap } from "../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../_internal/testing/heap_growth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 
-Deno.test("`RpcRegistry` refuses new endpoints near the end of the heap, and still renews leases", async () => {
+ifAllowed.test("`RpcRegistry` refuses new endpoints near the end of the heap, and still renews leases", async () => {
   const output = await runWithHeap(
     64,
     `import { RpcRegistry } from "${import.meta.resolve("./mod.ts")}";
@@ -20,7 +21,7 @@ Deno.test("`RpcRegistry` refuses new endpoints near the end of the heap, and sti
   assertEquals(output, "507 200");
 });
 
-Deno.test("The generated code of a protobuf type goes with the type", async () => {
+ifAllowed.test("The generated code of a protobuf type goes with the type", async () => {
   const bytes = await heapGrowthPerStep(
     `import { parseProto } from "${import.meta.resolve("./protobuf/mod.ts")}";`,
     `const { M } = await parseProto(\`syntax = "proto3"; message M { int32 n = 1; string f\${i} = 2; }\`);

@@ -2,6 +2,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { consoleLog, type LogEntry } from "../_internal/log.ts";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Items } from "./grpc/_test_service.ts";
 import {
   BalancedChannel,
@@ -57,7 +58,7 @@ Deno.test("Options with a wrong name or type are refused, nested ones too", asyn
   }
 });
 
-Deno.test("Numbers as text and `true` for a feature keep their effect", async () => {
+ifAllowed.test("Numbers as text and `true` for a feature keep their effect", async () => {
   await using server = await rpc.RpcServer.start({ port: "0" as never, services });
   const options = { retries: "1", connectTimeoutMs: "5000", hedging: true };
   await using client = await rpc.BalancedClient.connect([server.url], options as never);
@@ -77,7 +78,7 @@ Deno.test("The options of a channel are refused beside a channel", async () => {
   await assertRejects(() => reflectServer(channel, { tls: true }), TypeError, message);
 });
 
-Deno.test("`RpcServer` refuses `requestCert`, and with `authorities` a client without a certificate", async () => {
+ifAllowed.test("`RpcServer` refuses `requestCert`, and with `authorities` a client without a certificate", async () => {
   const { ca, cert, key } = makeCertificates();
   const foreign = { cert, key, ca, requestCert: true };
   await assertRejects(() => rpc.RpcServer.start({ tls: foreign }), TypeError, '"authorities"?');
@@ -87,7 +88,7 @@ Deno.test("`RpcServer` refuses `requestCert`, and with `authorities` a client wi
   assertEquals((await assertRejects(connect, rpc.RpcError)).code, "unavailable");
 });
 
-Deno.test("A service config holds as JSON text, with an empty method, and beside `timeoutMs: undefined`", async () => {
+ifAllowed.test("A service config holds as JSON text, with an empty method, and beside `timeoutMs: undefined`", async () => {
   await using server = await new GrpcServer().add(Items, { get: () => new Promise(() => {}) })
     .start({ port: 0 });
   const name = [{ service: "test.Items", method: "" }];
@@ -100,7 +101,7 @@ Deno.test("A service config holds as JSON text, with an empty method, and beside
   assertEquals(error.code, status.DEADLINE_EXCEEDED);
 });
 
-Deno.test("`loadProto()` looks in `importPaths`, and reads UTF-16 and Latin-1", async () => {
+ifAllowed.test("`loadProto()` looks in `importPaths`, and reads UTF-16 and Latin-1", async () => {
   using folder = temporaryFolder();
   const codes = (text: string) => Array.from(text, (character) => character.charCodeAt(0));
   const wide = Uint16Array.from(codes("\ufeffmessage Wide {}"));

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { withVersions } from "./codec.ts";
 import * as rpc from "./mod.ts";
 
@@ -74,7 +75,7 @@ Deno.test("The encoders mark Map, Set and undefined with `preserveTypes` only", 
   );
 });
 
-Deno.test("`RpcClient.connect()` reaches an http:// address of `Deno.serve` (Deno)", async () => {
+ifAllowed.test("`RpcClient.connect()` reaches an http:// address of `Deno.serve` (Deno)", async () => {
   await using web = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     (request, info): Response =>

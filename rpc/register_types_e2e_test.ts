@@ -1,6 +1,7 @@
 /** The compiler is the judge here: `deno task ok` fails on a line that it accepts after `@ts-expect-error`. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { z } from "npm:zod@4.6.7";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { RpcHandler } from "./http/mod.ts";
 import { type RegisterOptions, RpcClient, RpcError, RpcServer } from "./mod.ts";
 
@@ -58,7 +59,7 @@ function offerSome<Service extends Users>(server: RpcServer, service: Service): 
   server.register("Some", service, { schemas: { since: z.date() } });
 }
 
-Deno.test("`register()` compiles with every schema that fits its method", async () => {
+ifAllowed.test("`register()` compiles with every schema that fits its method", async () => {
   await using server = new RpcServer();
   const list = [z.number(), z.number().optional()];
   const handWritten = {
@@ -86,7 +87,7 @@ Deno.test("`register()` compiles with every schema that fits its method", async 
   assertEquals(error.issues?.map(({ path }) => path), ["name", "role", "tags.0"]);
 });
 
-Deno.test("`register()` does not compile with a schema of another type", async () => {
+ifAllowed.test("`register()` does not compile with a schema of another type", async () => {
   await using server = new RpcServer();
   // @ts-expect-error: a string is not a `Date`
   server.register("A", users, { schemas: { since: z.string() } });

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { serve } from "../web/mod.ts";
 import {
   BalancedClient,
@@ -13,7 +14,7 @@ import {
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const never = new AbortController().signal;
 
-Deno.test("a server whose heartbeats stay out is dropped", async () => {
+ifAllowed.test("a server whose heartbeats stay out is dropped", async () => {
   await using registry = await RpcRegistry.start({ port: 0 });
   registry.register("Arith", "tcp://a:1", 60_000);
   registry.register("Arith", "tcp://b:1", 100);
@@ -23,7 +24,7 @@ Deno.test("a server whose heartbeats stay out is dropped", async () => {
   assertEquals(changed.endpoints, [{ url: "tcp://a:1" }]);
 });
 
-Deno.test("registerEndpoint() renews the lease until it is closed", async () => {
+ifAllowed.test("registerEndpoint() renews the lease until it is closed", async () => {
   await using registry = await RpcRegistry.start({ port: 0 });
   let renewals = 0;
   const counting = serve({ port: 0 }, (request) => {
@@ -38,7 +39,7 @@ Deno.test("registerEndpoint() renews the lease until it is closed", async () => 
   await counting.shutdown();
 });
 
-Deno.test("a resolver watches the registry, and keeps the last list while it is away", async () => {
+ifAllowed.test("a resolver watches the registry, and keeps the last list while it is away", async () => {
   const registry = await RpcRegistry.start({ port: 0 });
   const { port } = new URL(registry.url);
   const endpoint = {
@@ -72,7 +73,7 @@ Deno.test("a resolver watches the registry, and keeps the last list while it is 
   await lease.close();
 });
 
-Deno.test("clients find servers through the registry and follow their coming and going", async () => {
+ifAllowed.test("clients find servers through the registry and follow their coming and going", async () => {
   await using registry = await RpcRegistry.start({ port: 0 });
   const start = async (label: string) => {
     const server = await RpcServer.start({ services: { Place: { name: () => label } } });
@@ -95,7 +96,7 @@ Deno.test("clients find servers through the registry and follow their coming and
   await b.server.close();
 });
 
-Deno.test("the registry sends changes as events", async () => {
+ifAllowed.test("the registry sends changes as events", async () => {
   await using registry = await RpcRegistry.start({ port: 0 });
   const response = await fetch(`${registry.url}/services/Arith`, {
     headers: { accept: "text/event-stream" },
@@ -109,7 +110,7 @@ Deno.test("the registry sends changes as events", async () => {
   await reader.cancel();
 });
 
-Deno.test("the registry refuses what is malformed, too much, without the token, or from a web page", async () => {
+ifAllowed.test("the registry refuses what is malformed, too much, without the token, or from a web page", async () => {
   await using registry = await RpcRegistry.start({
     port: 0,
     token: "secret",
@@ -157,7 +158,7 @@ Deno.test("the registry refuses what is malformed, too much, without the token, 
   assertThrows(() => new RpcRegistry({ limits: { endpoints: 0 } }), RangeError);
 });
 
-Deno.test("fileResolver() reads lists and JSON, and follows changes", async () => {
+ifAllowed.test("fileResolver() reads lists and JSON, and follows changes", async () => {
   const path = await Deno.makeTempFile();
   const resolver = fileResolver(path, { pollMs: 10 });
   await Deno.writeTextFile(path, "\uFEFF# ours\r\ntcp://a:1 # first\r\n\r\ntcp://b:1\r\n");

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { createSocket } from "node:dgram";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { dnsResolver } from "./mod.ts";
 
 const A = 1;
@@ -25,7 +26,7 @@ function respond(query: Uint8Array): Uint8Array {
   return new Uint8Array([...header, ...question, ...records.flat()]);
 }
 
-Deno.test("dnsResolver() reads A records, and the SRV records of the lowest priority", async () => {
+ifAllowed.test("dnsResolver() reads A records, and the SRV records of the lowest priority", async () => {
   const socket = createSocket(
     "udp4",
     (query, { port, address }) => socket.send(respond(query), port, address),

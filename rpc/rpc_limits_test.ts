@@ -1,5 +1,6 @@
 /** Bad input and too much of it: the connection or call at fault ends with a reason, others go on. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { RpcClient, RpcError, type RpcLogEntry, RpcServer, type RpcServerOptions } from "./mod.ts";
@@ -81,7 +82,7 @@ function frame(
   return bytes;
 }
 
-Deno.test("a connection that speaks another protocol, or breaks this one, ends at once", async () => {
+ifAllowed.test("a connection that speaks another protocol, or breaks this one, ends at once", async () => {
   await using rpc = await start();
   const text = (value: string) => new TextEncoder().encode(value);
   const cases: [string, Uint8Array[]][] = [
@@ -106,7 +107,7 @@ Deno.test("a connection that speaks another protocol, or breaks this one, ends a
   assertEquals(await rpc.client.call("Echo.same", [1]), 1);
 });
 
-Deno.test("random frames end a connection or get an error, and harm no other", async () => {
+ifAllowed.test("random frames end a connection or get an error, and harm no other", async () => {
   await using rpc = await start();
   const random = randomIntegers(23);
   for (let run = 0; run < 300; run++) {
@@ -121,7 +122,7 @@ Deno.test("random frames end a connection or get an error, and harm no other", a
   assertEquals(rpc.server.stats().connections, 1);
 });
 
-Deno.test("a half handshake and silence are cut off after their time", async () => {
+ifAllowed.test("a half handshake and silence are cut off after their time", async () => {
   await using server = await RpcServer.start({ services, limits: { handshakeTimeoutMs: 50 } });
   // In process, so that its own handshake is in time on a busy machine.
   await using client = await RpcClient.connect(server);
@@ -131,14 +132,14 @@ Deno.test("a half handshake and silence are cut off after their time", async () 
   assertEquals(await client.call("Echo.same", [1]), 1);
 });
 
-Deno.test("a client that does not reply is cut off, one that does stays", async () => {
+ifAllowed.test("a client that does not reply is cut off, one that does stays", async () => {
   await using rpc = await start({ limits: { keepAliveMs: 1_000 } });
   await exchange(rpc.server, HELLO);
   assertEquals(rpc.server.stats().connections, 1);
   assertEquals(await rpc.client.call("Echo.same", [1]), 1);
 });
 
-Deno.test("a message over the limit fails its call only, whichever side sends it", async () => {
+ifAllowed.test("a message over the limit fails its call only, whichever side sends it", async () => {
   await using rpc = await start({ limits: { messageBytes: 100_000 } });
   const { client, server } = rpc;
   const big = new Uint8Array(200_000);
@@ -178,7 +179,7 @@ Deno.test("a message over the limit fails its call only, whichever side sends it
   assertEquals(await client.call("Echo.same", [1]), 1);
 });
 
-Deno.test("calls beyond the limit wait at the client, and are refused if it does not keep to it", async () => {
+ifAllowed.test("calls beyond the limit wait at the client, and are refused if it does not keep to it", async () => {
   await using rpc = await start({ limits: { callsPerConnection: 3 } });
   const results = Array.from({ length: 50 }, (_, i) => rpc.client.call("Echo.same", [i]));
   assertEquals(await Promise.all(results), Array.from({ length: 50 }, (_, i) => i));
@@ -205,7 +206,7 @@ Deno.test("calls beyond the limit wait at the client, and are refused if it does
   await Promise.all(waits);
 });
 
-Deno.test("more connections than allowed are refused with a reason", async () => {
+ifAllowed.test("more connections than allowed are refused with a reason", async () => {
   await using rpc = await start({ limits: { connections: 1 } });
   const error = await assertRejects(() => RpcClient.connect(rpc.server.url), RpcError);
   assertEquals([error.code, error.notStarted], ["overloaded", true]);
@@ -221,7 +222,7 @@ Deno.test("options that are misspelt or senseless are errors", async () => {
   for (const options of wrong) await assertRejects(() => RpcServer.start(options), RangeError);
 });
 
-Deno.test("values that a codec can't write fail their call, in either direction", async () => {
+ifAllowed.test("values that a codec can't write fail their call, in either direction", async () => {
   await using rpc = await start();
   await assertRejects(
     () => rpc.client.call("Echo.same", [() => 1]),
@@ -236,7 +237,7 @@ Deno.test("values that a codec can't write fail their call, in either direction"
   assertEquals(await rpc.client.call("Echo.same", [1]), 1);
 });
 
-Deno.test("idle connections cost little, and calls beside them work (e2e)", async () => {
+ifAllowed.test("idle connections cost little, and calls beside them work (e2e)", async () => {
   const count = !IS_SOAK ? 300 : 10_000;
   await using rpc = await start();
   // In a process of their own: both ends together would need 20,000 descriptors.

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { connectWebSocket, type Handler, serve } from "../web/mod.ts";
 import {
   callContext,
@@ -111,7 +112,7 @@ async function start(server: RpcServerOptions = {}, client: RpcClientOptions = {
   };
 }
 
-Deno.test("five calls at once share a connection, and a slow one holds up no other", async () => {
+ifAllowed.test("five calls at once share a connection, and a slow one holds up no other", async () => {
   await using rpc = await start();
   const gates = new Map<string, () => void>();
   rpc.server.register("Gate", {
@@ -130,7 +131,7 @@ Deno.test("five calls at once share a connection, and a slow one holds up no oth
   assertEquals(rpc.server.stats().connections, 1);
 });
 
-Deno.test("only methods of the class itself can be called", async () => {
+ifAllowed.test("only methods of the class itself can be called", async () => {
   await using rpc = await start();
   for (
     const name of ["constructor", "__proto__", "inherited", "field", "toString", "aborted", "x"]
@@ -148,7 +149,7 @@ Deno.test("only methods of the class itself can be called", async () => {
   assertEquals(rpc.server.services.Arith?.includes("multiply"), true);
 });
 
-Deno.test("RpcServer.register() takes a list of methods, plain objects and schemas, and refuses what is not there", async () => {
+ifAllowed.test("RpcServer.register() takes a list of methods, plain objects and schemas, and refuses what is not there", async () => {
   await using rpc = await start();
   const { server, client } = rpc;
   server.register("Some", new Arith(), { methods: ["multiply", "field"] });
@@ -193,7 +194,7 @@ Deno.test("RpcServer.register() takes a list of methods, plain objects and schem
   );
 });
 
-Deno.test("an error keeps its class name, code and causes, and its stack stays at home", async () => {
+ifAllowed.test("an error keeps its class name, code and causes, and its stack stays at home", async () => {
   await using rpc = await start();
   const error = await assertRejects(() => rpc.remote.fail(), Error);
   const { name, message, code, cause } = error as Error & { code: string; cause: Error };
@@ -207,7 +208,7 @@ Deno.test("an error keeps its class name, code and causes, and its stack stays a
   assertEquals(error.stack?.includes("rpc_test.ts:5"), false);
 });
 
-Deno.test("the codec is negotiated; one that the server lacks is refused", async () => {
+ifAllowed.test("the codec is negotiated; one that the server lacks is refused", async () => {
   const value = { list: [1, 2.5, -3], text: "Grüße 🙂", nested: { none: null, yes: true } };
   for (const codec of [jsonCodec, cborCodec]) {
     await using rpc = await start({}, { codecs: [codec] });
@@ -228,7 +229,7 @@ Deno.test("the codec is negotiated; one that the server lacks is refused", async
   assertEquals(await second.call("Arith.multiply", [{ a: 2, b: 2 }]), 4);
 });
 
-Deno.test("the time for a call is limited by the client and by the server, and the method learns of it", async () => {
+ifAllowed.test("the time for a call is limited by the client and by the server, and the method learns of it", async () => {
   await using rpc = await start({ limits: { handleTimeoutMs: 200 } });
   const hasty = rpc.client.service<Arith>("Arith", { timeoutMs: 20 });
   const error = await assertRejects(
@@ -243,7 +244,7 @@ Deno.test("the time for a call is limited by the client and by the server, and t
   assertEquals(await rpc.remote.multiply({ a: 1, b: 1 }), 1);
 });
 
-Deno.test("connecting takes no longer than its time, and says why it failed", async () => {
+ifAllowed.test("connecting takes no longer than its time, and says why it failed", async () => {
   using silent = Deno.listen({ port: 0, hostname: "127.0.0.1" });
   const accepted = silent.accept();
   const { port } = silent.addr as Deno.NetAddr;
@@ -271,7 +272,7 @@ Deno.test("connecting takes no longer than its time, and says why it failed", as
   );
 });
 
-Deno.test("a call is cancelled by a signal or by itself, and its late result is dropped", async () => {
+ifAllowed.test("a call is cancelled by a signal or by itself, and its late result is dropped", async () => {
   await using rpc = await start();
   const controller = new AbortController();
   const call = rpc.client.call("Arith.sleep", [600_000], { signal: controller.signal });
@@ -291,7 +292,7 @@ Deno.test("a call is cancelled by a signal or by itself, and its late result is 
   assertEquals(rpc.client.stats().active, 0);
 });
 
-Deno.test("results and arguments can be streams, with errors at their end", async () => {
+ifAllowed.test("results and arguments can be streams, with errors at their end", async () => {
   await using rpc = await start();
   let sum = 0;
   for await (const number of rpc.remote.count(20_000)) sum += number;
@@ -311,7 +312,7 @@ Deno.test("results and arguments can be streams, with errors at their end", asyn
   assertEquals(rpc.client.stats().active, 0);
 });
 
-Deno.test("a stream goes no further than its consumer, and ends when that leaves", async () => {
+ifAllowed.test("a stream goes no further than its consumer, and ends when that leaves", async () => {
   await using rpc = await start();
   let count = 0;
   for await (const chunk of rpc.remote.endless()) {
@@ -337,7 +338,7 @@ Deno.test("a stream goes no further than its consumer, and ends when that leaves
   while (!returned) await sleep(5);
 });
 
-Deno.test("a consumer that rests stops the source after a window", async () => {
+ifAllowed.test("a consumer that rests stops the source after a window", async () => {
   await using rpc = await start();
   const stream = await rpc.remote.endless();
   assertEquals((await stream.next()).value?.length, 10_000);
@@ -348,7 +349,7 @@ Deno.test("a consumer that rests stops the source after a window", async () => {
   for await (const chunk of stream) if ((size += chunk.length) > 2_000_000) break;
 });
 
-Deno.test("objects stay on the server: their methods are called, they are passed back and released", async () => {
+ifAllowed.test("objects stay on the server: their methods are called, they are passed back and released", async () => {
   await using rpc = await start();
   Account.open = 0;
   {
@@ -364,7 +365,7 @@ Deno.test("objects stay on the server: their methods are called, they are passed
   while (Account.open > 0) await sleep(5);
 });
 
-Deno.test("calls on results that have not come take one round trip", async () => {
+ifAllowed.test("calls on results that have not come take one round trip", async () => {
   await using rpc = await start();
   const { remote } = rpc;
   assertEquals(await remote.open().result.add(7), 7);
@@ -380,7 +381,7 @@ Deno.test("calls on results that have not come take one round trip", async () =>
   await assertRejects(async () => await none.add(1), Error, "The result has no method add");
 });
 
-Deno.test("interceptors on both sides see, change and refuse calls", async () => {
+ifAllowed.test("interceptors on both sides see, change and refuse calls", async () => {
   const log: RpcCallEntry[] = [];
   const server: RpcServerOptions = {
     interceptors: [
@@ -414,7 +415,7 @@ Deno.test("interceptors on both sides see, change and refuse calls", async () =>
   );
 });
 
-Deno.test("calls go over Unix sockets, HTTP, WebSockets and between threads", async () => {
+ifAllowed.test("calls go over Unix sockets, HTTP, WebSockets and between threads", async () => {
   const folder = await Deno.makeTempDir();
   await using server = await RpcServer.start({
     path: `${folder}/rpc.sock`,
@@ -474,7 +475,7 @@ Deno.test("calls go over Unix sockets, HTTP, WebSockets and between threads", as
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("the debug page lists services, methods and calls, and escapes names", async () => {
+ifAllowed.test("the debug page lists services, methods and calls, and escapes names", async () => {
   await using rpc = await start();
   await rpc.remote.multiply({ a: 1, b: 1 });
   const page = await rpc.server.fetch(new Request("http://a/_rpc_")).text();
@@ -491,7 +492,7 @@ Deno.test("the debug page lists services, methods and calls, and escapes names",
   assertEquals(foreign.status, 403);
 });
 
-Deno.test("a lost connection fails the calls that run, and the next one connects again", async () => {
+ifAllowed.test("a lost connection fails the calls that run, and the next one connects again", async () => {
   const rpc = await start();
   const { port, url } = rpc.server;
   const running = rpc.remote.sleep(600_000);
@@ -512,7 +513,7 @@ Deno.test("a lost connection fails the calls that run, and the next one connects
   assertEquals(closed.code, "canceled");
 });
 
-Deno.test("RpcServer.close() lets calls finish", async () => {
+ifAllowed.test("RpcServer.close() lets calls finish", async () => {
   const rpc = await start();
   const running = rpc.remote.sleep(50);
   await rpc.remote.multiply({ a: 1, b: 1 });

@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { serve } from "../web/mod.ts";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { RpcClient, RpcError, RpcServer } from "./mod.ts";
 
 const certificates = makeCertificates();
 
-Deno.test({
+ifAllowed.test({
   name: `calls go over TLS, by itself and beside HTTPS, to servers with a valid certificate only`,
   async fn() {
     const { ca, cert, key } = certificates;

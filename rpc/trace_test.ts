@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import type { FinishedSpan } from "../_internal/trace/span.ts";
 import { activeSpan, Tracer } from "../_internal/trace/tracer.ts";
 import { Items } from "./grpc/_test_service.ts";
@@ -45,7 +46,7 @@ Deno.test("`RpcServer` continues the trace of each call, not that of the connect
   assertEquals(await remote.id(), "none");
 });
 
-Deno.test("`BalancedClient` and `RpcServer` record a span for each call", async () => {
+ifAllowed.test("`BalancedClient` and `RpcServer` record a span for each call", async () => {
   const { tracer, summary } = recording();
   await using server = await RpcServer.start({ services: { Trace }, tracer });
   await using client = await BalancedClient.connect([server.url]);
@@ -62,7 +63,7 @@ Deno.test("`BalancedClient` and `RpcServer` record a span for each call", async 
   ]);
 });
 
-Deno.test("`grpcClient()` and `GrpcServer` continue a trace", async () => {
+ifAllowed.test("`grpcClient()` and `GrpcServer` continue a trace", async () => {
   const { tracer, summary } = recording();
   const handlers = { get: () => ({ text: traceId() }) };
   await using traced = await new GrpcServer({ tracer }).add(Items, handlers).start({ port: 0 });
@@ -85,7 +86,7 @@ Deno.test("`grpcClient()` and `GrpcServer` continue a trace", async () => {
   ]);
 });
 
-Deno.test("`registryResolver()` and `RpcRegistry` continue a trace", async () => {
+ifAllowed.test("`registryResolver()` and `RpcRegistry` continue a trace", async () => {
   const { tracer, summary } = recording();
   await using registry = await RpcRegistry.start({ port: 0, tracer });
   const resolver = registryResolver(registry.url, "Trace");

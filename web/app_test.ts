@@ -7,6 +7,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { delay } from "@std/async";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { cors } from "./middleware/cors.ts";
 import { App, type AppOptions } from "./app.ts";
 import { bodyLimit } from "./middleware/body_limit.ts";
@@ -339,7 +340,7 @@ Deno.test("`Context.redirect()` encodes the location and checks the status", asy
   assertEquals((await app.request("/c")).status, 500);
 });
 
-Deno.test("`Context.file()` answers with a file", async () => {
+ifAllowed.test("`Context.file()` answers with a file", async () => {
   const { app } = createApp();
   app.get("/self", (c) => c.file(new URL(import.meta.url).pathname));
   const response = await app.request("/self", { headers: { range: "bytes=0-5" } });
@@ -451,7 +452,7 @@ async function checkServed(start: (app: App) => { port: number } & AsyncDisposab
   assertEquals([malformed.status, await malformed.text()], [400, "Malformed path"]);
 }
 
-Deno.test("`App.fetch` runs on `Deno.serve()`", async () => {
+ifAllowed.test("`App.fetch` runs on `Deno.serve()`", async () => {
   await checkServed((app) => {
     const options = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
     const server = Deno.serve(options, app.fetch);
@@ -459,7 +460,7 @@ Deno.test("`App.fetch` runs on `Deno.serve()`", async () => {
   });
 });
 
-Deno.test("`App.fetch` runs on the server of this package", async () => {
+ifAllowed.test("`App.fetch` runs on the server of this package", async () => {
   await checkServed((app) => {
     const server = serve({ port: 0 }, app.fetch);
     return {
@@ -469,7 +470,7 @@ Deno.test("`App.fetch` runs on the server of this package", async () => {
   });
 });
 
-Deno.test("`Context.sse()` stops its producer when the client leaves `Deno.serve()`", async () => {
+ifAllowed.test("`Context.sse()` stops its producer when the client leaves `Deno.serve()`", async () => {
   const { app, errors } = createApp();
   const { promise: left, resolve } = Promise.withResolvers<void>();
   app.get("/events", (c) =>

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { sleep } from "../_internal/time.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { App, cors, jwtAuth, logger, requestId, serve, staticFiles, trace, Tracer } from "./mod.ts";
 import { connectWebSocket } from "./websocket/mod.ts";
 
@@ -14,7 +15,7 @@ function failLater(): never {
 }
 
 for (const fail of [failNow, failLater]) {
-  Deno.test(`An app outlives callbacks that fail, and keeps their messages (${fail.name})`, async () => {
+  ifAllowed.test(`An app outlives callbacks that fail, and keeps their messages (${fail.name})`, async () => {
     using _quiet = stub(console, "error", () => {});
     using folder = temporaryFolder();
     const root = folder.path;
@@ -39,7 +40,7 @@ for (const fail of [failNow, failLater]) {
     await sleep(1);
   });
 
-  Deno.test(`A WebSocket server outlives callbacks that fail (${fail.name})`, async () => {
+  ifAllowed.test(`A WebSocket server outlives callbacks that fail (${fail.name})`, async () => {
     using _quiet = stub(console, "error", () => {});
     const app = new App({ logError() {} }).ws("/", fail, { origins: fail, onError: fail });
     await using server = serve({ port: 0 }, app);

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { describeReach } from "./_exposure_notice.ts";
 import { HttpClient } from "./http_client/http_client.ts";
 import { command } from "./_test_cli.ts";
@@ -59,7 +60,7 @@ Deno.test("`parseServeArguments()` reads options and refuses others", () => {
   ) assertThrows(() => parseServeArguments(args), UsageError);
 });
 
-Deno.test("`createServeHandler()` answers and logs as a file server does", async () => {
+ifAllowed.test("`createServeHandler()` answers and logs as a file server does", async () => {
   await withFolder(async (root) => {
     const lines: string[] = [];
     const handler = createServeHandler({ ...PLAIN, root }, (line) => lines.push(line));
@@ -91,7 +92,7 @@ Deno.test("`createServeHandler()` answers and logs as a file server does", async
   });
 });
 
-Deno.test("`createServeHandler()` has no echo unless it is asked for", async () => {
+ifAllowed.test("`createServeHandler()` has no echo unless it is asked for", async () => {
   await withFolder(async (root) => {
     const handler = createServeHandler({ ...PLAIN, root, echo: false, quiet: true }, () => {
       throw new Error("nothing is to be logged");
@@ -101,7 +102,7 @@ Deno.test("`createServeHandler()` has no echo unless it is asked for", async () 
   });
 });
 
-Deno.test("`describeReach()` says who can read what", async () => {
+ifAllowed.test("`describeReach()` says who can read what", async () => {
   await withFolder(async (root) => {
     const folder = await Deno.realPath(root);
     const options = { root, dotfiles: false };
@@ -114,7 +115,7 @@ Deno.test("`describeReach()` says who can read what", async () => {
   });
 });
 
-Deno.test("the command line says what is wrong (e2e)", async () => {
+ifAllowed.test("the command line says what is wrong (e2e)", async () => {
   const [help, none, unknown, missing] = await Promise.all([
     run(["serve", "--help"]),
     run([]),
@@ -131,7 +132,7 @@ Deno.test("the command line says what is wrong (e2e)", async () => {
   assertMatch(missing.stderr, /^Cannot serve "\/does\/not\/exist": /);
 });
 
-Deno.test("`serve` fails in one line when its port is taken (e2e)", async () => {
+ifAllowed.test("`serve` fails in one line when its port is taken (e2e)", async () => {
   await withFolder(async (root) => {
     using listener = Deno.listen({ port: 0 });
     const { port } = listener.addr as Deno.NetAddr;
@@ -144,7 +145,7 @@ Deno.test("`serve` fails in one line when its port is taken (e2e)", async () => 
   });
 });
 
-Deno.test("`serve` listens, logs, and stops on a signal (e2e)", {
+ifAllowed.test("`serve` listens, logs, and stops on a signal (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await withFolder(async (root) => {
@@ -179,7 +180,7 @@ Deno.test("`serve` listens, logs, and stops on a signal (e2e)", {
 });
 
 for (const name of ["files", "proxy"]) {
-  Deno.test(`\`${name} serve\` requires its password, and logs JSON (e2e)`, {
+  ifAllowed.test(`\`${name} serve\` requires its password, and logs JSON (e2e)`, {
     ignore: Deno.build.os === "windows",
   }, async () => {
     await using upstream = serve({ port: 0, hostname: "127.0.0.1" }, () => new Response("<html>"));
@@ -212,7 +213,7 @@ for (const name of ["files", "proxy"]) {
   });
 }
 
-Deno.test("`limit` prints its transcript (e2e)", async () => {
+ifAllowed.test("`limit` prints its transcript (e2e)", async () => {
   const { stdout } = await run("limit --algorithm token-bucket --rate 10 --burst 5".split(" "));
   assertEquals(
     stdout,
@@ -230,7 +231,7 @@ Request 7: ✓ Allowed (tokens: 0)
   );
 });
 
-Deno.test("`crawl` prints its transcript, and saves what it has on Ctrl-C (e2e)", async () => {
+ifAllowed.test("`crawl` prints its transcript, and saves what it has on Ctrl-C (e2e)", async () => {
   const hanging = Promise.withResolvers<void>();
   const site = new App()
     .get("/", (c) => c.html("<title>Home</title><a href=/></a><a href=/gone></a>"))

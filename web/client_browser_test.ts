@@ -2,12 +2,13 @@ import { assert, assertEquals, assertLess } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { Chromium, findChromium } from "../_internal/testing/browser.ts";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { App, serve } from "./mod.ts";
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`\`client()\` is under 5 KB gzipped, and runs in Chromium${reason}`, {
+ifAllowed.test(`\`client()\` is under 5 KB gzipped, and runs in Chromium${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

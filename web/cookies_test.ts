@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { App } from "./app.ts";
 import { formatCookie, parseCookies } from "./cookies.ts";
 import { serve } from "./server/http1.ts";
@@ -85,7 +86,7 @@ Deno.test("Signed cookies are good with any key, under their own name only", asy
   assertThrows(() => new App({ cookieKeys: undefined as never }), TypeError);
 });
 
-Deno.test("Cookies that come in several fields are all read, and other fields stay one value", async () => {
+ifAllowed.test("Cookies that come in several fields are all read, and other fields stay one value", async () => {
   await using server = serve(
     { port: 0 },
     ({ headers }) =>

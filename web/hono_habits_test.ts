@@ -7,6 +7,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import {
   App,
   basicAuth,
@@ -57,7 +58,7 @@ async function statusOf(app: App, path: string, init?: RequestInit): Promise<num
   return response.status;
 }
 
-Deno.test("`c.req` has Hono's shortcuts, on our server too, and stays a `Request`", async () => {
+ifAllowed.test("`c.req` has Hono's shortcuts, on our server too, and stays a `Request`", async () => {
   const app = new App().get("/u/:id/*", ({ req }) =>
     Response.json([
       [req.param("id"), req.param(), req.path, req.routePath],
@@ -226,7 +227,7 @@ Deno.test("`App.mount()` takes the prefix `/`", async () => {
   assertEquals([await textOf(app, "/own"), await textOf(app, "/a")], ["ok", "http://localhost/a"]);
 });
 
-Deno.test("`client()` fills in Hono's patterns", async () => {
+ifAllowed.test("`client()` fills in Hono's patterns", async () => {
   const app = new App()
     .get("/a/*/:user-id", (c) => c.json(c.params))
     .get("/f/:name{.+\\.png}", (c) => c.json(c.params))

@@ -1,11 +1,12 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { runWithHeap } from "../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../_internal/testing/heap_growth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 
 const WEB = `import * as web from ${JSON.stringify(import.meta.resolve("./mod.ts"))};`;
 
-Deno.test("The generated code of a router goes with it (soak)", async () => {
+ifAllowed.test("The generated code of a router goes with it (soak)", async () => {
   const bytes = await heapGrowthPerStep(
     WEB,
     `const router = new web.Router({ matcher: "compiled" });
@@ -16,7 +17,7 @@ Deno.test("The generated code of a router goes with it (soak)", async () => {
   assertLess(bytes, IS_SOAK ? 20 : 400);
 });
 
-Deno.test("`MemorySessionStore` and the proxy's cache evict before the heap is full (soak)", async () => {
+ifAllowed.test("`MemorySessionStore` and the proxy's cache evict before the heap is full (soak)", async () => {
   const program = `${WEB}
     const { CacheStore } = await import(${
     JSON.stringify(import.meta.resolve("./proxy/_cache_store.ts"))

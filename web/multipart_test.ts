@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { App } from "./app.ts";
 import { serve } from "./server/http1.ts";
 import { HttpError } from "./http_error.ts";
@@ -111,7 +112,7 @@ Deno.test("`readForm()` reads what the platform writes, and decodes as it does",
   }
 });
 
-Deno.test("A large upload goes to disk while others are served", async () => {
+ifAllowed.test("A large upload goes to disk while others are served", async () => {
   const folder = await Deno.makeTempDir();
   const app = new App();
   const state = { isUploading: false };
@@ -159,7 +160,7 @@ Deno.test("`App` reads compressed bodies, within its limit", async () => {
   assertEquals((await send(new Uint8Array([1, 2, 3]), "gzip")).status, 400);
 });
 
-Deno.test("What the client got wrong in a body is answered with 400, and `onError` can tell", async () => {
+ifAllowed.test("What the client got wrong in a body is answered with 400, and `onError` can tell", async () => {
   const app = new App();
   app.post("/json", async (c) => c.json(await c.req.json()));
   app.post("/form", async (c) => c.json([...await c.req.formData()]));
@@ -217,7 +218,7 @@ Deno.test("`readForm()` limits URL-encoded fields, and refuses a misspelt limit"
   await assertRejects(() => readForm(form(), { fileSize: 1 } as never), TypeError, "fileSize");
 });
 
-Deno.test("`MultipartPart.save()` leaves the folder as it was when an upload fails", async () => {
+ifAllowed.test("`MultipartPart.save()` leaves the folder as it was when an upload fails", async () => {
   const folder = await Deno.makeTempDir();
   const save = async (name: string, overwrite: boolean, content: string) => {
     const form = new FormData();

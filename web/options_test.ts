@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { makeCertificates } from "../_internal/testing/certificates.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Crawler } from "./crawler/mod.ts";
 import { AcmeClient, http2, Http2Client, serveTls } from "./http2/mod.ts";
 import * as web from "./mod.ts";
@@ -78,7 +79,7 @@ Deno.test("Options in the spelling of other libraries are refused", async () => 
   await assertRejects(() => serveTls({ port: 0, certificates }, ok), TypeError, "not the key of");
 });
 
-Deno.test("Other spellings of a value that had the intended effect keep it", async () => {
+ifAllowed.test("Other spellings of a value that had the intended effect keep it", async () => {
   assertStringIncludes(
     web.formatCookie("a", "b", { sameSite: "Strict" as never }),
     "SameSite=Strict",

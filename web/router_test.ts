@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { CompiledMatcher, MAX_COMPILED_NODES } from "./_compiled_matcher.ts";
@@ -513,7 +514,7 @@ Deno.test("`CompiledMatcher.isAllowed()` is true where code generation is", () =
   assertEquals(CompiledMatcher.isAllowed(), true);
 });
 
-Deno.test("`Router` walks the tree where code generation is forbidden (e2e)", async () => {
+ifAllowed.test("`Router` walks the tree where code generation is forbidden (e2e)", async () => {
   const module = new URL("./router.ts", import.meta.url);
   const code = `import { Router } from "${module}";
     const router = new Router(); router.add("GET", "/a/:x", "v");

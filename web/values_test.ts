@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { JsonSchema } from "../parser/json/mod.ts";
 import { App, cors, formatSseEvent, type Middleware, validate } from "./mod.ts";
 
@@ -75,7 +76,7 @@ Deno.test("A handler gets the defaults of a `JsonSchema.typed()`", async () => {
   assertEquals(await (await app.request("/?order=age")).json(), { order: "age" });
 });
 
-Deno.test("Under `Deno.serve`, `c.signal` aborts only if the client leaves (Deno)", async () => {
+ifAllowed.test("Under `Deno.serve`, `c.signal` aborts only if the client leaves (Deno)", async () => {
   const delivered: AbortSignal[] = [];
   let leaving = new AbortController();
   let noticed = Promise.withResolvers<unknown>();

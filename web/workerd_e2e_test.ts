@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import workerd from "npm:workerd@1.20261217.1";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { until } from "../_internal/testing/until.ts";
 import { startWorkerd } from "../_internal/testing/workerd.ts";
 import { serve } from "./server/mod.ts";
@@ -42,7 +43,7 @@ async function visit(url) {
   return seen;
 }
 
-Deno.test("`App` and `CoreApp` respond on workerd without `nodejs_compat` as on Deno", async () => {
+ifAllowed.test("`App` and `CoreApp` respond on workerd without `nodejs_compat` as on Deno", async () => {
   await using worker = await start("edge_app.ts");
   await using here = serve(
     { port: 0 },
@@ -53,7 +54,7 @@ Deno.test("`App` and `CoreApp` respond on workerd without `nodejs_compat` as on 
   }
 });
 
-Deno.test("shared objects outlive the requests of workerd", async (t) => {
+ifAllowed.test("shared objects outlive the requests of workerd", async (t) => {
   await using worker = await start("edge_shared_app.ts");
   const get = async (path, headers) =>
     await (await fetch(`${worker.url}/${path}`, { headers })).text();

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../testing/permissions.ts";
 import {
   didYouMean,
   readArguments,
@@ -24,12 +25,12 @@ function read(...args: string[]) {
   return readArguments(args, NAMES);
 }
 
-Deno.test("VERSION is that of the package (e2e)", async () => {
+ifAllowed.test("VERSION is that of the package (e2e)", async () => {
   const config = await Deno.readTextFile(new URL("../../deno.json", import.meta.url));
   assertEquals(VERSION, JSON.parse(config).version);
 });
 
-Deno.test("readArguments() tells words, values, flags and lists apart (e2e)", () => {
+ifAllowed.test("readArguments() tells words, values, flags and lists apart (e2e)", () => {
   const args = ["a", "--port=80", "--quiet", "--peer", "x", "--peer=y", "--note=", "--", "--b"];
   assertEquals(read(...args), {
     words: ["a", "--b"],
@@ -52,7 +53,7 @@ Deno.test("readArguments() tells words, values, flags and lists apart (e2e)", ()
   });
 });
 
-Deno.test("readArguments() refuses what it does not know, and says what was probably meant (e2e)", () => {
+ifAllowed.test("readArguments() refuses what it does not know, and says what was probably meant (e2e)", () => {
   const cases: [args: string[], message: string][] = [
     [["--readonly"], 'Unknown option "--readonly". Did you mean "--read-only"?'],
     [["--read_only=yes"], 'Unknown option "--read_only". Did you mean "--read-only"?'],

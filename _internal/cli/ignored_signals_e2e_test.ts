@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../testing/permissions.ts";
 import { STD_FLAGS } from "../testing/deno.ts";
 
-Deno.test("A command that starts slowly still ignores what its parent had it ignore (Deno)", {
+ifAllowed.test("A command that starts slowly still ignores what its parent had it ignore (Deno)", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
   const program = `

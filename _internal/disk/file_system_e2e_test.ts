@@ -1,7 +1,8 @@
 import { assert } from "@std/assert";
+import { ifAllowed } from "../testing/permissions.ts";
 import { RealFileSystem } from "./file_system.ts";
 
-Deno.test("`RealFileSystem.lock()` is free once released, while processes are being started too", async () => {
+ifAllowed.test("`RealFileSystem.lock()` is free once released, while processes are being started too", async () => {
   const folder = await Deno.makeTempDir();
   // Between fork and exec a process holds copies of all files, locked ones too.
   const source = `for (;;) new Deno.Command("true").outputSync();`;

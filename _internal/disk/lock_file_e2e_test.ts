@@ -1,3 +1,4 @@
+import "../testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { dirname, join } from "@std/path";
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../testing/permissions.ts";
 import { isWindows } from "../platform.ts";
 import { isDiskFull } from "./disk_full.ts";
 import { RealFileSystem } from "./file_system.ts";
@@ -47,7 +48,7 @@ Deno.test("`prepareContents()` changes nothing before its commit, and overwrites
   assertEquals([textOf(disk.crash(() => 0)), disk.list("/data")], ["new", ["file"]]);
 });
 
-Deno.test("New folders and files are private, and existing ones keep their mode", {
+ifAllowed.test("New folders and files are private, and existing ones keep their mode", {
   ignore: isWindows(),
 }, () => {
   const root = Deno.makeTempDirSync();

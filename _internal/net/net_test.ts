@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { once } from "node:events";
+import { ifAllowed } from "../testing/permissions.ts";
 import { makeCertificates, TestAuthority } from "../testing/certificates.ts";
 import { urlOf } from "./address.ts";
 import { closeStream, type Connection, NodeStream, writeAll } from "./byte_stream.ts";
@@ -49,7 +50,7 @@ const KINDS = {
 } satisfies Record<string, typeof listen>;
 
 for (const [name, start] of Object.entries<typeof listen>(KINDS)) {
-  Deno.test(`${name}() serves a port, reports it as taken, and frees it`, async () => {
+  ifAllowed.test(`${name}() serves a port, reports it as taken, and frees it`, async () => {
     const listener = await start({}, greet);
     const { port } = listener;
     assertEquals(await ask(listener), "hello");
@@ -58,7 +59,7 @@ for (const [name, start] of Object.entries<typeof listen>(KINDS)) {
     await (await start({ port }, greet)).close();
   });
 
-  Deno.test(`${name}() replaces a stale socket, but not a live one or a file`, async () => {
+  ifAllowed.test(`${name}() replaces a stale socket, but not a live one or a file`, async () => {
     const folder = Deno.makeTempDirSync();
     const path = `${folder}/stale`;
     const first = await start({ path: `${folder}/live`, mode: 0o600 }, greet);
@@ -76,7 +77,7 @@ for (const [name, start] of Object.entries<typeof listen>(KINDS)) {
     Deno.removeSync(folder, { recursive: true });
   });
 
-  Deno.test(`${name}() agrees on a protocol while another client is silent`, async () => {
+  ifAllowed.test(`${name}() agrees on a protocol while another client is silent`, async () => {
     const both = `\ufeff${identity.cert}${identity.key}\n`;
     const options = { tls: { cert: both, key: both }, alpnProtocols: ["h2"] };
     const listener = await start(options, greet);
@@ -88,7 +89,7 @@ for (const [name, start] of Object.entries<typeof listen>(KINDS)) {
     silent.close();
   });
 
-  Deno.test(`${name}() takes up renewed certificate files`, async () => {
+  ifAllowed.test(`${name}() takes up renewed certificate files`, async () => {
     const file = Deno.makeTempFileSync();
     Deno.writeTextFileSync(file, identity.cert + identity.key);
     await using listener = closing(await start({ tls: { certFile: file, keyFile: file } }, greet));
@@ -100,7 +101,7 @@ for (const [name, start] of Object.entries<typeof listen>(KINDS)) {
   });
 }
 
-Deno.test("listen() drops handshakes that take too long, are too many, or outlast it", async () => {
+ifAllowed.test("listen() drops handshakes that take too long, are too many, or outlast it", async () => {
   const tls = { certificates: [identity] };
   await using hasty = closing(await listen({ tls, handshakeTimeoutMs: 1 }, greet));
   assertEquals(await ask(hasty), "");
@@ -111,7 +112,7 @@ Deno.test("listen() drops handshakes that take too long, are too many, or outlas
   assertEquals(await Promise.all(both), ["", ""]);
 });
 
-Deno.test("listen() checks client certificates against all revocation lists", async () => {
+ifAllowed.test("listen() checks client certificates against all revocation lists", async () => {
   const [ada, bob] = [authority.issue("ada"), authority.issue("bob")];
   const revocationLists = [authority.revocationList() + authority.revocationList("bob")];
   const tls = { ...identity, revocationLists };
@@ -128,7 +129,7 @@ Deno.test("listen() checks client certificates against all revocation lists", as
   assertEquals(await as(lenient, ada), "hello  CN=ada");
 });
 
-Deno.test("an open socket is upgraded to TLS on both sides", async () => {
+ifAllowed.test("an open socket is upgraded to TLS on both sides", async () => {
   const acceptor = new TlsAcceptor(identity);
   await using listener = closing(
     await listenSockets({}, (socket) => {
@@ -147,7 +148,7 @@ Deno.test("an open socket is upgraded to TLS on both sides", async () => {
   assertEquals(await upgrade("localhost", "full"), "hello");
 });
 
-Deno.test("dial() closes the socket of an attempt that is aborted or times out", async () => {
+ifAllowed.test("dial() closes the socket of an attempt that is aborted or times out", async () => {
   let accepted = Promise.withResolvers<Connection>();
   await using listener = closing(await listen({}, (connection) => accepted.resolve(connection)));
   for (const tls of [undefined, { verify: "none" } as const]) {

@@ -1,10 +1,11 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../testing/permissions.ts";
 import { closeStream } from "./byte_stream.ts";
 import { startOnFreePort } from "./free_port.ts";
 import { listen } from "./listen.ts";
 import { ListenError } from "./listen_error.ts";
 
-Deno.test("on macOS, a port that answers counts as taken although it can be bound (Deno)", async () => {
+ifAllowed.test("on macOS, a port that answers counts as taken although it can be bound (Deno)", async () => {
   const holder = await listen({}, closeStream);
   const build = Object.getOwnPropertyDescriptor(Deno, "build")!;
   Object.defineProperty(Deno, "build", { ...build, value: { ...Deno.build, os: "darwin" } });

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { type AddressInfo, connect, type Socket } from "node:net";
+import { ifAllowed } from "../testing/permissions.ts";
 import { makeCertificates } from "../testing/certificates.ts";
 import { createHttpClient } from "./http_client.ts";
 
@@ -14,7 +15,7 @@ async function listening(server: Server): Promise<AsyncDisposable & { port: numb
   };
 }
 
-Deno.test("createHttpClient() trusts `caCerts`, also through a proxy's tunnel", async () => {
+ifAllowed.test("createHttpClient() trusts `caCerts`, also through a proxy's tunnel", async () => {
   const { ca, cert, key } = makeCertificates();
   await using origin = await listening(
     createSecureServer({ cert, key }, (request, response) => request.pipe(response)),

@@ -2,13 +2,14 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createConnection } from "node:net";
+import { ifAllowed } from "../testing/permissions.ts";
 import { NodeStream } from "../net/byte_stream.ts";
 import { sleep } from "../time.ts";
 import { connect, listen, resolveDns } from "./net.ts";
 
 const LOCAL = { hostname: "127.0.0.1", port: 0 };
 
-Deno.test("listen() says why it cannot bind", () => {
+ifAllowed.test("listen() says why it cannot bind", () => {
   const folder = Deno.makeTempDirSync();
   Deno.removeSync(folder);
   assertEquals(assertThrows(() => listen({ path: `${folder}/x.sock` }), Error).name, "NotFound");
@@ -17,7 +18,7 @@ Deno.test("listen() says why it cannot bind", () => {
   assertEquals(assertThrows(() => listen({ ...LOCAL, port }), Error).name, "AddrInUse");
 });
 
-Deno.test("close() does not wait for a peer that reads nothing", async () => {
+ifAllowed.test("close() does not wait for a peer that reads nothing", async () => {
   using listener = listen(LOCAL);
   using _silent = await connect({ ...LOCAL, port: (listener.addr as Deno.NetAddr).port });
   const conn = await listener.accept();
@@ -28,7 +29,7 @@ Deno.test("close() does not wait for a peer that reads nothing", async () => {
   await assertRejects(() => conn.write(new Uint8Array(1)), Error, "Bad resource");
 });
 
-Deno.test("resolveDns() asks the given name server", async () => {
+ifAllowed.test("resolveDns() asks the given name server", async () => {
   const server = createSocket("udp4", (query, { port, address }) => {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);
     const head = [query[0]!, query[1]!, 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
@@ -44,7 +45,7 @@ Deno.test("resolveDns() asks the given name server", async () => {
   }
 });
 
-Deno.test("closeWrite() settles on a connection that is closed", async () => {
+ifAllowed.test("closeWrite() settles on a connection that is closed", async () => {
   using listener = listen(LOCAL);
   const { port } = listener.addr as Deno.NetAddr;
   const conn = await connect({ ...LOCAL, port });

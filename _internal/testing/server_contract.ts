@@ -15,6 +15,7 @@ import {
 import { join } from "@std/path";
 import { FakeTime } from "@std/testing/time";
 import process from "node:process";
+import { ifAllowed } from "./permissions.ts";
 import { formatJsonLog, type LogEntry } from "../log.ts";
 import { ManualClock } from "../manual_clock.ts";
 import { collectGarbage } from "../memory.ts";
@@ -537,7 +538,7 @@ export function serverContract<Server extends CommonServer>(subject: ServerSubje
 
     const reason = obstacle?.() || undefined;
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
-    Deno.test(testName, { ignore: reason !== undefined }, async () => {
+    ifAllowed.test(testName, { ignore: reason !== undefined }, async () => {
       assert(needs === undefined || subject[needs] !== undefined, `The subject lacks "${needs}"`);
       await run(subject as unknown as Required<ServerSubject>, testName);
     });

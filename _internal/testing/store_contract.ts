@@ -7,6 +7,7 @@ import { basename, dirname, join } from "@std/path";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import { ifAllowed } from "./permissions.ts";
 import { IS_SOAK } from "./settings.ts";
 import { CodedError, type ErrorKind } from "../coded_error.ts";
 import { LOST_FOLDER } from "../disk/lost_folder.ts";
@@ -527,6 +528,6 @@ export function storeContract(subject: StoreSubject): void {
 
     const reason = obstacle?.() || undefined;
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
-    Deno.test(testName, { ignore: reason !== undefined }, () => run(subject, testName));
+    ifAllowed.test(testName, { ignore: reason !== undefined }, () => run(subject, testName));
   }
 }

@@ -1,7 +1,8 @@
 import { assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisServer } from "./mod.ts";
 
-Deno.test("INFO needs no permission but the network (Deno)", {
+ifAllowed.test("INFO needs no permission but the network (Deno)", {
   permissions: { net: true, sys: false, env: false },
 }, async () => {
   await using server = await RedisServer.start({ port: 0 });

@@ -3,6 +3,7 @@ import { stub } from "@std/testing/mock";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { immediate, sleep, systemClock } from "../../_internal/time.ts";
 import { RedisClient } from "../redis_client/mod.ts";
@@ -15,7 +16,7 @@ async function greeted(port: number): Promise<Socket> {
   return socket;
 }
 
-Deno.test("a job does not go to a client that has left right after it blocked", async () => {
+ifAllowed.test("a job does not go to a client that has left right after it blocked", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using observer = await RedisClient.connect(server.url);
   const producer = (await greeted(server.port)).resume();
@@ -40,7 +41,7 @@ Deno.test("a job does not go to a client that has left right after it blocked", 
   assertEquals(lengths, lengths.map(() => 1));
 });
 
-Deno.test("a job does not go to a client that has left after using up its turn", async () => {
+ifAllowed.test("a job does not go to a client that has left after using up its turn", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using producer = await RedisClient.connect(server.url);
   const worker = await greeted(server.port);
@@ -63,7 +64,7 @@ Deno.test("a job does not go to a client that has left after using up its turn",
   await turn();
 });
 
-Deno.test("nobody sees an element that is owed to a client that has only just blocked", async () => {
+ifAllowed.test("nobody sees an element that is owed to a client that has only just blocked", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using worker = await RedisClient.connect(server.url);
   await using producer = await RedisClient.connect(server.url);

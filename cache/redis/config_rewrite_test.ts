@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { RedisServer } from "./mod.ts";
 
-Deno.test("CONFIG REWRITE keeps comments and order, and adds only what differs", async () => {
+ifAllowed.test("CONFIG REWRITE keeps comments and order, and adds only what differs", async () => {
   using folder = temporaryFolder();
   const configFile = join(folder.path, "redis.conf");
   const config = [

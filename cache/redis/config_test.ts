@@ -104,7 +104,7 @@ hash-max-ziplist-value 1kb
   assertEquals(["0", "7", "501"].map((value) => config.check("hz", value)), ["1", "7", "500"]);
 });
 
-Deno.test("`Config.load()` includes files in their order, from the `dir` so far", () => {
+ifAllowed.test("`Config.load()` includes files in their order, from the `dir` so far", () => {
   using folder = temporaryFolder();
   const files = {
     "b é.conf": "timeout 2\nsave 2 2\nuser ada on",
@@ -136,7 +136,7 @@ Deno.test("`Config.load()` includes files in their order, from the `dir` so far"
   );
 });
 
-Deno.test("`rename-command` holds for requests, transactions and scripts, and files outlive it", async () => {
+ifAllowed.test("`rename-command` holds for requests, transactions and scripts, and files outlive it", async () => {
   using folder = temporaryFolder();
   const config = ['FLUSHALL ""', "set tmp", "tmp Put", "config set"].map((names) =>
     `rename-command ${names}`
@@ -178,7 +178,7 @@ Deno.test("`rename-command` holds for requests, transactions and scripts, and fi
   }
 });
 
-Deno.test("a replica without a folder warns when it becomes a primary", async () => {
+ifAllowed.test("a replica without a folder warns when it becomes a primary", async () => {
   await using primary = await RedisServer.start({ port: 0 });
   const log: string[] = [];
   const config = `replicaof 127.0.0.1 ${primary.port}`;

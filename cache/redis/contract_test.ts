@@ -7,6 +7,7 @@ import {
 } from "../../_internal/testing/server_contract.ts";
 import { storeContract, type StoreSubject } from "../../_internal/testing/store_contract.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { Wire } from "./_test_wire.ts";
@@ -59,7 +60,7 @@ serverContract<RedisServer>({
   startOnFolder: (dataDir) => RedisServer.start({ port: 0, dataDir, log: () => {} }),
 });
 
-Deno.test("`RedisServer` with `dataDir` syncs every write, and never ignores the snapshot of `dir`", async () => {
+ifAllowed.test("`RedisServer` with `dataDir` syncs every write, and never ignores the snapshot of `dir`", async () => {
   using folder = temporaryFolder();
   {
     await using first = await RedisServer.start({ port: 0, dir: folder.path });

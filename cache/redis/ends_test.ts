@@ -1,5 +1,6 @@
 import { isAbsolute, relative } from "node:path";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import type { RedisServerOptions } from "./options.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { message, Wire } from "./_test_wire.ts";
@@ -21,7 +22,7 @@ async function found(options: RedisServerOptions, key: string): Promise<unknown>
 }
 
 for (const way of ["close()", "await using", "SHUTDOWN", "SIGTERM"]) {
-  Deno.test(`a server that keeps snapshots saves when it ends by ${way}`, async () => {
+  ifAllowed.test(`a server that keeps snapshots saves when it ends by ${way}`, async () => {
     await withFolder(async (dir) => {
       {
         await using server = await RedisServer.start({ port: 0, dir });
@@ -43,7 +44,7 @@ for (const way of ["close()", "await using", "SHUTDOWN", "SIGTERM"]) {
   });
 }
 
-Deno.test("a server goes on when it cannot save at its end, and ends when it is forced to", async () => {
+ifAllowed.test("a server goes on when it cannot save at its end, and ends when it is forced to", async () => {
   await withFolder(async (dir) => {
     const log: string[] = [];
     await using server = await RedisServer.start({
@@ -68,7 +69,7 @@ Deno.test("a server goes on when it cannot save at its end, and ends when it is 
   });
 });
 
-Deno.test("`RedisServer.start()` without folder, file or `save` stays in memory, and says so", async () => {
+ifAllowed.test("`RedisServer.start()` without folder, file or `save` stays in memory, and says so", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
   assertEquals(await wire.call("CONFIG", "GET", "save"), ["save", ""]);
@@ -82,7 +83,7 @@ Deno.test("`RedisServer.start()` without folder, file or `save` stays in memory,
   assertEquals(await wire.call("CONFIG", "SET", "save", ""), "OK");
 });
 
-Deno.test("`save` in a redis.conf without `dir` keeps snapshots in the working directory (e2e)", async () => {
+ifAllowed.test("`save` in a redis.conf without `dir` keeps snapshots in the working directory (e2e)", async () => {
   await withFolder(async (dir) => {
     const script = `
       import { RedisServer } from ${JSON.stringify(new URL("./server.ts", import.meta.url).href)};
@@ -107,7 +108,7 @@ Deno.test("`save` in a redis.conf without `dir` keeps snapshots in the working d
   });
 });
 
-Deno.test("a second server on the same files is refused, by name; one on others is not", async () => {
+ifAllowed.test("a second server on the same files is refused, by name; one on others is not", async () => {
   await withFolder(async (dir) => {
     const aof = `${dir}/a.aof`;
     await using _first = await RedisServer.start({ port: 0, aof });
@@ -136,7 +137,7 @@ Deno.test("a second server on the same files is refused, by name; one on others 
   });
 });
 
-Deno.test("`unixsocket` makes a socket; with `port 0` in redis.conf it is the only one", async () => {
+ifAllowed.test("`unixsocket` makes a socket; with `port 0` in redis.conf it is the only one", async () => {
   await withFolder(async (dir) => {
     const path = `${dir}/redis.sock`;
     const config = `port 0\nunixsocket ${path}\nunixsocketperm 700\n`;
@@ -161,7 +162,7 @@ Deno.test("`unixsocket` makes a socket; with `port 0` in redis.conf it is the on
   });
 });
 
-Deno.test("each address of `bind` is listened on, an optional one where the machine has it", async () => {
+ifAllowed.test("each address of `bind` is listened on, an optional one where the machine has it", async () => {
   await using server = await RedisServer.start({
     port: 0,
     config: "bind 127.0.0.1 127.0.0.2 -192.0.2.1",
@@ -177,7 +178,7 @@ Deno.test("each address of `bind` is listened on, an optional one where the mach
   assertEquals(error.code, "ERR_LISTEN");
 });
 
-Deno.test("Debian's redis.conf starts; what is not done is a warning with its name", async () => {
+ifAllowed.test("Debian's redis.conf starts; what is not done is a warning with its name", async () => {
   await withFolder(async (dir) => {
     const log: string[] = [];
     const config = `
@@ -224,7 +225,7 @@ jemalloc-bg-thread yes
   });
 });
 
-Deno.test("relative paths become absolute at the start, and a missing `dir` is made", async () => {
+ifAllowed.test("relative paths become absolute at the start, and a missing `dir` is made", async () => {
   await withFolder(async (folder) => {
     const dir = relative(Deno.cwd(), `${folder}/new`);
     await using server = await RedisServer.start({

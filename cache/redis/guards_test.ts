@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import type { RedisLogEntry } from "./_log.ts";
 import { message, Wire } from "./_test_wire.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
@@ -15,7 +16,7 @@ async function exchange(server: RedisServer, text: string): Promise<string> {
   }
 }
 
-Deno.test("`RedisServer` ends a connection at the first line of an HTTP request with a body", async () => {
+ifAllowed.test("`RedisServer` ends a connection at the first line of an HTTP request with a body", async () => {
   const entries: RedisLogEntry[] = [];
   await using server = await RedisServer.start({ port: 0, log: (entry) => entries.push(entry) });
   using wire = await Wire.to(server);
@@ -35,14 +36,14 @@ Deno.test("`RedisServer` ends a connection at the first line of an HTTP request 
   assertStringIncludes(entries[0]!.message, "Possible SECURITY ATTACK detected");
 });
 
-Deno.test("`RedisServer` with a password ends such a connection too", async () => {
+ifAllowed.test("`RedisServer` with a password ends such a connection too", async () => {
   await using server = await RedisServer.start({ port: 0, password: "p", log: () => {} });
   assertEquals(await exchange(server, "POST / HTTP/1.1\r\nAUTH p\r\nPING\r\n"), "");
 });
 
 const LOCAL_HINT = 'to "local" for clients on this machine';
 
-Deno.test("`CONFIG SET` of `dir` and `dbfilename`, `DEBUG` and `MODULE LOAD` are refused by default", async () => {
+ifAllowed.test("`CONFIG SET` of `dir` and `dbfilename`, `DEBUG` and `MODULE LOAD` are refused by default", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
   for (const [name, value] of [["dir", "/tmp"], ["dbfilename", "x.rdb"]] as const) {
@@ -63,7 +64,7 @@ Deno.test("`CONFIG SET` of `dir` and `dbfilename`, `DEBUG` and `MODULE LOAD` are
   }
 });
 
-Deno.test("`RedisServer` allows what is protected when its parameters say so", async () => {
+ifAllowed.test("`RedisServer` allows what is protected when its parameters say so", async () => {
   for (const value of ["yes", "local"]) {
     const parameters = {
       "enable-protected-configs": value,
@@ -97,7 +98,7 @@ Deno.test("`RedisServer.start()` refuses a password that is empty or undefined",
   }
 });
 
-Deno.test("`RedisServer.start()` takes its texts as UTF-8, as clients send them", async () => {
+ifAllowed.test("`RedisServer.start()` takes its texts as UTF-8, as clients send them", async () => {
   const folder = `${await Deno.makeTempDir()}/ö`;
   const password = "pässwörd 密";
   await using server = await RedisServer.start({ port: 0, password, dir: folder, log: () => {} });
@@ -109,7 +110,7 @@ Deno.test("`RedisServer.start()` takes its texts as UTF-8, as clients send them"
   assert((await Deno.stat(`${folder}/dump.rdb`)).isFile);
 });
 
-Deno.test("`CONFIG SET` refuses by name what it would not do", async () => {
+ifAllowed.test("`CONFIG SET` refuses by name what it would not do", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
   for (
@@ -126,7 +127,7 @@ Deno.test("`CONFIG SET` refuses by name what it would not do", async () => {
 });
 
 for (const limit of ["1mb", "1%"]) {
-  Deno.test(`\`maxmemory-clients ${limit}\` disconnects the largest client, and only it`, async () => {
+  ifAllowed.test(`\`maxmemory-clients ${limit}\` disconnects the largest client, and only it`, async () => {
     await using server = await RedisServer.start({ port: 0, log: () => {} });
     using large = await Wire.to(server);
     using small = await Wire.to(server);

@@ -1,5 +1,6 @@
 /** What hostile and careless clients do: the server stays small, answers others, and never fails itself. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./resp.ts";
@@ -85,7 +86,7 @@ async function fieldOf(wire: Wire, section: string, field: string): Promise<numb
 
 const CLIENTS = IS_SOAK ? 10_000 : 300;
 
-Deno.test(`${CLIENTS} idle and slow clients cost little, and others are unaffected (e2e)`, async () => {
+ifAllowed.test(`${CLIENTS} idle and slow clients cost little, and others are unaffected (e2e)`, async () => {
   await using server = await serverProcess();
   using other = await Wire.to(server.port);
   await other.call("SET", "k", "v");
@@ -126,7 +127,7 @@ Deno.test(`${CLIENTS} idle and slow clients cost little, and others are unaffect
   }
 });
 
-Deno.test("a client that asks much and never reads is held at its limit, and others are unaffected (e2e)", async () => {
+ifAllowed.test("a client that asks much and never reads is held at its limit, and others are unaffected (e2e)", async () => {
   await using server = await serverProcess();
   using other = await Wire.to(server.port);
   await other.call("SET", "big", "x".repeat(1 << 20));
@@ -160,7 +161,7 @@ Deno.test("a client that asks much and never reads is held at its limit, and oth
   await asking;
 });
 
-Deno.test("subscribers and monitors that never read are closed at their limits (e2e)", async () => {
+ifAllowed.test("subscribers and monitors that never read are closed at their limits (e2e)", async () => {
   await using server = await serverProcess();
   using other = await Wire.to(server.port);
   const limit = "normal 0 0 0 slave 8388608 0 0 pubsub 4194304 0 0";
@@ -182,7 +183,7 @@ Deno.test("subscribers and monitors that never read are closed at their limits (
   for (const client of deaf) client[Symbol.dispose]();
 });
 
-Deno.test("every command answers random arguments, and none fails in the server itself", async () => {
+ifAllowed.test("every command answers random arguments, and none fails in the server itself", async () => {
   await using peer = await RedisServer.start({ port: 0 });
   await using server = await RedisServer.start({ port: 0 });
   const seed = chooseSeed();
@@ -305,7 +306,7 @@ Deno.test("every command answers random arguments, and none fails in the server 
   assertEquals(await first.call("PING"), "PONG");
 });
 
-Deno.test("random requests, cut and spliced anywhere, are answered or refused", async () => {
+ifAllowed.test("random requests, cut and spliced anywhere, are answered or refused", async () => {
   await using server = await RedisServer.start({ port: 0 });
   const seed = chooseSeed();
   const random = randomIntegers(seed);
@@ -329,7 +330,7 @@ Deno.test("random requests, cut and spliced anywhere, are answered or refused", 
   assertEquals(await wire.call("PING"), "PONG", `seed ${seed}`);
 });
 
-Deno.test("lengths without end are refused before anything is allocated", async () => {
+ifAllowed.test("lengths without end are refused before anything is allocated", async () => {
   await using server = await RedisServer.start({ port: 0 });
   for (
     const [text, error] of [
@@ -353,7 +354,7 @@ Deno.test("lengths without end are refused before anything is allocated", async 
   assertEquals(await other.call("PING"), "PONG");
 });
 
-Deno.test("answers that would be huge are refused", async () => {
+ifAllowed.test("answers that would be huge are refused", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server.port);
   const refused: [string[], string][] = [

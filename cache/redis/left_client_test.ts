@@ -4,6 +4,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { spawnSync } from "node:child_process";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { ENGINES } from "./_engines.ts";
@@ -28,7 +29,7 @@ const PAUSED_REQUESTS = [
   [POP, ["SET", "large", "x".repeat(300_000)]],
 ];
 
-Deno.test("the commands of a paused client are dropped when it leaves", async () => {
+ifAllowed.test("the commands of a paused client are dropped when it leaves", async () => {
   for (const mode of ["WRITE", "ALL"]) {
     for (const requests of PAUSED_REQUESTS) {
       await using server = await RedisServer.start({ port: 0 });
@@ -48,7 +49,7 @@ Deno.test("the commands of a paused client are dropped when it leaves", async ()
   }
 });
 
-Deno.test("a paused client that stays has all its commands run in order", async () => {
+ifAllowed.test("a paused client that stays has all its commands run in order", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using admin = await Wire.to(server);
   using client = await Wire.to(server);
@@ -62,7 +63,7 @@ Deno.test("a paused client that stays has all its commands run in order", async 
   assertEquals(await client.call("LRANGE", "q", "0", "-1"), values);
 });
 
-Deno.test("the commands behind a blocking one are dropped when their client leaves", async () => {
+ifAllowed.test("the commands behind a blocking one are dropped when their client leaves", async () => {
   const blocking = [["BLPOP", "other", "0"], ["WAIT", "1", "0"], [
     "XREAD",
     "BLOCK",
@@ -88,7 +89,7 @@ Deno.test("the commands behind a blocking one are dropped when their client leav
   }
 });
 
-Deno.test("a command that only waits for the end of a script runs, though its client has left", async () => {
+ifAllowed.test("a command that only waits for the end of a script runs, though its client has left", async () => {
   await using server = await RedisServer.start({
     port: 0,
     parameters: { "busy-reply-threshold": HOUR_MS },

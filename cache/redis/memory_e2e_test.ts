@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 const HEAP_MIB = IS_SOAK ? 128 : 48;
@@ -37,7 +38,7 @@ function withServer(heapMib: number, options: object, body: string): Promise<str
   );
 }
 
-Deno.test("`RedisServer` evicts before the heap ends, although `maxmemory` is not reached", async () => {
+ifAllowed.test("`RedisServer` evicts before the heap ends, although `maxmemory` is not reached", async () => {
   const output = await withServer(
     64,
     { parameters: { "maxmemory": "1gb", "maxmemory-policy": "allkeys-lru" } },
@@ -48,7 +49,7 @@ Deno.test("`RedisServer` evicts before the heap ends, although `maxmemory` is no
   assertEquals(output, "none true true 1");
 });
 
-Deno.test(`endless writes of ${TYPES.length} types are refused or evicted in a heap of ${HEAP_MIB} MB (soak)`, async () => {
+ifAllowed.test(`endless writes of ${TYPES.length} types are refused or evicted in a heap of ${HEAP_MIB} MB (soak)`, async () => {
   const output = await withServer(
     HEAP_MIB,
     {},
@@ -82,7 +83,7 @@ Deno.test(`endless writes of ${TYPES.length} types are refused or evicted in a h
   );
 });
 
-Deno.test("`RedisServer` holds a small hash, set or sorted set in twice the bytes of Redis", async () => {
+ifAllowed.test("`RedisServer` holds a small hash, set or sorted set in twice the bytes of Redis", async () => {
   const output = await withServer(
     128,
     {},
@@ -105,7 +106,7 @@ Deno.test("`RedisServer` holds a small hash, set or sorted set in twice the byte
   assert(hash! <= 2 * 136 && set! <= 2 * 104 && zset! <= 2 * 104, output);
 });
 
-Deno.test("`RedisServer` answers OOM on a full heap, saves, and says when a file does not fit (soak)", async () => {
+ifAllowed.test("`RedisServer` answers OOM on a full heap, saves, and says when a file does not fit (soak)", async () => {
   using folder = temporaryFolder();
   const output = await withServer(
     96,
@@ -126,7 +127,7 @@ Deno.test("`RedisServer` answers OOM on a full heap, saves, and says when a file
   assertEquals(reopened, "7\n1");
 });
 
-Deno.test("`RedisServer` lets neither copies nor `allow-oom` scripts reach the end of the heap (soak)", async () => {
+ifAllowed.test("`RedisServer` lets neither copies nor `allow-oom` scripts reach the end of the heap (soak)", async () => {
   const script = `#!lua flags=allow-oom
     redis.call('set', KEYS[1], string.rep('x', 2000) .. KEYS[1])`;
   const output = await withServer(
@@ -141,7 +142,7 @@ Deno.test("`RedisServer` lets neither copies nor `allow-oom` scripts reach the e
   assertEquals(output, "OOM\nOOM");
 });
 
-Deno.test("`RedisServer` keeps only the piece of a string that a script stores", async () => {
+ifAllowed.test("`RedisServer` keeps only the piece of a string that a script stores", async () => {
   const script = "redis.call('set', KEYS[1], cjson.decode(ARGV[1]).id) " +
     "redis.call('hset', 'pieces', string.sub(ARGV[1], 1, 40), 1)";
   const output = await withServer(
@@ -156,7 +157,7 @@ Deno.test("`RedisServer` keeps only the piece of a string that a script stores",
   assertEquals(output, "2001");
 });
 
-Deno.test("`RedisServer` outlives `DUMP` and `GET` of values that its heap cannot hold twice (soak)", async () => {
+ifAllowed.test("`RedisServer` outlives `DUMP` and `GET` of values that its heap cannot hold twice (soak)", async () => {
   const output = await withServer(
     64,
     {},

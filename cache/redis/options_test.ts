@@ -4,12 +4,13 @@ import { FakeTime } from "@std/testing/time";
 import { consoleLog } from "../../_internal/log.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { encodeText } from "../../_internal/text_file.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { message, Wire } from "./_test_wire.ts";
 import { DEFAULT_REDIS_LIMITS, type RedisLogEntry, RedisServer, RedisServerError } from "./mod.ts";
 
-Deno.test("a TTL that was set under a mocked `Date` runs in real time", async () => {
+ifAllowed.test("a TTL that was set under a mocked `Date` runs in real time", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   {
@@ -19,7 +20,7 @@ Deno.test("a TTL that was set under a mocked `Date` runs in real time", async ()
   assertEquals(await redis.get("session"), "1");
 });
 
-Deno.test("`clock` gives the time of `TIME`, stream IDs, blocking commands and the log", async () => {
+ifAllowed.test("`clock` gives the time of `TIME`, stream IDs, blocking commands and the log", async () => {
   const clock = new ManualClock(1_000_000_000_000);
   const entries: RedisLogEntry[] = [];
   await using server = await RedisServer.start({ port: 0, clock, log: (e) => entries.push(e) });
@@ -35,7 +36,7 @@ Deno.test("`clock` gives the time of `TIME`, stream IDs, blocking commands and t
   assertEquals(await popped, null);
 });
 
-Deno.test("`TIME` has microseconds and does not go back", async () => {
+ifAllowed.test("`TIME` has microseconds and does not go back", async () => {
   await using server = await RedisServer.start({ port: 0, log: consoleLog() });
   await using redis = await RedisClient.connect(server.url);
   const replies = await Promise.all(Array.from({ length: 2_000 }, () => redis.command("TIME")));
@@ -44,7 +45,7 @@ Deno.test("`TIME` has microseconds and does not go back", async () => {
   assert(micros.some((each) => each % 1_000 !== 0));
 });
 
-Deno.test("`limits` are parameters, and override the configuration", async () => {
+ifAllowed.test("`limits` are parameters, and override the configuration", async () => {
   const names = ["maxclients", "proto-max-bulk-len", "client-query-buffer-limit", "maxmemory"];
   const parametersOf = async (options: object) => {
     await using server = await RedisServer.start({ port: 0, ...options });
@@ -62,7 +63,7 @@ Deno.test("`limits` are parameters, and override the configuration", async () =>
   );
 });
 
-Deno.test("a password of `null` is refused, and a port may be a decimal string", async () => {
+ifAllowed.test("a password of `null` is refused, and a port may be a decimal string", async () => {
   const start = (options: object) => RedisServer.start({ port: 0, ...options });
   const error = await assertRejects(() => start({ password: null }), RedisServerError, "password");
   assertEquals(error.code, "ERR_CONFIG");
@@ -70,7 +71,7 @@ Deno.test("a password of `null` is refused, and a port may be a decimal string",
   assert(server.port > 0);
 });
 
-Deno.test("`url` reaches a Unix socket", { ignore: Deno.build.os === "windows" }, async () => {
+ifAllowed.test("`url` reaches a Unix socket", { ignore: Deno.build.os === "windows" }, async () => {
   using folder = temporaryFolder();
   const unixsocket = join(folder.path, "a #1.sock");
   await using server = await RedisServer.start({ parameters: { unixsocket, port: "0" } });
@@ -80,7 +81,7 @@ Deno.test("`url` reaches a Unix socket", { ignore: Deno.build.os === "windows" }
   assertEquals([keys, connections], [1, 1]);
 });
 
-Deno.test("an ACL file may begin with a byte order mark", async () => {
+ifAllowed.test("an ACL file may begin with a byte order mark", async () => {
   using folder = temporaryFolder();
   const aclfile = join(folder.path, "users.acl");
   for (const encoding of ["utf-8", "utf-16le", "utf-16be"] as const) {
@@ -93,7 +94,7 @@ Deno.test("an ACL file may begin with a byte order mark", async () => {
   }
 });
 
-Deno.test("`timeout` ends idle connections, and neither subscribers nor blocked ones", async () => {
+ifAllowed.test("`timeout` ends idle connections, and neither subscribers nor blocked ones", async () => {
   const clock = new ManualClock(1_000_000_000_000);
   const parameters = { timeout: "10", hz: "200", maxclients: "4" };
   await using server = await RedisServer.start({ port: 0, clock, parameters, log: () => {} });

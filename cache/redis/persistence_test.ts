@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -43,7 +44,7 @@ const EVERY_TYPE: string[][] = [
 ];
 const DEBUG = { "enable-debug-command": "yes", save: "" };
 
-Deno.test("a snapshot gives every type back", async () => {
+ifAllowed.test("a snapshot gives every type back", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   let digest: RespValue;
@@ -59,7 +60,7 @@ Deno.test("a snapshot gives every type back", async () => {
   assertEquals(pending![0], 1);
 });
 
-Deno.test("a background snapshot is the state at its start, whatever changes meanwhile", async () => {
+ifAllowed.test("a background snapshot is the state at its start, whatever changes meanwhile", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   let digest: RespValue;
@@ -91,7 +92,7 @@ Deno.test("a background snapshot is the state at its start, whatever changes mea
   assertEquals(await call(server, ["DEBUG", "DIGEST"]), [digest]);
 });
 
-Deno.test("`FLUSHALL` replaces the snapshot where snapshots are configured, also one that is being written", async () => {
+ifAllowed.test("`FLUSHALL` replaces the snapshot where snapshots are configured, also one that is being written", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const parameters = { ...DEBUG, save: "3600 1" };
@@ -127,7 +128,7 @@ Deno.test("`FLUSHALL` replaces the snapshot where snapshots are configured, also
   assertEquals(await call(server, ["DBSIZE"]), [0]);
 });
 
-Deno.test("the append-only file gives every type back, before and after a rewrite", async () => {
+ifAllowed.test("the append-only file gives every type back, before and after a rewrite", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const aof = `${dir}/test.aof`;
@@ -170,7 +171,7 @@ Deno.test("the append-only file gives every type back, before and after a rewrit
   assertEquals(await call(server, ["DEBUG", "DIGEST"]), [digest]);
 });
 
-Deno.test("times to live reach the append-only file as absolute ones; absolute ones as they were sent", async () => {
+ifAllowed.test("times to live reach the append-only file as absolute ones; absolute ones as they were sent", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   await using server = await RedisServer.start({ port: 0, aof: `${dir}/t.aof` });
@@ -203,7 +204,7 @@ Deno.test("times to live reach the append-only file as absolute ones; absolute o
   ]);
 });
 
-Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhile loses nothing", async () => {
+ifAllowed.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhile loses nothing", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const aof = `${dir}/e.aof`;
@@ -222,7 +223,7 @@ Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhi
   assertEquals(items, Array.from({ length: rounds }, (_, i) => String(i)));
 });
 
-Deno.test("`CONFIG SET appendonly` off and on again starts from what is there then", async () => {
+ifAllowed.test("`CONFIG SET appendonly` off and on again starts from what is there then", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const aof = `${dir}/o.aof`;
@@ -266,7 +267,7 @@ Deno.test("`CONFIG SET appendonly` off and on again starts from what is there th
   assertEquals(names.length, 3, names.join(" "));
 });
 
-Deno.test("a torn tail of the append-only file is dropped, damage inside is refused", async () => {
+ifAllowed.test("a torn tail of the append-only file is dropped, damage inside is refused", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const aof = `${dir}/t.aof`;
@@ -301,7 +302,7 @@ Deno.test("a torn tail of the append-only file is dropped, damage inside is refu
   assertStringIncludes(error.message, "t.aof.1.incr.aof");
 });
 
-Deno.test("a single append-only file is carried on as a multi-part set", async () => {
+ifAllowed.test("a single append-only file is carried on as a multi-part set", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const aof = `${dir}/old.aof`;
@@ -315,7 +316,7 @@ Deno.test("a single append-only file is carried on as a multi-part set", async (
   assertEquals(await call(server, ["GET", "a"], ["GET", "b"]), ["1", "2"]);
 });
 
-Deno.test("no acknowledged write is lost when the process is killed, with appendfsync always (e2e)", async () => {
+ifAllowed.test("no acknowledged write is lost when the process is killed, with appendfsync always (e2e)", async () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const script = `${dir}/run.ts`;
@@ -380,7 +381,7 @@ function importMap(): string[] {
   return [`--import-map=${path.pathname}`];
 }
 
-Deno.test("keys that came by `RESTORE` or `MIGRATE` are replayed from the append-only file at the start", async () => {
+ifAllowed.test("keys that came by `RESTORE` or `MIGRATE` are replayed from the append-only file at the start", async () => {
   using folder = temporaryFolder();
   const options = { port: 0, aof: `${folder.path}/t.aof` };
   {
@@ -394,7 +395,7 @@ Deno.test("keys that came by `RESTORE` or `MIGRATE` are replayed from the append
   assertEquals(await call(server, ["MGET", "a", "b", "c"]), [["1", "1", "1"]]);
 });
 
-Deno.test("commands of the append-only file that fail at the start are skipped and logged on request", async () => {
+ifAllowed.test("commands of the append-only file that fail at the start are skipped and logged on request", async () => {
   using folder = temporaryFolder();
   const aof = `${folder.path}/t.aof`;
   const requests = [["SET", "a", "x"], ["INCR", "a"], ["SET", "b", "1"], ["INCR", "a"]];
@@ -411,7 +412,7 @@ Deno.test("commands of the append-only file that fail at the start are skipped a
   ]);
 });
 
-Deno.test("a manifest that is lost or cut at a line is refused without an inventory, and repaired whole", async () => {
+ifAllowed.test("a manifest that is lost or cut at a line is refused without an inventory, and repaired whole", async () => {
   for (const keptLines of [0, 1, undefined]) {
     using folder = temporaryFolder();
     const options = { port: 0, aof: `${folder.path}/t.aof` };
@@ -439,7 +440,7 @@ Deno.test("a manifest that is lost or cut at a line is refused without an invent
   }
 });
 
-Deno.test("an incremental file that is deleted while in use is replaced by a rewrite", async () => {
+ifAllowed.test("an incremental file that is deleted while in use is replaced by a rewrite", async () => {
   using folder = temporaryFolder();
   const options = { port: 0, aof: `${folder.path}/t.aof`, log: () => {} };
   {
@@ -456,7 +457,7 @@ Deno.test("an incremental file that is deleted while in use is replaced by a rew
   assertEquals(await call(server, ["MGET", "a", "b"]), [["1", "2"]]);
 });
 
-Deno.test("an append-only file opens whole with scores that a client may not send", async () => {
+ifAllowed.test("an append-only file opens whole with scores that a client may not send", async () => {
   using folder = temporaryFolder();
   const request = ["ZADD", "z", "1e999", "a", "1e-999", "b"];
   Deno.writeFileSync(`${folder.path}/appendonly.aof`, encodeRequest(request));
@@ -466,7 +467,7 @@ Deno.test("an append-only file opens whole with scores that a client may not sen
   assertEquals([scores, refusal.message], [["inf", "0"], "ERR value is not a valid float"]);
 });
 
-Deno.test("an append-only file opens whole with group IDs and field types that a client may not send", async () => {
+ifAllowed.test("an append-only file opens whole with group IDs and field types that a client may not send", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/appendonly.aof`;
   Deno.writeFileSync(path, encodeRequest(["XGROUP", "CREATE", "x", "g", "-", "MKSTREAM"]));

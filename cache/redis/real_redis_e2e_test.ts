@@ -1,5 +1,6 @@
 /** Files that Redis 7 and this server exchange; ignored where the programs of Redis are not installed. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { ENGINES } from "./_engines.ts";
 import { digestOf, digestOfKey } from "./data/digest.ts";
@@ -41,7 +42,7 @@ function ourDigest(server: RedisServer, key?: string): string {
 }
 
 function realTest(name: string, fn: () => Promise<void>, ignored = reason): void {
-  Deno.test({
+  ifAllowed.test({
     name: ignored === undefined ? name : `${name} (ignored: ${ignored})`,
     ignore: ignored !== undefined,
     fn,

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeRequest } from "./resp.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
@@ -41,7 +42,7 @@ async function refusalOf(options): Promise<string> {
   return message;
 }
 
-Deno.test("a server refuses files that use a database which it lacks, and keeps them whole", async () => {
+ifAllowed.test("a server refuses files that use a database which it lacks, and keeps them whole", async () => {
   const uses = [
     [["SELECT 20", "SET t 1", "FLUSHDB"], "--databases 21"],
     [["SELECT 20", "SET work 2"], "--databases 21"],
@@ -63,7 +64,7 @@ Deno.test("a server refuses files that use a database which it lacks, and keeps 
   }
 });
 
-Deno.test("a server names the setting that a snapshot's database needs", async () => {
+ifAllowed.test("a server names the setting that a snapshot's database needs", async () => {
   using folder = temporaryFolder();
   const options = optionsFor(folder.path, { appendonly: "no" });
   {
@@ -74,7 +75,7 @@ Deno.test("a server names the setting that a snapshot's database needs", async (
   assertStringIncludes(await refusalOf(options), "--databases 21");
 });
 
-Deno.test("a command that fails stops the start unless it is to be skipped, which a SELECT never is", async () => {
+ifAllowed.test("a command that fails stops the start unless it is to be skipped, which a SELECT never is", async () => {
   using folder = temporaryFolder();
   const skipping = optionsFor(folder.path, { "propagation-error-behavior": "ignore" });
   writeLog(folder.path, "SET a 1", "SELECT 20", "FLUSHDB");
@@ -88,7 +89,7 @@ Deno.test("a command that fails stops the start unless it is to be skipped, whic
   assertEquals(await call(server, "MGET a b"), [["x", "1"]]);
 });
 
-Deno.test("a refusal names the writes that are never logged, and its advice is needed only once", async () => {
+ifAllowed.test("a refusal names the writes that are never logged, and its advice is needed only once", async () => {
   const script = "redis.set_repl(redis.REPL_NONE);redis.call('del','l')";
   const uses = [["DEBUG POPULATE 3", "RENAME key:1 b"], [
     "RPUSH l 1",
@@ -118,7 +119,7 @@ Deno.test("a refusal names the writes that are never logged, and its advice is n
   }
 });
 
-Deno.test("a request that no server can have written is damage, which a repair cuts off", async () => {
+ifAllowed.test("a request that no server can have written is damage, which a repair cuts off", async () => {
   for (const line of ["SELECT p", "SET a"]) {
     using folder = temporaryFolder();
     const options = optionsFor(folder.path);
@@ -136,7 +137,7 @@ Deno.test("a request that no server can have written is damage, which a repair c
   }
 });
 
-Deno.test("a replica does not apply the commands of a database that it lacks to another", async () => {
+ifAllowed.test("a replica does not apply the commands of a database that it lacks to another", async () => {
   for (
     const lines of [["SELECT 20", "SET work 2"], [
       "MULTI",

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { HAS_REDIS, startReal, WITHOUT_REDIS } from "../redis_client/servers_test.ts";
 import { Wire } from "./_test_wire.ts";
 import { RedisServer } from "./server.ts";
@@ -15,7 +16,7 @@ async function cli(server: { port: number }, args: string[], input = ""): Promis
 }
 
 function withRedis(name: string, fn: () => Promise<void>): void {
-  Deno.test({ name: name + WITHOUT_REDIS, ignore: !HAS_REDIS, fn });
+  ifAllowed.test({ name: name + WITHOUT_REDIS, ignore: !HAS_REDIS, fn });
 }
 
 withRedis("redis-cli shows the syntax of commands as it does with Redis", async () => {
@@ -47,7 +48,7 @@ withRedis("`redis-cli --rdb` takes keys and functions along, in both directions"
   }
 });
 
-Deno.test("`COMMAND INFO` and `INFO` have what clients and exporters read", async () => {
+ifAllowed.test("`COMMAND INFO` and `INFO` have what clients and exporters read", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
   assertStringIncludes(String(await wire.call("command", "info", "get")), "flags,RO,access,");

@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { ask, meet, session, tell, untilInfo } from "./cluster/_test_cluster.ts";
 import { assertInSync, call, field, replicaOf, startNode } from "./replication/_test_nodes.ts";
@@ -32,7 +33,7 @@ const NEWER_DATA = [
   "json.set j $ [1]",
 ];
 
-Deno.test("the version decides what a server reports, and which commands and options it has", async () => {
+ifAllowed.test("the version decides what a server reports, and which commands and options it has", async () => {
   for (const version of ["7.2", "7.4", "8.0", "8.2", "8.4", "8.6", "8.8"]) {
     await using server = await startNode({}, { version: `${version}.1` });
     const replies = await session(server, ...NEWS.map(([, request]) => request));
@@ -50,7 +51,7 @@ Deno.test("the version decides what a server reports, and which commands and opt
   await assertRejects(() => startNode({}, { version: 6 }), Error, 'one of the versions "7.2"');
 });
 
-Deno.test("a server without a version keeps its options, and Redis 8 names what it lacks", async () => {
+ifAllowed.test("a server without a version keeps its options, and Redis 8 names what it lacks", async () => {
   await using usual = await startNode();
   assertEquals(await session(usual, "set k v ifeq a", "hscan h 0 novalues"), [null, ["0", []]]);
   assertEquals(await ask(usual, "command info hexpire"), [null]);
@@ -60,7 +61,7 @@ Deno.test("a server without a version keeps its options, and Redis 8 names what 
   assertMatch(String(await ask(newest, "json.get j")), /unknown command/);
 });
 
-Deno.test("files of Redis 8 open whole under any version", async () => {
+ifAllowed.test("files of Redis 8 open whole under any version", async () => {
   for (const rewrite of ["ping", "debug reload"]) {
     using folder = temporaryFolder();
     const files = rewrite === "ping" ? { dataDir: folder.path } : { dir: folder.path };
@@ -73,7 +74,7 @@ Deno.test("files of Redis 8 open whole under any version", async () => {
   }
 });
 
-Deno.test("a replica of any version follows Redis 8, and hides the fields that its primary has yet to delete", async () => {
+ifAllowed.test("a replica of any version follows Redis 8, and hides the fields that its primary has yet to delete", async () => {
   const clock = new ManualClock();
   await using primary = await startNode({}, { version: 8 });
   await session(primary, ...NEWER_DATA);
@@ -97,7 +98,7 @@ Deno.test("a replica of any version follows Redis 8, and hides the fields that i
   await until("the fields have expired", async () => await ask(replica, "dbsize") === 4);
 });
 
-Deno.test("a field expires with the server's clock, and takes the key and its memory along", async () => {
+ifAllowed.test("a field expires with the server's clock, and takes the key and its memory along", async () => {
   const clock = new ManualClock();
   await using server = await startNode({}, { version: 8, clock });
   const fields = Array.from({ length: 2_500 }, (_, i) => `f${i}`);
@@ -132,7 +133,7 @@ Deno.test("a field expires with the server's clock, and takes the key and its me
   );
 });
 
-Deno.test("a snapshot holds the fields that expire while it is written", async () => {
+ifAllowed.test("a snapshot holds the fields that expire while it is written", async () => {
   using folder = temporaryFolder();
   const clock = new ManualClock();
   const options = { version: 8, dir: folder.path };
@@ -148,7 +149,7 @@ Deno.test("a snapshot holds the fields that expire while it is written", async (
   assertEquals(await ask(restarted, "hexpiretime h fields 1 a"), [LATER]);
 });
 
-Deno.test("ACLs cover the newer commands by their categories and keys", async () => {
+ifAllowed.test("ACLs cover the newer commands by their categories and keys", async () => {
   await using server = await startNode({}, { version: 8 });
   await tell(server, "acl setuser u on nopass +@hash +@json +@string -hpersist %R~r* %W~w*");
   const allowed = [
@@ -171,7 +172,7 @@ Deno.test("ACLs cover the newer commands by their categories and keys", async ()
   assertEquals(requests.filter((_, at) => replies[at] === "OK"), allowed);
 });
 
-Deno.test("a cluster routes the newer commands, and moves their values", async () => {
+ifAllowed.test("a cluster routes the newer commands, and moves their values", async () => {
   const start = () => startNode({ "cluster-enabled": "yes" }, { version: 8 });
   await using first = await start();
   await using second = await start();
@@ -195,7 +196,7 @@ Deno.test("a cluster routes the newer commands, and moves their values", async (
   );
 });
 
-Deno.test("`COMMAND` has the tips of commands, and the syntax of the server's version", async () => {
+ifAllowed.test("`COMMAND` has the tips of commands, and the syntax of the server's version", async () => {
   for (const [version, hasOption] of [["8.2", false], ["8.4", true]] as const) {
     await using server = await startNode({}, { version });
     const [info] = await ask(server, "command info dbsize") as unknown[][];
@@ -205,7 +206,7 @@ Deno.test("`COMMAND` has the tips of commands, and the syntax of the server's ve
   }
 });
 
-Deno.test("a server in memory accepts requests to save, and says that nothing is saved", async () => {
+ifAllowed.test("a server in memory accepts requests to save, and says that nothing is saved", async () => {
   const messages: string[] = [];
   await using server = await startNode({}, { log: ({ message }) => messages.push(message) });
   assertEquals(

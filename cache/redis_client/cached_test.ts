@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient, RedisReplyError, RedisUsageError } from "./mod.ts";
 import {
@@ -19,7 +20,7 @@ const SERVERS: [string, boolean, () => Promise<TestServer>][] = [
 ];
 
 for (const [what, present, start] of SERVERS) {
-  Deno.test({
+  ifAllowed.test({
     name: `\`RedisClient.cached()\` answers from memory until a key changes, on ${what}${
       present ? "" : WITHOUT_REDIS
     }`,
@@ -76,7 +77,7 @@ for (const [what, present, start] of SERVERS) {
   });
 }
 
-Deno.test("`RedisClient.cached()` keeps no more than told, and nothing over a lost connection", async () => {
+ifAllowed.test("`RedisClient.cached()` keeps no more than told, and nothing over a lost connection", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({ port: server.port });
@@ -104,7 +105,7 @@ Deno.test("`RedisClient.cached()` keeps no more than told, and nothing over a lo
   assertEquals(cached.stats.entries, 0);
 });
 
-Deno.test("`RedisClient.cached()` needs a server that tracks", async () => {
+ifAllowed.test("`RedisClient.cached()` needs a server that tracks", async () => {
   await using server = new ScriptedServer((words) =>
     words[0] === "HELLO" ? "-ERR unknown command\r\n" : "+OK\r\n"
   );
@@ -112,7 +113,7 @@ Deno.test("`RedisClient.cached()` needs a server that tracks", async () => {
   await assertRejects(() => redis.cached(), RedisUsageError, "RESP3");
 });
 
-Deno.test("`RedisClient.cached()` never gives a value older than one it gave before", async () => {
+ifAllowed.test("`RedisClient.cached()` never gives a value older than one it gave before", async () => {
   await using server = await startOwn();
   await using redis = await RedisClient.connect({ port: server.port });
   await using cached = await redis.cached();

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
-import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
+import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { parseRedisUrl } from "./_settings.ts";
 import {
   RedisClient,
@@ -24,7 +24,7 @@ const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 /** Registers a test for our own server and one for the reference. */
 function both(name: string, fn: (start: typeof startOwn) => Promise<void>): void {
-  Deno.test(`${name}, on our own server`, () => fn(startOwn));
+  ifAllowed.test(`${name}, on our own server`, () => fn(startOwn));
   Deno.test({
     name: `${name}, on redis-server (e2e)${WITHOUT_REDIS}`,
     ignore: !HAS_REDIS,
@@ -97,7 +97,7 @@ both("`RedisClient.connect()` authenticates, selects and names", async (start) =
   );
 });
 
-Deno.test("`RedisClient.connect()` says when there is no server, or none that answers", async () => {
+ifAllowed.test("`RedisClient.connect()` says when there is no server, or none that answers", async () => {
   const listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
   const { port } = listener.addr;
   const slow = await assertRejects(
@@ -124,7 +124,7 @@ Deno.test("`RedisClient.connect()` says when there is no server, or none that an
   await assertRejects(() => RedisClient.connect({ port: -1 }), RedisUsageError, "port");
 });
 
-Deno.test("`RedisClient.connect()` falls back to RESP2 where HELLO is not known", async () => {
+ifAllowed.test("`RedisClient.connect()` falls back to RESP2 where HELLO is not known", async () => {
   for (
     const refusal of [
       "-ERR unknown command 'HELLO'\r\n",
@@ -271,7 +271,7 @@ Deno.test({
   },
 });
 
-Deno.test("`RedisClient` writes the commands of one tick at once, and matches replies in order", async () => {
+ifAllowed.test("`RedisClient` writes the commands of one tick at once, and matches replies in order", async () => {
   await using server = new ScriptedServer((words) =>
     words[0] === "HELLO" ? "-ERR unknown command\r\n" : `+${words[1]}\r\n`
   );
@@ -290,7 +290,7 @@ Deno.test("`RedisClient` writes the commands of one tick at once, and matches re
   assert(server.reads - before < 400, `${server.reads - before} reads`);
 });
 
-Deno.test("`RedisClient.with()` aborts a command and keeps its place", async () => {
+ifAllowed.test("`RedisClient.with()` aborts a command and keeps its place", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   proxy.rules = () => ({ delayMs: 20 });
@@ -318,7 +318,7 @@ Deno.test("`RedisClient.with()` aborts a command and keeps its place", async () 
   assertEquals(await redis.exists("never", "unsent"), 0);
 });
 
-Deno.test("`RedisClient` gives up on commands that take too long", async () => {
+ifAllowed.test("`RedisClient` gives up on commands that take too long", async () => {
   let answering = true;
   await using server = new ScriptedServer((words) => {
     if (words[0] === "HELLO") return "-ERR unknown command\r\n";
@@ -357,7 +357,7 @@ both("`RedisClient` refuses commands that would break the shared connection", as
   assertEquals(await redis.ping(), "PONG");
 });
 
-Deno.test("`RedisClient` bounds what waits", async () => {
+ifAllowed.test("`RedisClient` bounds what waits", async () => {
   await using server = new ScriptedServer((words) =>
     words[0] === "HELLO" ? "-ERR unknown command\r\n" : ""
   );
@@ -573,7 +573,7 @@ both("`RedisClient.subscribe()` gives messages of channels and patterns", async 
   }
 });
 
-Deno.test("`RedisSubscription` says so when its reader falls behind, and keeps the order when not", async () => {
+ifAllowed.test("`RedisSubscription` says so when its reader falls behind, and keeps the order when not", async () => {
   await using server = await startOwn();
   await using redis = await RedisClient.connect({ port: server.port });
   await using slow = await redis.subscribe("c", { maxWaiting: 10 });
@@ -607,7 +607,7 @@ Deno.test("`RedisSubscription` says so when its reader falls behind, and keeps t
   assertEquals(seen, 15);
 });
 
-Deno.test("`RedisClient.subscribe()` rejects when the server refuses, and others stay", async () => {
+ifAllowed.test("`RedisClient.subscribe()` rejects when the server refuses, and others stay", async () => {
   await using server = new ScriptedServer(([name, ...args]) => {
     if (name === "HELLO") return "-ERR unknown command\r\n";
     if (name === "SUBSCRIBE" && args[0] === "secret") return "-NOPERM no access to the channel\r\n";
@@ -628,7 +628,7 @@ Deno.test("`RedisClient.subscribe()` rejects when the server refuses, and others
   assertEquals((await again.next()).value!.channel, "c");
 });
 
-Deno.test("`RedisClient.blpop()` can be aborted where the server tells no number", async () => {
+ifAllowed.test("`RedisClient.blpop()` can be aborted where the server tells no number", async () => {
   await using server = new ScriptedServer(([name]) =>
     name === "HELLO" || name === "CLIENT" ? "-ERR unknown command\r\n" : ""
   );

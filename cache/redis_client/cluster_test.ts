@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually, until } from "../../_internal/testing/until.ts";
 import { crc16 } from "../_test_internal.ts";
@@ -122,7 +123,7 @@ class MockCluster implements AsyncDisposable {
   }
 }
 
-Deno.test("`RedisCluster` follows MOVED and ASK, and waits on TRYAGAIN and CLUSTERDOWN", async () => {
+ifAllowed.test("`RedisCluster` follows MOVED and ASK, and waits on TRYAGAIN and CLUSTERDOWN", async () => {
   await using cluster = new MockCluster(2);
   await using redis = await cluster.connect();
   // "foo" is of the slot 12,182, the second node's.
@@ -167,7 +168,7 @@ Deno.test("`RedisCluster` follows MOVED and ASK, and waits on TRYAGAIN and CLUST
   refusals = [];
 });
 
-Deno.test("`RedisCluster` splits commands of many keys when told to, and keeps the order", async () => {
+ifAllowed.test("`RedisCluster` splits commands of many keys when told to, and keeps the order", async () => {
   await using cluster = new MockCluster(3);
   const stored = new Map<string, string>();
   cluster.answer = (_, [first, ...args]) => {
@@ -221,7 +222,7 @@ Deno.test("`RedisCluster` splits commands of many keys when told to, and keeps t
   assertEquals(crossing.code, "ERR_REDIS_CROSSSLOT");
 });
 
-Deno.test("`RedisCluster` asks another node for what was not sent, and for reads", async () => {
+ifAllowed.test("`RedisCluster` asks another node for what was not sent, and for reads", async () => {
   await using cluster = new MockCluster(3);
   await using redis = await cluster.connect({ reconnect: { baseMs: 1, maxMs: 5 } });
   // "foo" is the third node's; then it goes, and the first has its slots.
@@ -245,7 +246,7 @@ Deno.test("`RedisCluster` asks another node for what was not sent, and for reads
   assertEquals(await redis.setGet("foo", "bar"), "GET");
 });
 
-Deno.test("`RedisCluster.connect()` says why it cannot", async () => {
+ifAllowed.test("`RedisCluster.connect()` says why it cannot", async () => {
   await using own = await startOwn();
   const error = await assertRejects(
     () => RedisCluster.connect([{ hostname: "127.0.0.1", port: own.port }]),

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient, RedisCommands, RedisReplyError, type RedisString } from "./mod.ts";
 import { HAS_REDIS, startOwn, startReal, type TestServer, WITHOUT_REDIS } from "./servers_test.ts";
 
@@ -348,7 +349,7 @@ const OF_REDIS_8 =
 
 for (const [what, present, start] of SERVERS) {
   for (const protocol of [2, 3] as const) {
-    Deno.test({
+    ifAllowed.test({
       name: `\`RedisCommands\` gives the values of its table on ${what}, RESP${protocol}` +
         (present ? "" : WITHOUT_REDIS),
       ignore: !present,
@@ -377,7 +378,7 @@ for (const [what, present, start] of SERVERS) {
     });
   }
 
-  Deno.test({
+  ifAllowed.test({
     name: `\`RedisClient.bytes\` carries any bytes on ${what}` + (present ? "" : WITHOUT_REDIS),
     ignore: !present,
     async fn() {
@@ -411,7 +412,7 @@ for (const [what, present, start] of SERVERS) {
     },
   });
 
-  Deno.test({
+  ifAllowed.test({
     name: `\`RedisReplyError\` bears the code and the command on ${what}` +
       (present ? "" : WITHOUT_REDIS),
     ignore: !present,
@@ -435,7 +436,7 @@ for (const [what, present, start] of SERVERS) {
   });
 }
 
-Deno.test("the commands of Redis 8 reach their keys under a prefix", async () => {
+ifAllowed.test("the commands of Redis 8 reach their keys under a prefix", async () => {
   await using server = await startOwn({ version: 8 });
   await using redis = await RedisClient.connect({ port: server.port, keyPrefix: "app:" });
   const at = 4_000_000_000;

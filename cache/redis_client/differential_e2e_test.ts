@@ -8,6 +8,7 @@
  * an empty string. Left out too are what Valkey 8 itself changed, such as BITCOUNT with a start only.
  */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { ADVICE } from "../redis/_test_cases.ts";
@@ -468,7 +469,7 @@ function comparable(reply: RedisReply, sorted: boolean): unknown {
 }
 
 for (const protocol of [3, 2] as const) {
-  Deno.test({
+  ifAllowed.test({
     name:
       `Our server and redis-server give equal replies to random commands, RESP${protocol}${WITHOUT_REDIS}`,
     ignore: !HAS_REDIS,

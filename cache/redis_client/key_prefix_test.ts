@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisServer } from "../redis/mod.ts";
 import { withKeyPrefix } from "./_key_prefix.ts";
 import { RedisClient } from "./client.ts";
 import { RedisCluster } from "./cluster.ts";
 
-Deno.test("`withKeyPrefix()` finds the keys of every command whose keys have fixed places", async () => {
+ifAllowed.test("`withKeyPrefix()` finds the keys of every command whose keys have fixed places", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect({ port: server.port, protocol: 2 });
   type Row = [string, number, string[], number, number, number, ...unknown[][]];
@@ -40,7 +41,7 @@ Deno.test("`withKeyPrefix()` finds keys by their count and after keywords", () =
   }
 });
 
-Deno.test("`keyPrefix` applies once in transactions, sessions, blocking and cached reads", async () => {
+ifAllowed.test("`keyPrefix` applies once in transactions, sessions, blocking and cached reads", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using plain = await RedisClient.connect({ port: server.port });
   await using redis = await RedisClient.connect({ port: server.port, keyPrefix: "app:" });
@@ -57,7 +58,7 @@ Deno.test("`keyPrefix` applies once in transactions, sessions, blocking and cach
   await until("the key is invalidated", async () => await cached.get("a") === "2");
 });
 
-Deno.test("`keyPrefix` decides the slot of a key in a cluster, and not that of a shard channel", async () => {
+ifAllowed.test("`keyPrefix` decides the slot of a key in a cluster, and not that of a shard channel", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 3 });
   await using plain = await RedisCluster.connect(cluster.urls);
   // Without redirections, a command that goes to the wrong node fails.

@@ -2,6 +2,7 @@
 /** Connections that break: nothing is lost or repeated without a word. */
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { backoffMs } from "../../_internal/backoff.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -42,7 +43,7 @@ async function outcomes(
   return { done, unknown, unsent };
 }
 
-Deno.test("`RedisClient` tells what happened however a reply is cut: at every byte", async () => {
+ifAllowed.test("`RedisClient` tells what happened however a reply is cut: at every byte", async () => {
   await using server = await startOwn();
   await using control = await RedisClient.connect({ port: server.port });
   // Of the greeting, 1 reply to a write, 1 to a read, 1 to a write.
@@ -80,7 +81,7 @@ Deno.test("`RedisClient` tells what happened however a reply is cut: at every by
   }
 });
 
-Deno.test("`RedisClient` neither loses nor repeats a write through a storm of cuts", async () => {
+ifAllowed.test("`RedisClient` neither loses nor repeats a write through a storm of cuts", async () => {
   await using server = await startOwn();
   await using control = await RedisClient.connect({ port: server.port });
   const seed = chooseSeed();
@@ -129,7 +130,7 @@ Deno.test("`RedisClient` neither loses nor repeats a write through a storm of cu
   assert(proxy.connections > 3, `${proxy.connections} connections`);
 });
 
-Deno.test("`RedisClient` sends what waited when the connection comes back", async () => {
+ifAllowed.test("`RedisClient` sends what waited when the connection comes back", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   const states: [RedisState, string | undefined][] = [];
@@ -157,7 +158,7 @@ Deno.test("`RedisClient` sends what waited when the connection comes back", asyn
   assertEquals(states.at(-1), ["ready", undefined]);
 });
 
-Deno.test("`RedisClient` gives up waiting for a connection: by time, by abort, by attempts", async () => {
+ifAllowed.test("`RedisClient` gives up waiting for a connection: by time, by abort, by attempts", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({
@@ -206,7 +207,7 @@ Deno.test("`RedisClient` gives up waiting for a connection: by time, by abort, b
   assertEquals(closed.code, "ERR_REDIS_CLOSED");
 });
 
-Deno.test("`RedisClient` repeats a read only a few times to a server that hangs up on it", async () => {
+ifAllowed.test("`RedisClient` repeats a read only a few times to a server that hangs up on it", async () => {
   let greetings = 0;
   await using server = new ScriptedServer((words) => {
     if (words[0] !== "HELLO") return undefined;
@@ -222,7 +223,7 @@ Deno.test("`RedisClient` repeats a read only a few times to a server that hangs 
   await redis.destroy();
 });
 
-Deno.test("`RedisClient` finds a half-open connection out, and leaves it", async () => {
+ifAllowed.test("`RedisClient` finds a half-open connection out, and leaves it", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({ port: proxy.port, keepAliveMs: 30, ...QUICK });
@@ -263,7 +264,7 @@ async function hear(
   throw new Error(`${text} did not arrive`);
 }
 
-Deno.test("`RedisSubscription` goes on after a reconnection, and counts the gap", async () => {
+ifAllowed.test("`RedisSubscription` goes on after a reconnection, and counts the gap", async () => {
   await using server = await startOwn();
   for (const protocol of [2, 3] as const) {
     await using proxy = new Proxy(server.port);
@@ -292,7 +293,7 @@ Deno.test("`RedisSubscription` goes on after a reconnection, and counts the gap"
   }
 });
 
-Deno.test("`RedisClient.session()` does not outlive its connection", async () => {
+ifAllowed.test("`RedisClient.session()` does not outlive its connection", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({ port: proxy.port, ...QUICK });
@@ -313,7 +314,7 @@ Deno.test("`RedisClient.session()` does not outlive its connection", async () =>
   assertEquals(await next.get("a"), null);
 });
 
-Deno.test("`RedisClient` repeats a blocking read, and no other blocking command", async () => {
+ifAllowed.test("`RedisClient` repeats a blocking read, and no other blocking command", async () => {
   await using server = await startOwn();
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({ port: proxy.port, ...QUICK });
@@ -348,7 +349,7 @@ const HOSTILE: [string, string, RegExp][] = [
 ];
 
 for (const [what, bytes, message] of HOSTILE) {
-  Deno.test(`\`RedisClient\` leaves a server that sends ${what}`, async () => {
+  ifAllowed.test(`\`RedisClient\` leaves a server that sends ${what}`, async () => {
     const errors: Error[] = [];
     let hostile = true;
     await using server = new ScriptedServer((words) =>
@@ -374,7 +375,7 @@ for (const [what, bytes, message] of HOSTILE) {
   });
 }
 
-Deno.test("`RedisClient` takes replies of another kind, and pushes without end, as typed errors or not at all", async () => {
+ifAllowed.test("`RedisClient` takes replies of another kind, and pushes without end, as typed errors or not at all", async () => {
   const answers: Record<string, string> = {
     GET: ":1\r\n",
     HGETALL: "*1\r\n+a\r\n",
@@ -410,7 +411,7 @@ Deno.test("`RedisClient` takes replies of another kind, and pushes without end, 
   assertEquals(await redis.echo("x"), "done");
 });
 
-Deno.test("`RedisClient` keeps trying when the server refuses it for a while", async () => {
+ifAllowed.test("`RedisClient` keeps trying when the server refuses it for a while", async () => {
   let refusing = false;
   await using server = new ScriptedServer((words) => {
     if (words[0] === "HELLO") return refusing ? "-NOAUTH needed\r\n" : HELLO;
@@ -435,7 +436,7 @@ Deno.test("`RedisClient` keeps trying when the server refuses it for a while", a
   assertEquals(await read, "fine");
 });
 
-Deno.test("`RedisClient` waits longer with each connection that fails", async () => {
+ifAllowed.test("`RedisClient` waits longer with each connection that fails", async () => {
   for (let attempt = 1; attempt < 40; attempt++) {
     const whole = Math.min(1_000, 10 * 2 ** (attempt - 1));
     const waitMs = backoffMs(attempt - 1, { baseMs: 10, maxMs: 1_000, jitter: 0.5 });
@@ -470,7 +471,7 @@ function demoted(replicaConnections: number): { server: ScriptedServer; seen: st
   return { server, seen };
 }
 
-Deno.test("`RedisClient` reconnects after READONLY, and sends no command twice", async () => {
+ifAllowed.test("`RedisClient` reconnects after READONLY, and sends no command twice", async () => {
   const { server, seen } = demoted(1);
   await using _ = server;
   await using redis = await RedisClient.connect({ port: server.port });
@@ -484,7 +485,7 @@ Deno.test("`RedisClient` reconnects after READONLY, and sends no command twice",
   assertEquals(seen, ["0 INCR a", "0 GET b", "0 INCR c", "1 INCR d"]);
 });
 
-Deno.test("`RedisClient` replaces its dedicated connections after READONLY", async () => {
+ifAllowed.test("`RedisClient` replaces its dedicated connections after READONLY", async () => {
   const { server, seen } = demoted(2);
   await using _ = server;
   await using redis = await RedisClient.connect({ port: server.port });
@@ -493,7 +494,7 @@ Deno.test("`RedisClient` replaces its dedicated connections after READONLY", asy
   assertEquals(seen, ["1 BLPOP a", "2 BLPOP b"]);
 });
 
-Deno.test("`RedisClient` stays usable on a server that remains a replica", async () => {
+ifAllowed.test("`RedisClient` stays usable on a server that remains a replica", async () => {
   for (const reconnect of [false, { maxAttempts: 1 }] as const) {
     const { server, seen } = demoted(Infinity);
     await using _ = server;

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { RedisServer } from "../redis/mod.ts";
 import { defineScript, RedisClient, RedisCluster, RedisUsageError } from "./mod.ts";
@@ -6,7 +7,7 @@ import { ScriptedServer, startOwn } from "./servers_test.ts";
 
 const add = defineScript("return redis.call('INCRBY', KEYS[1], ARGV[1])", { decode: Number });
 
-Deno.test("`defineScript()`: the text is sent once, also after the server has forgotten it", async () => {
+ifAllowed.test("`defineScript()`: the text is sent once, also after the server has forgotten it", async () => {
   await using server = await startOwn();
   await using redis = await RedisClient.connect({ port: server.port });
   assertEquals(add.sha1, await redis.scriptLoad(add.source));
@@ -24,7 +25,7 @@ Deno.test("`defineScript()`: the text is sent once, also after the server has fo
   assertEquals(await redis.multi().eval(add, ["n"], [1]).get("n").exec(), [6, "6"]);
 });
 
-Deno.test("`defineScript()` with `readOnly` refuses to write", async () => {
+ifAllowed.test("`defineScript()` with `readOnly` refuses to write", async () => {
   await using server = await startOwn();
   await using redis = await RedisClient.connect({ port: server.port });
   const read = defineScript("return redis.call(ARGV[1], KEYS[1])", { readOnly: true });
@@ -36,7 +37,7 @@ Deno.test("`defineScript()` with `readOnly` refuses to write", async () => {
   );
 });
 
-Deno.test("commands wait, in order, while the server reads its data", async () => {
+ifAllowed.test("commands wait, in order, while the server reads its data", async () => {
   let refusals = 3;
   const log: string[] = [];
   await using server = new ScriptedServer((words) => {
@@ -57,7 +58,7 @@ Deno.test("commands wait, in order, while the server reads its data", async () =
   assertEquals(log.filter((line) => line.startsWith("SET")), ["SET a 1", "SET a 2", "SET a 3"]);
 });
 
-Deno.test("`WAIT` holds nobody up", async () => {
+ifAllowed.test("`WAIT` holds nobody up", async () => {
   const waiting = Promise.withResolvers<void>();
   await using server = new ScriptedServer((words) => {
     if (words[0] === "HELLO") return "-ERR unknown command\r\n";
@@ -75,7 +76,7 @@ Deno.test("`WAIT` holds nobody up", async () => {
   await assertRejects(() => wait, Error, "enough");
 });
 
-Deno.test("an argument that cannot be sent is named, and the connection stays", async () => {
+ifAllowed.test("an argument that cannot be sent is named, and the connection stays", async () => {
   await using server = await startOwn();
   await using redis = await RedisClient.connect({ port: server.port });
   const wrong: [unknown, string][] = [
@@ -96,7 +97,7 @@ Deno.test("an argument that cannot be sent is named, and the connection stays", 
   assertEquals(await redis.get("k"), null);
 });
 
-Deno.test("`RedisCluster` runs a command on all nodes where Redis says so, and joins the replies", async () => {
+ifAllowed.test("`RedisCluster` runs a command on all nodes where Redis says so, and joins the replies", async () => {
   const log: string[] = [];
   const nodes = [0, 1, 2].map((node) =>
     new ScriptedServer((words): string => {
@@ -139,7 +140,7 @@ Deno.test("`RedisCluster` runs a command on all nodes where Redis says so, and j
   for (const node of nodes) await node[Symbol.asyncDispose]();
 });
 
-Deno.test("a command behind a large reply does not time out while that arrives", async () => {
+ifAllowed.test("a command behind a large reply does not time out while that arrives", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const [size, drops] = [2_000_000, 30];
   // The clock passes the limit three times over, a tenth with each drop.
@@ -177,7 +178,7 @@ Deno.test("a command behind a large reply does not time out while that arrives",
   }
 });
 
-Deno.test("options by the names of other libraries are refused, not ignored", async () => {
+ifAllowed.test("options by the names of other libraries are refused, not ignored", async () => {
   await assertRejects(
     () => RedisServer.start({ port: 0, appendOnly: true } as never),
     Error,

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisServer } from "../redis/mod.ts";
 import { RedisClient, RedisConnectionError, type RedisTlsOptions, RedisUsageError } from "./mod.ts";
 
@@ -17,7 +18,7 @@ async function selfSigned(): Promise<{ cert: string; key: string }> {
   return { cert: cert!, key: key! };
 }
 
-Deno.test("`tls.servername` is the name that the certificate must have", async () => {
+ifAllowed.test("`tls.servername` is the name that the certificate must have", async () => {
   const authority = new TestAuthority();
   const tls = authority.issue("redis.test", ["redis.test"]);
   await using server = await RedisServer.start({ port: 0, tls, log: () => {} });
@@ -27,7 +28,7 @@ Deno.test("`tls.servername` is the name that the certificate must have", async (
   await assertRejects(() => ping(server, { servername: "" }), RedisUsageError, "servername");
 });
 
-Deno.test("`tls.caCerts` trusts a self-signed certificate, and only that one (e2e)", async () => {
+ifAllowed.test("`tls.caCerts` trusts a self-signed certificate, and only that one (e2e)", async () => {
   const [own, other] = [await selfSigned(), await selfSigned()];
   await using server = await RedisServer.start({ port: 0, tls: own, log: () => {} });
   const servername = "redis.test";

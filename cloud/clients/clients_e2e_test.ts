@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { runProject, twoFiles } from "../parallel/_test_project.ts";
 
@@ -7,7 +8,7 @@ const ignore = !isInstalled("node") || Deno.build.os === "windows";
 /** Puts the end of `PATH` first, since the machine may have the real programs. */
 const OURS_FIRST = 'PATH="${PATH##*:}:$PATH"';
 
-Deno.test("run offers psql, with this machine's files and shell", { ignore }, async () => {
+ifAllowed.test("run offers psql, with this machine's files and shell", { ignore }, async () => {
   const { code, output } = await runProject({
     options: "postgres --password secret",
     files: { "sql/a.sql": "\\ir b.sql", "sql/b.sql": "CREATE TABLE t AS SELECT 42 AS n" },
@@ -22,7 +23,7 @@ Deno.test("run offers psql, with this machine's files and shell", { ignore }, as
   assertMatch(output, /^42\n42\\n\n127\na connection to another machine \(db\.invalid\) is not/);
 });
 
-Deno.test(
+ifAllowed.test(
   "a worker's redis-cli reaches its fork, also by its service's name",
   { ignore },
   async () => {

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { parseStartArguments, type StartArguments, UsageError } from "../cli.ts";
 import { defaultServices } from "../services/default_services.ts";
 import { selectServices } from "./_selection.ts";
@@ -10,7 +11,7 @@ async function select(...args: string[]): Promise<Record<string, object>> {
   return Object.fromEntries([...selection].map(([{ name }, settings]) => [name, settings]));
 }
 
-Deno.test("`start` runs all services with samples, or the named ones without", async () => {
+ifAllowed.test("`start` runs all services with samples, or the named ones without", async () => {
   const all = await select();
   assertEquals(Object.keys(all), defaultServices().map(({ displayName }) => displayName));
   assertEquals([all["kv"], all["sqlite"]], [{ samples: true }, { samples: true }]);
@@ -22,7 +23,7 @@ Deno.test("`start` runs all services with samples, or the named ones without", a
   await assertRejects(() => select("redis", "--port=1"), UsageError, "port of console, which");
 });
 
-Deno.test("`--port 0` moves every port that is not set, and no other option does", async () => {
+ifAllowed.test("`--port 0` moves every port that is not set, and no other option does", async () => {
   assertEquals(await select("redis", "files", "etcd", "broker", "--port=0", "--etcd-port=7"), {
     redis: { port: 0 },
     files: { port: 0 },
@@ -36,7 +37,7 @@ Deno.test("`--port 0` moves every port that is not set, and no other option does
   });
 });
 
-Deno.test("a port's option has its service's name, and the earlier ones work", async () => {
+ifAllowed.test("a port's option has its service's name, and the earlier ones work", async () => {
   const spellings = [
     ["postgres", "postgres", "sql"],
     ["elasticsearch", "elasticsearch", "search"],
@@ -55,7 +56,7 @@ Deno.test("a port's option has its service's name, and the earlier ones work", a
   assertEquals([sqlPort, services], [7, ["sql"]]);
 });
 
-Deno.test("`start` reads a configuration file, which words and options override", async () => {
+ifAllowed.test("`start` reads a configuration file, which words and options override", async () => {
   using folder = temporaryFolder();
   const path = join(folder.path, "stack.yaml");
   const read = (text: string, ...args: string[]) => {

@@ -3,6 +3,7 @@ import { join } from "@std/path";
 import * as fs from "node:fs";
 import { isWindows } from "../../_internal/platform.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { Database } from "../../kv/mod.ts";
@@ -20,7 +21,7 @@ function stateOf(folder: string): string[] {
   });
 }
 
-Deno.test("commands that make the same folder at the same time all succeed", async () => {
+ifAllowed.test("commands that make the same folder at the same time all succeed", async () => {
   using folder = temporaryFolder();
   const [threads, rounds] = [3, 100];
   const source = `
@@ -51,7 +52,7 @@ Deno.test("commands that make the same folder at the same time all succeed", asy
   assertEquals(fs.readdirSync(join(folder.path, "1/.groundwork/shop")), [".gitignore"]);
 });
 
-Deno.test("a stack whose folder is deleted shuts down, with a failure", {
+ifAllowed.test("a stack whose folder is deleted shuts down, with a failure", {
   ignore: isWindows(),
 }, async () => {
   using folder = temporaryFolder();
@@ -65,7 +66,7 @@ Deno.test("a stack whose folder is deleted shuts down, with a failure", {
   assertEquals([code, fs.existsSync(data)], [1, false]);
 });
 
-Deno.test("a service whose folder is gone stops, and does not begin afresh", {
+ifAllowed.test("a service whose folder is gone stops, and does not begin afresh", {
   ignore: isWindows(),
 }, async () => {
   using folder = temporaryFolder();
@@ -88,7 +89,7 @@ Deno.test("a service whose folder is gone stops, and does not begin afresh", {
   await until("the new start", () => stack.health().ok);
 });
 
-Deno.test("the stack does not take a lost SQLite file for a new one", async () => {
+ifAllowed.test("the stack does not take a lost SQLite file for a new one", async () => {
   using folder = temporaryFolder();
   const start = async () => {
     const services = await loadServices({ sqlite: { samples: true }, console: { port: 0 } });
@@ -104,7 +105,7 @@ Deno.test("the stack does not take a lost SQLite file for a new one", async () =
   }
 });
 
-Deno.test("`backup` only reads, names what it leaves out, and holds no password", async () => {
+ifAllowed.test("`backup` only reads, names what it leaves out, and holds no password", async () => {
   using folder = temporaryFolder();
   const [data, file] = [join(folder.path, "data"), join(folder.path, "b.tar")];
   const backUp = async () => {

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { COMMANDS } from "../cli.ts";
 import { captured } from "../compose/_test_commands.ts";
@@ -12,7 +13,7 @@ async function countVisit(url: string): Promise<number> {
   return await client.incr("visits");
 }
 
-Deno.test("the services of `start` are containers of a host", async (t) => {
+ifAllowed.test("the services of `start` are containers of a host", async (t) => {
   using folder = temporaryFolder();
   const data = `${folder.path}/data`;
   const groundwork = (words: string) =>

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { exposedPaths } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { run, StartedStack } from "../stack/_test_cli.ts";
 
@@ -11,7 +12,7 @@ async function get(url: string): Promise<{ status: number; text: string; id: str
   return { status: response.status, text: await response.text(), id };
 }
 
-Deno.test(
+ifAllowed.test(
   "a running stack is looked at, reloaded, backed up and stopped by other commands (Deno)",
   {
     ignore: isWindows,
@@ -141,7 +142,7 @@ Deno.test(
   },
 );
 
-Deno.test("signals that come twice stop once, and ignored ones stay ignored (Deno)", {
+ifAllowed.test("signals that come twice stop once, and ignored ones stay ignored (Deno)", {
   ignore: isWindows,
 }, async () => {
   const data = await Deno.makeTempDir();
@@ -159,7 +160,7 @@ Deno.test("signals that come twice stop once, and ignored ones stay ignored (Den
   await Deno.remove(data, { recursive: true });
 });
 
-Deno.test("a reader of the log that stands still stops neither requests nor the end", {
+ifAllowed.test("a reader of the log that stands still stops neither requests nor the end", {
   ignore: isWindows,
 }, async () => {
   const data = await Deno.makeTempDir();
@@ -174,7 +175,7 @@ Deno.test("a reader of the log that stands still stops neither requests nor the 
   await Deno.remove(data, { recursive: true });
 });
 
-Deno.test("a forgotten promise that fails ends the stack in order, with a failure", async () => {
+ifAllowed.test("a forgotten promise that fails ends the stack in order, with a failure", async () => {
   const data = await Deno.makeTempDir();
   const program = new URL("./testdata/forgotten_promise.ts", import.meta.url).href;
   const { code, stdout, stderr } = await run([data], {}, program);

@@ -16,6 +16,7 @@ import {
   fillDisk,
   onSmallDisk,
 } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { connectToHost } from "../host/project_channel.ts";
 import { findRunning, type RunningInfo } from "../stack/running.ts";
@@ -44,7 +45,7 @@ function hostOf(project: TestProject): RunningInfo {
   return findRunning(join(project.store, "acme")) as RunningInfo;
 }
 
-Deno.test("commands that contradict each other at once leave the volume whole", async () => {
+ifAllowed.test("commands that contradict each other at once leave the volume whole", async () => {
   await using project = projectWith({ "one/compose.yaml": ACME, "two/compose.yaml": ACME });
   await visit(project, "one");
   const outcomes = await Promise.all([
@@ -58,7 +59,7 @@ Deno.test("commands that contradict each other at once leave the volume whole", 
   assertEquals(await visit(project, "two"), 2);
 });
 
-Deno.test("a project neither opens nor resets the data that another project runs on", async () => {
+ifAllowed.test("a project neither opens nor resets the data that another project runs on", async () => {
   const file = `volumes: { data: { external: true } }\nservices:${redis("db", "data")}`;
   await using project = projectWith({ "a/compose.yaml": file, "b/compose.yaml": file });
   await visit(project, "a");
@@ -69,7 +70,7 @@ Deno.test("a project neither opens nor resets the data that another project runs
   assertEquals(await visit(project, "b"), 2);
 });
 
-Deno.test("a project of a later version is listed, but neither opened nor deleted", async () => {
+ifAllowed.test("a project of a later version is listed, but neither opened nor deleted", async () => {
   await using project = projectWith({ "compose.yaml": ACME });
   await visit(project);
   await project.ok("stop");
@@ -88,7 +89,7 @@ Deno.test("a project of a later version is listed, but neither opened nor delete
 });
 
 const FULL = "on a full disk, commands say where it is, and `down --volumes --purge` makes room";
-Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
+ifAllowed.test(FULL, { ignore: !canMountSmallDisk() }, () =>
   onSmallDisk(FULL, async (disk) => {
     const file = ACME.replace("data: }", "data: , spare: }") + redis("cache", "spare");
     await using project = projectWith({ "compose.yaml": file }, disk);
@@ -111,7 +112,7 @@ Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
     assertEquals(await visit(project), 2);
   }));
 
-Deno.test("a host outlives the checkout that has started it, and says when it was killed", async () => {
+ifAllowed.test("a host outlives the checkout that has started it, and says when it was killed", async () => {
   // With two servers, PostgreSQL needs a thread.
   const file = `name: acme\nvolumes: { data: , spare: }\nservices:${redis("cache", "spare")}
   db:
@@ -132,7 +133,7 @@ Deno.test("a host outlives the checkout that has started it, and says when it wa
   assertEquals((await project.gw("status", "two")).stderr, "");
 });
 
-Deno.test("a mounted folder keeps its data when a link is left in its old place", async () => {
+ifAllowed.test("a mounted folder keeps its data when a link is left in its old place", async () => {
   await using project = projectWith({ "old/compose.yaml": `services:${redis("db", "./state")}` });
   await visit(project, "old");
   await project.ok("down", "old");
@@ -141,7 +142,7 @@ Deno.test("a mounted folder keeps its data when a link is left in its old place"
   assertEquals(await visit(project, "new"), 2);
 });
 
-Deno.test("only its user can find a host's secrets, and no port serves without them", async () => {
+ifAllowed.test("only its user can find a host's secrets, and no port serves without them", async () => {
   await using project = projectWith({ "compose.yaml": ACME });
   chmodSync(dirname(project.store), 0o755);
   await visit(project);

@@ -12,6 +12,7 @@ import {
 import { join } from "node:path";
 import process from "node:process";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { OWN_BUILD } from "../stack/other_build.ts";
 import { override } from "../testing/projects.ts";
 import { TestClock } from "./_test_clock.ts";
@@ -60,7 +61,7 @@ function dataInState(machine: TestMachine): string {
   return machine.at("shop/state/groundwork-data/_/redis");
 }
 
-Deno.test("what `undo` and `up` displace is set aside, and never expires", async () => {
+ifAllowed.test("what `undo` and `up` displace is set aside, and never expires", async () => {
   using clock = new TestClock();
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
@@ -80,7 +81,7 @@ Deno.test("what `undo` and `up` displace is set aside, and never expires", async
 });
 
 const NO_ROOM = "a lack of room stops a command, and deletes nothing (Deno)";
-Deno.test(
+ifAllowed.test(
   NO_ROOM,
   { ignore: !canMountSmallDisk() },
   () =>
@@ -123,63 +124,71 @@ Deno.test(
 );
 
 const TIGHT = "`undo` on a tight disk works if it can, and never advises to purge its data (Deno)";
-Deno.test(TIGHT, { ignore: !canMountSmallDisk() }, () =>
-  onSmallDisk(TIGHT, async (namespace) => {
-    using disk = new TestDisk(namespace, true);
-    await using machine = await shopWith(WITH_FOLDER, (path) => disk.mountAt(path));
-    const store = (sizeBytes: number) =>
-      writeFileSync(join(dataInState(machine), "work"), new Uint8Array(sizeBytes));
-    for (const _ of [1, 2]) await visit(machine);
-    store(2 * MIB);
-    await machine.ok("shop", "reset --yes");
-    disk.leave(3 * MIB);
-    await machine.ok("shop", "undo");
-    assertEquals(await visit(machine), 3);
+ifAllowed.test(
+  TIGHT,
+  { ignore: !canMountSmallDisk() },
+  () =>
+    onSmallDisk(TIGHT, async (namespace) => {
+      using disk = new TestDisk(namespace, true);
+      await using machine = await shopWith(WITH_FOLDER, (path) => disk.mountAt(path));
+      const store = (sizeBytes: number) =>
+        writeFileSync(join(dataInState(machine), "work"), new Uint8Array(sizeBytes));
+      for (const _ of [1, 2]) await visit(machine);
+      store(2 * MIB);
+      await machine.ok("shop", "reset --yes");
+      disk.leave(3 * MIB);
+      await machine.ok("shop", "undo");
+      assertEquals(await visit(machine), 3);
 
-    disk.leave(undefined);
-    await machine.ok("shop", "reset --yes");
-    store(6 * MIB);
-    disk.leave(3 * MIB);
-    assertMatch(await said(machine, "undo", 1), /but not with "[^"]* volume purge"/);
+      disk.leave(undefined);
+      await machine.ok("shop", "reset --yes");
+      store(6 * MIB);
+      disk.leave(3 * MIB);
+      assertMatch(await said(machine, "undo", 1), /but not with "[^"]* volume purge"/);
 
-    disk.leave(undefined);
-    await visit(machine, "blog");
-    await machine.ok("blog", "down");
-    const [wanted, other] = await machine.binned();
-    disk.leave(3 * MIB);
-    const refusal = await said(machine, "undo", 1);
-    const advice = refusal.match(/volume (?:purge|restore)[^"]*/g);
-    assertEquals(advice, [`volume purge ${other}`, `volume restore ${wanted}`]);
-    await machine.ok("shop", advice![0]!);
-    await machine.ok("shop", "reset --yes --purge");
-    await machine.stopAll();
-    await machine.ok("shop", advice![1]!);
-    assertEquals(await visit(machine), 4);
-    disk.leave(undefined);
-  }));
+      disk.leave(undefined);
+      await visit(machine, "blog");
+      await machine.ok("blog", "down");
+      const [wanted, other] = await machine.binned();
+      disk.leave(3 * MIB);
+      const refusal = await said(machine, "undo", 1);
+      const advice = refusal.match(/volume (?:purge|restore)[^"]*/g);
+      assertEquals(advice, [`volume purge ${other}`, `volume restore ${wanted}`]);
+      await machine.ok("shop", advice![0]!);
+      await machine.ok("shop", "reset --yes --purge");
+      await machine.stopAll();
+      await machine.ok("shop", advice![1]!);
+      assertEquals(await visit(machine), 4);
+      disk.leave(undefined);
+    }),
+);
 
 const FULL = "on a full disk, only `--purge` removes data (Deno)";
-Deno.test(FULL, { ignore: !canMountSmallDisk() }, () =>
-  onSmallDisk(FULL, async (namespace) => {
-    using disk = new TestDisk(namespace);
-    await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
-    await visit(machine);
-    disk.leave(0);
-    assertMatch(await said(machine, "down -v", 2), /--purge.* stop[^"]*" stops the services/);
-    assertMatch(await machine.ok("shop", "compose ps"), / Up /);
+ifAllowed.test(
+  FULL,
+  { ignore: !canMountSmallDisk() },
+  () =>
+    onSmallDisk(FULL, async (namespace) => {
+      using disk = new TestDisk(namespace);
+      await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
+      await visit(machine);
+      disk.leave(0);
+      assertMatch(await said(machine, "down -v", 2), /--purge.* stop[^"]*" stops the services/);
+      assertMatch(await machine.ok("shop", "compose ps"), / Up /);
 
-    disk.leave(undefined);
-    await machine.ok("shop", "down");
-    disk.leave(0);
-    for (const line of ["docker volume rm shop_data", "volume rm shop_data"]) {
-      assertMatch(await said(machine, line, 1), /no room .* volume purge.* --purge/);
-    }
-    assertEquals(await machine.ok(".", "volume ls -q"), "shop_data");
-    await machine.ok("shop", "volume rm shop_data --purge");
-    assertEquals(await machine.ok(".", "volume ls -q"), "");
-  }));
+      disk.leave(undefined);
+      await machine.ok("shop", "down");
+      disk.leave(0);
+      for (const line of ["docker volume rm shop_data", "volume rm shop_data"]) {
+        assertMatch(await said(machine, line, 1), /no room .* volume purge.* --purge/);
+      }
+      assertEquals(await machine.ok(".", "volume ls -q"), "shop_data");
+      await machine.ok("shop", "volume rm shop_data --purge");
+      assertEquals(await machine.ok(".", "volume ls -q"), "");
+    }),
+);
 
-Deno.test("data comes back with its login and its sort order", async () => {
+ifAllowed.test("data comes back with its login and its sort order", async () => {
   await using machine = await shopWith(postgresWith(APP));
   const read = async (added?: number) => await contentsAt(await machine.up("shop"), added);
   const first = await read(1);
@@ -214,7 +223,7 @@ Deno.test("data comes back with its login and its sort order", async () => {
   assertEquals(await read(), first);
 });
 
-Deno.test("an entry of version 1 comes back, with the login that has stayed behind", async () => {
+ifAllowed.test("an entry of version 1 comes back, with the login that has stayed behind", async () => {
   await using machine = await shopWith(postgresWith(APP));
   const first = await contentsAt(await machine.up("shop"), 1);
   await machine.stopAll();
@@ -248,7 +257,7 @@ Deno.test("an entry of version 1 comes back, with the login that has stayed behi
   assertEquals(await contentsAt(await machine.up("shop")), first);
 });
 
-Deno.test("no command has an older release's services remove data", async () => {
+ifAllowed.test("no command has an older release's services remove data", async () => {
   await using machine = await shopWith(postgresWith(APP));
   await visit(machine);
   await machine.ok("shop", "snapshot save seed");
@@ -271,7 +280,7 @@ Deno.test("no command has an older release's services remove data", async () => 
   assertEquals(await visit(machine), 2);
 });
 
-Deno.test("services from before the bin's rules are older, even with our version", async () => {
+ifAllowed.test("services from before the bin's rules are older, even with our version", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   await machine.ok("shop", "reset --yes");
@@ -286,7 +295,7 @@ Deno.test("services from before the bin's rules are older, even with our version
   assertEquals(await visit(machine), 3);
 });
 
-Deno.test("`env` and `status` follow the login of a restored snapshot (Deno)", async () => {
+ifAllowed.test("`env` and `status` follow the login of a restored snapshot (Deno)", async () => {
   // Beside another server, PostgreSQL has a thread of its own.
   const services = "services:\n  cache: { image: redis:7 }";
   const fileWith = (login: string) => postgresWith(login).replace("services:", services);
@@ -305,7 +314,7 @@ Deno.test("`env` and `status` follow the login of a restored snapshot (Deno)", a
   assertMatch(stderr, /now has the snapshot's user, database, locale and ctype/);
 });
 
-Deno.test("a snapshot without its login is restored with a warning, whose advice works", async () => {
+ifAllowed.test("a snapshot without its login is restored with a warning, whose advice works", async () => {
   await using machine = await shopWith(postgresWith(APP));
   const first = await contentsAt(await machine.up("shop"), 1);
   await machine.ok("shop", "snapshot save seed");
@@ -326,7 +335,7 @@ Deno.test("a snapshot without its login is restored with a warning, whose advice
   assertEquals(await contentsAt(await machine.up("shop")), first);
 });
 
-Deno.test("forks that are set aside come with the way to remove them", async () => {
+ifAllowed.test("forks that are set aside come with the way to remove them", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   const remedies: string[] = [];
@@ -343,7 +352,7 @@ Deno.test("forks that are set aside come with the way to remove them", async () 
   assertEquals([await machine.setAside(), await said(machine, "up -d")], [[], ""]);
 });
 
-Deno.test("a purge names the copies that are set aside, and how to purge them", async () => {
+ifAllowed.test("a purge names the copies that are set aside, and how to purge them", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   for (const line of ["reset --yes", "undo", "fork db scratch", "up -d --force-recreate"]) {
@@ -370,7 +379,7 @@ Deno.test("a purge names the copies that are set aside, and how to purge them", 
   assertEquals([await machine.setAside(), await machine.binned()], [[], []]);
 });
 
-Deno.test("`up` names a server's latest data, also if that is set aside", async () => {
+ifAllowed.test("`up` names a server's latest data, also if that is set aside", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   await machine.ok("shop", "reset --yes");
@@ -384,7 +393,7 @@ Deno.test("`up` names a server's latest data, also if that is set aside", async 
   assertEquals(await visit(machine), 3);
 });
 
-Deno.test("`undo --dry-run` refuses while another project runs on the data, as `undo` does", async () => {
+ifAllowed.test("`undo --dry-run` refuses while another project runs on the data, as `undo` does", async () => {
   const file = redisWith("data:/data", "volumes: { data: { name: shared } }");
   await using machine = await shopWith(file);
   machine.write("blog/compose.yaml", file);
@@ -396,7 +405,7 @@ Deno.test("`undo --dry-run` refuses while another project runs on the data, as `
   }
 });
 
-Deno.test("`undo` names its command, and `--dry-run` changes nothing", async () => {
+ifAllowed.test("`undo` names its command, and `--dry-run` changes nothing", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   assertMatch(
@@ -421,7 +430,7 @@ Deno.test("`undo` names its command, and `--dry-run` changes nothing", async () 
   assertEquals(await visit(machine), 2);
 });
 
-Deno.test("`up` and `volume ls` point to the bin, and an expiry is told of", async () => {
+ifAllowed.test("`up` and `volume ls` point to the bin, and an expiry is told of", async () => {
   using clock = new TestClock();
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
@@ -445,7 +454,7 @@ Deno.test("`up` and `volume ls` point to the bin, and an expiry is told of", asy
   assertMatch(await said(machine, "undo", 1), /"down --volumes" .* expired after 7 days/);
 });
 
-Deno.test("`undo` follows a mounted folder that was swapped, or refuses", async () => {
+ifAllowed.test("`undo` follows a mounted folder that was swapped, or refuses", async () => {
   await using machine = await shopWith(WITH_FOLDER);
   const move = (from: string, to: string) => renameSync(machine.at(from), machine.at(to));
   for (const _ of [1, 2, 3]) await visit(machine);
@@ -464,7 +473,7 @@ Deno.test("`undo` follows a mounted folder that was swapped, or refuses", async 
   assertEquals(await visit(machine), 4);
 });
 
-Deno.test("data follows a moved checkout, also if a restart has made its old path anew", async () => {
+ifAllowed.test("data follows a moved checkout, also if a restart has made its old path anew", async () => {
   await using machine = await shopWith(`name: shop\n${WITH_FOLDER}`);
   await visit(machine);
   await machine.ok("shop", "reset --yes");
@@ -477,7 +486,7 @@ Deno.test("data follows a moved checkout, also if a restart has made its old pat
   assertEquals(await visit(machine, "moved"), 2);
 });
 
-Deno.test("`undo` does not reach past `snapshot restore`", async () => {
+ifAllowed.test("`undo` does not reach past `snapshot restore`", async () => {
   await using machine = await shopWith(postgresWith(APP));
   await visit(machine);
   for (const line of ["snapshot save seed", "reset --yes", "snapshot restore seed"]) {
@@ -489,7 +498,7 @@ Deno.test("`undo` does not reach past `snapshot restore`", async () => {
   );
 });
 
-Deno.test("`undo` says what is still in the bin", async () => {
+ifAllowed.test("`undo` says what is still in the bin", async () => {
   const mail = "services:\n  mail: { image: redis:7 }";
   await using machine = await shopWith(WITH_VOLUME.replace("services:", mail));
   await visit(machine);
@@ -498,7 +507,7 @@ Deno.test("`undo` says what is still in the bin", async () => {
   assertMatch(left.join("|"), /^[^|]*"down --volumes" .*: the volume shop_data; [^|]*$/);
 });
 
-Deno.test("`undo` says what is still in the bin of `start`", async () => {
+ifAllowed.test("`undo` says what is still in the bin of `start`", async () => {
   const files = ["data/stack.lock", "data/sql/INVENTORY", "data/redis/INVENTORY"];
   await using machine = await TestMachine.start([], {
     "data/.gitignore": "*\n",
@@ -513,7 +522,7 @@ Deno.test("`undo` says what is still in the bin of `start`", async () => {
   );
 });
 
-Deno.test("`undo` says how to reach the data of a container that is gone", async () => {
+ifAllowed.test("`undo` says how to reach the data of a container that is gone", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await machine.ok("shop", "docker run -d redis:7");
   const name = await machine.ok("shop", "docker ps --format {{.Names}}");
@@ -533,7 +542,7 @@ Deno.test("`undo` says how to reach the data of a container that is gone", async
   );
 });
 
-Deno.test("`undo` names the project that a renamed folder had", async () => {
+ifAllowed.test("`undo` names the project that a renamed folder had", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   await machine.ok("shop", "down -v");
@@ -545,7 +554,7 @@ Deno.test("`undo` names the project that a renamed folder had", async () => {
   );
 });
 
-Deno.test("`up` names the subfolder that has the earlier data", async () => {
+ifAllowed.test("`up` names the subfolder that has the earlier data", async () => {
   const fileWith = (folder: string) =>
     redisWith("data:/data", undefined, `command: --dir ${folder}`);
   await using machine = await shopWith(fileWith("/data/data"));
@@ -557,7 +566,7 @@ Deno.test("`up` names the subfolder that has the earlier data", async () => {
   );
 });
 
-Deno.test("`volume export` keeps the files that are in its way", async () => {
+ifAllowed.test("`volume export` keeps the files that are in its way", async () => {
   await using machine = await shopWith(WITH_VOLUME);
   await visit(machine);
   await machine.stopAll();

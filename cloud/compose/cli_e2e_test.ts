@@ -8,6 +8,7 @@ import {
 import { join } from "@std/path";
 import { existsSync } from "node:fs";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { findRunning, type RunningInfo } from "../stack/running.ts";
@@ -30,7 +31,7 @@ async function readUntil(
   throw new Error(`It has ended without ${pattern}: ${text}`);
 }
 
-Deno.test("adding, changing or stopping one service leaves the others alone", async () => {
+ifAllowed.test("adding, changing or stopping one service leaves the others alone", async () => {
   const file = (more: string) =>
     `services:
   db: { image: redis, ports: ["6379"], tmpfs: [/data] }
@@ -62,7 +63,7 @@ Deno.test("adding, changing or stopping one service leaves the others alone", as
   assertEquals(await statesOf(project), "db=exited new=running");
 });
 
-Deno.test("`compose` takes a service through Compose's states, and leaves no process", async () => {
+ifAllowed.test("`compose` takes a service through Compose's states, and leaves no process", async () => {
   const [first, second] = [freePort(), freePort()];
   await using project = projectWith({
     "compose.yaml": `name: shop
@@ -101,7 +102,7 @@ services:
   assertEquals(await statesOf(project), "");
 });
 
-Deno.test("a service restarts with one that it depends on only if it asks to", async () => {
+ifAllowed.test("a service restarts with one that it depends on only if it asks to", async () => {
   await using project = projectWith({
     "compose.yaml": `services:
   a: { image: redis }
@@ -117,7 +118,7 @@ Deno.test("a service restarts with one that it depends on only if it asks to", a
   assertEquals(await visit(), [1, 3]);
 });
 
-Deno.test("`exec`, `run` and set-up containers run our programs, and no others", async () => {
+ifAllowed.test("`exec`, `run` and set-up containers run our programs, and no others", async () => {
   await using project = projectWith({
     "seed.sql": "CREATE TABLE items AS SELECT 'pen' AS name;",
     "compose.yaml": `services:
@@ -155,7 +156,7 @@ Deno.test("`exec`, `run` and set-up containers run our programs, and no others",
   assertMatch((await project.gw("compose up --exit-code-from web")).stderr, /Cannot wait for web/);
 });
 
-Deno.test("`compose cp` copies to and from the files that `exec` sees, and no others", async () => {
+ifAllowed.test("`compose cp` copies to and from the files that `exec` sees, and no others", async () => {
   await using project = projectWith({
     "compose.yaml": "services:\n  cache: { image: redis }",
     "seed/a.txt": "one",
@@ -167,7 +168,7 @@ Deno.test("`compose cp` copies to and from the files that `exec` sees, and no ot
   assertStringIncludes((await project.gw("compose cp b.txt cache:/data")).stderr, "copy to /tmp");
 });
 
-Deno.test("`compose up` reports a set-up container that fails", async () => {
+ifAllowed.test("`compose up` reports a set-up container that fails", async () => {
   await using project = projectWith({
     "compose.yaml": `services:
   a: { image: redis }
@@ -181,7 +182,7 @@ Deno.test("`compose up` reports a set-up container that fails", async () => {
   assertEquals((await project.gw("compose up --exit-code-from seed a seed")).code, 3);
 });
 
-Deno.test("`up` in the foreground takes other commands, and ends with the last service", async () => {
+ifAllowed.test("`up` in the foreground takes other commands, and ends with the last service", async () => {
   await using project = projectWith({
     "compose.yaml": "services:\n  a: { image: redis }\n  b: { image: redis }",
   });
@@ -200,7 +201,7 @@ Deno.test("`up` in the foreground takes other commands, and ends with the last s
   assertEquals((await foreground.status).code, 0);
 });
 
-Deno.test("commands at the same time share one stack, whose data survives `kill -9`", async () => {
+ifAllowed.test("commands at the same time share one stack, whose data survives `kill -9`", async () => {
   await using project = projectWith({
     "dev.yaml":
       "name: shop\nservices:\n  a: { image: redis, command: --appendonly yes --appendfsync always }",
@@ -217,7 +218,7 @@ Deno.test("commands at the same time share one stack, whose data survives `kill 
   assertEquals(await countVisit(JSON.parse(await project.ok("env --json")).REDIS_URL), 2);
 });
 
-Deno.test("the console of `up` has a password if a service has one, or if it is given one", async () => {
+ifAllowed.test("the console of `up` has a password if a service has one, or if it is given one", async () => {
   await using project = projectWith({
     "compose.yaml": `services:
   open: { image: redis }
@@ -248,7 +249,7 @@ Deno.test("the console of `up` has a password if a service has one, or if it is 
   assertEquals(new URL(again).password, new URL(madeUp!).password);
 });
 
-Deno.test("the console of `up` has a password for logins that are not part of a URL", async () => {
+ifAllowed.test("the console of `up` has a password for logins that are not part of a URL", async () => {
   const services = [
     "image: minio/minio, command: server /data",
     "image: axllent/mailpit, environment: [MP_UI_AUTH=ada:pw]",

@@ -1,10 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertObjectMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { readProject } from "../compose_file/project.ts";
 import { compose, enterFolder, enterShop, SHOP } from "./_test_commands.ts";
 
 // The names are those that Compose 5.5 gives.
-Deno.test("`COMPOSE_ENV_FILES` and `COMPOSE_DISABLE_ENV_FILE` choose the env files", () => {
+ifAllowed.test("`COMPOSE_ENV_FILES` and `COMPOSE_DISABLE_ENV_FILE` choose the env files", () => {
   using _folder = enterFolder({
     "compose.yaml": "name: plain\nservices: { a: { image: redis } }",
     ".env": "COMPOSE_PROJECT_NAME=dot\nCOMPOSE_ENV_FILES=.env.test\nCOMPOSE_DISABLE_ENV_FILE=1",
@@ -36,7 +37,7 @@ async function withOrphan(variables, words) {
   return { ...await compose(words), isKept: host.views.has("old"), name: db.spec.name };
 }
 
-Deno.test("the variables for orphans, names and progress take effect", async () => {
+ifAllowed.test("the variables for orphans, names and progress take effect", async () => {
   assertStringIncludes((await withOrphan("", "up -d db")).stderr, "no longer has old");
   assertObjectMatch(await withOrphan("COMPOSE_IGNORE_ORPHANS=1", "up -d db"), {
     stderr: " Container shop-db-1 Created",

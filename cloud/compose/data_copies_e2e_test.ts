@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { RedisServer } from "../../cache/redis/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
 
@@ -35,7 +36,7 @@ async function visit(machine: TestMachine): Promise<number> {
 
 for (const [copy, db] of [["compose cp", "db"], ["docker cp", "shop-db-1"]]) {
   for (const mount of ["data:/data", "./state:/data", ""]) {
-    Deno.test(`\`${copy}\` backs up and restores dump.rdb, in ${mount || "no mount"}`, async () => {
+    ifAllowed.test(`\`${copy}\` backs up and restores dump.rdb, in ${mount || "no mount"}`, async () => {
       await using machine = await shopWith(mount, "command: --loglevel warning");
       await visit(machine);
       assertEquals((await machine.run(".", `${copy} ${db}:/data/dump.rdb none.rdb`)).code, 1);
@@ -60,7 +61,7 @@ for (const [copy, db] of [["compose cp", "db"], ["docker cp", "shop-db-1"]]) {
     });
   }
 
-  Deno.test(`\`${copy}\` refuses a server's other data by name, and takes other files`, async () => {
+  ifAllowed.test(`\`${copy}\` refuses a server's other data by name, and takes other files`, async () => {
     await using machine = await TestMachine.start(["shop"], {
       "compose.yaml": `name: shop
 services:
@@ -90,7 +91,7 @@ volumes: { data: }`,
   });
 }
 
-Deno.test("`cp` of Redis' folder names dump.rdb, and that of a missing dump.rdb names SAVE", async () => {
+ifAllowed.test("`cp` of Redis' folder names dump.rdb, and that of a missing dump.rdb names SAVE", async () => {
   await using machine = await shopWith("data:/data");
   await visit(machine);
   assertMatch((await machine.run(".", "compose cp db:/data backup")).stderr, /Copy .data.dump.rdb/);
@@ -98,7 +99,7 @@ Deno.test("`cp` of Redis' folder names dump.rdb, and that of a missing dump.rdb 
   assert(!existsSync("backup"));
 });
 
-Deno.test("what a copied dump.rdb replaces is set aside, and a damaged one replaces nothing", async () => {
+ifAllowed.test("what a copied dump.rdb replaces is set aside, and a damaged one replaces nothing", async () => {
   await using machine = await shopWith("data:/data");
   await visit(machine);
   const whole = await snapshotWith(40);
@@ -122,7 +123,7 @@ Deno.test("what a copied dump.rdb replaces is set aside, and a damaged one repla
   assertEquals(await visit(machine), 1);
 });
 
-Deno.test("a mounted dump.rdb is loaded and saved, and the user's first file is kept", async () => {
+ifAllowed.test("a mounted dump.rdb is loaded and saved, and the user's first file is kept", async () => {
   await using machine = await shopWith("./dump.rdb:/data/dump.rdb");
   machine.write("dump.rdb", await snapshotWith(40));
   assertEquals(await visit(machine), 41);
@@ -138,7 +139,7 @@ Deno.test("a mounted dump.rdb is loaded and saved, and the user's first file is 
   assertEquals(await visit(machine), 1);
 });
 
-Deno.test("a read-only dump.rdb fills the server at first, and after each `reset`", async () => {
+ifAllowed.test("a read-only dump.rdb fills the server at first, and after each `reset`", async () => {
   await using machine = await shopWith("data:/data, ./seed.rdb:/data/dump.rdb:ro");
   machine.write("seed.rdb", await snapshotWith(40));
   assertEquals(await visit(machine), 41);
@@ -148,7 +149,7 @@ Deno.test("a read-only dump.rdb fills the server at first, and after each `reset
   assertEquals([await visit(machine), await visitsIn("seed.rdb")], [41, 40]);
 });
 
-Deno.test("a dump.rdb that an earlier release has ignored does not replace that release's data", async () => {
+ifAllowed.test("a dump.rdb that an earlier release has ignored does not replace that release's data", async () => {
   await using machine = await shopWith("data:/data");
   await visit(machine);
   await machine.ok(".", "down");
@@ -157,7 +158,7 @@ Deno.test("a dump.rdb that an earlier release has ignored does not replace that 
   assertEquals(await visit(machine), 2);
 });
 
-Deno.test("`cp` from a stopped Redis refuses a dump.rdb that the server does not write", async () => {
+ifAllowed.test("`cp` from a stopped Redis refuses a dump.rdb that the server does not write", async () => {
   for (const [mode, expected] of [["ro", 1], ["rw", 0]]) {
     await using machine = await shopWith(`./seed.rdb:/data/dump.rdb:${mode}`);
     machine.write("seed.rdb", await snapshotWith(40));

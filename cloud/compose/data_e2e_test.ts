@@ -2,6 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { dirname, join } from "@std/path";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
@@ -171,7 +172,7 @@ function isHeld(sequence: string[], index: number): boolean {
   return sequence.slice(0, index).includes("rename");
 }
 
-Deno.test("data survives `stop`, `down`, `down -v`, moves, `git clean` and worktrees as it does under Compose", async () => {
+ifAllowed.test("data survives `stop`, `down`, `down -v`, moves, `git clean` and worktrees as it does under Compose", async () => {
   for (let seed = 1; seed <= (IS_SOAK ? 20 : 1); seed++) await checkSequence(seed);
 });
 
@@ -187,7 +188,7 @@ async function visitAll(
   return [visits, stderr];
 }
 
-Deno.test("`up` names the volume that a renamed project has left, and follows a deleted folder", async () => {
+ifAllowed.test("`up` names the volume that a renamed project has left, and follows a deleted folder", async () => {
   await using project = projectWith({
     "shop/compose.yaml": `services:
   a: { image: redis, volumes: ["data:/data"] }
@@ -208,7 +209,7 @@ volumes: { data: }`,
   assertEquals(afterReset, { a: 2, b: 1 });
 });
 
-Deno.test("`up` and `down` keep the data in a folder of version 1, wherever that has put it", async () => {
+ifAllowed.test("`up` and `down` keep the data in a folder of version 1, wherever that has put it", async () => {
   await using project = projectWith({
     ".groundwork/_shared/binds/.keep": "",
     "compose.yaml": `name: shop
@@ -258,7 +259,7 @@ volumes: { data: , srv: , deep: }`,
   assertEquals(left, { volume: 1, bind: 3, missed: 1, shadowed: 1, mistaken: 3, plain: 1 });
 });
 
-Deno.test("`start` stays out of somebody else's `data`, and says so", async () => {
+ifAllowed.test("`start` stays out of somebody else's `data`, and says so", async () => {
   await using project = projectWith({
     "data/sql/report.sql": "SELECT 1",
     "data/redis/notes.txt": "",
@@ -280,7 +281,7 @@ Deno.test("`start` stays out of somebody else's `data`, and says so", async () =
   assertEquals(names, ["redis", join("redis", "notes.txt"), "sql", join("sql", "report.sql")]);
 });
 
-Deno.test("`reset` deletes only what the services have written", async () => {
+ifAllowed.test("`reset` deletes only what the services have written", async () => {
   const foreign = ["files/photo.jpg", "kv/000001.log", "redis/notes.txt", "sql/report.sql"];
   await using project = projectWith(
     Object.fromEntries(foreign.map((name) => [`data/${name}`, "mine"])),
@@ -313,7 +314,7 @@ Deno.test("`reset` deletes only what the services have written", async () => {
   assertEquals(filesIn().filter((path) => !isNote(path)), before);
 });
 
-Deno.test("`reset` leaves no file of a broker that has been used", async () => {
+ifAllowed.test("`reset` leaves no file of a broker that has been used", async () => {
   await using project = projectWith({});
   const printed = await project.ok("start -d kafka --kafka-port 0 --rabbitmq-port 0");
   await project.ok(`kafka topics --url ${/kafka:\/\/\S+/.exec(printed)![0]}`);
@@ -321,7 +322,7 @@ Deno.test("`reset` leaves no file of a broker that has been used", async () => {
   assertMatch((await project.gw("reset --yes")).stderr, /^Moved to the bin: .*\n$/);
 });
 
-Deno.test("files in a volume last as long as the volume, and all its containers see them", async () => {
+ifAllowed.test("files in a volume last as long as the volume, and all its containers see them", async () => {
   await using project = projectWith({
     "compose.yaml": `name: shop
 services:

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
 
@@ -12,7 +13,7 @@ async function visit(machine: TestMachine, folder: string): Promise<number> {
   return await countVisit(await machine.up(folder));
 }
 
-Deno.test("`down --volumes` names an unrelated project's volume, and needs `--yes` for it", async () => {
+ifAllowed.test("`down --volumes` names an unrelated project's volume, and needs `--yes` for it", async () => {
   await using machine = await TestMachine.start(["docker"], NAMESAKES);
   await visit(machine, "x/docker");
 
@@ -36,7 +37,7 @@ Deno.test("`down --volumes` names an unrelated project's volume, and needs `--ye
   await machine.ok("x/docker", "down -v");
 });
 
-Deno.test("`down --volumes` also asks about a volume of an earlier release", async () => {
+ifAllowed.test("`down --volumes` also asks about a volume of an earlier release", async () => {
   await using machine = await TestMachine.start(["docker"], NAMESAKES);
   await visit(machine, "x/docker");
   await machine.ok("x/docker", "down");
@@ -47,7 +48,7 @@ Deno.test("`down --volumes` also asks about a volume of an earlier release", asy
   assertEquals(await visit(machine, "x/docker"), 2);
 });
 
-Deno.test("a project that was moved, or that is named, deletes its volumes without a question", async () => {
+ifAllowed.test("a project that was moved, or that is named, deletes its volumes without a question", async () => {
   await using machine = await TestMachine.start(["docker"], NAMESAKES);
   await visit(machine, "x/docker");
   renameSync(machine.at("x"), machine.at("z"));
@@ -58,7 +59,7 @@ Deno.test("a project that was moved, or that is named, deletes its volumes witho
   assertStringIncludes(await machine.ok("y/docker", "down -v -p docker"), "Deleted the volume");
 });
 
-Deno.test("data in no volume is set aside if an unrelated project has used it", async () => {
+ifAllowed.test("data in no volume is set aside if an unrelated project has used it", async () => {
   const plain = redisWith("", "");
   await using machine = await TestMachine.start(["docker"], {
     "x/docker/compose.yaml": plain,
@@ -81,7 +82,7 @@ Deno.test("data in no volume is set aside if an unrelated project has used it", 
   }
 });
 
-Deno.test("`reset` does not delete the mounted folder of the checkout that happens to run", async () => {
+ifAllowed.test("`reset` does not delete the mounted folder of the checkout that happens to run", async () => {
   const bound = `name: shop\n${redisWith("./state:/data", "")}`;
   await using machine = await TestMachine.start(["shop"], {
     "x/compose.yaml": bound,
@@ -97,7 +98,7 @@ Deno.test("`reset` does not delete the mounted folder of the checkout that happe
   assertEquals(await visit(machine, "x"), 2);
 });
 
-Deno.test("`down --volumes -p` deletes the named project, whichever file is here", async () => {
+ifAllowed.test("`down --volumes -p` deletes the named project, whichever file is here", async () => {
   await using machine = await TestMachine.start(["shop", "blog"], {
     "shop/compose.yaml": WITH_VOLUME,
     "blog/compose.yaml": "services: { cache: { image: redis } }",
@@ -110,7 +111,7 @@ Deno.test("`down --volumes -p` deletes the named project, whichever file is here
   }
 });
 
-Deno.test("dev containers of different repositories have different databases", async () => {
+ifAllowed.test("dev containers of different repositories have different databases", async () => {
   const folders = ["rails/.devcontainer", "blog/.devcontainer", "old/blog/.devcontainer"];
   const files = folders.map((folder) => [`${folder}/compose.yaml`, WITH_VOLUME]);
   await using machine = await TestMachine.start([], Object.fromEntries(files));
@@ -121,7 +122,7 @@ Deno.test("dev containers of different repositories have different databases", a
   );
 });
 
-Deno.test("a dev container keeps the data that it has under Compose's name", async () => {
+ifAllowed.test("a dev container keeps the data that it has under Compose's name", async () => {
   await using machine = await TestMachine.start(["devcontainer"], {
     "rails/.devcontainer/compose.yaml": WITH_VOLUME,
   });
@@ -129,7 +130,7 @@ Deno.test("a dev container keeps the data that it has under Compose's name", asy
   assertEquals(await visit(machine, "rails/.devcontainer"), 2);
 });
 
-Deno.test("`volume move` offers another name if the project's is taken", async () => {
+ifAllowed.test("`volume move` offers another name if the project's is taken", async () => {
   await using machine = await TestMachine.start(["api"], {
     "x/api/compose.yaml": WITH_VOLUME,
     "y/api/compose.yaml": WITH_VOLUME,
@@ -144,7 +145,7 @@ Deno.test("`volume move` offers another name if the project's is taken", async (
   assertEquals(await visit(machine, "x/api"), 2);
 });
 
-Deno.test("`volume prune` takes only unused volumes, honours labels, and lists what went", async () => {
+ifAllowed.test("`volume prune` takes only unused volumes, honours labels, and lists what went", async () => {
   await using machine = await TestMachine.start(["shop", "kept", "stopped", "unused"], {
     "kept/compose.yaml": redisWith("data:/data", 'volumes: { data: { labels: { keep: "yes" } } }'),
     "stopped/compose.yaml": WITH_VOLUME,
@@ -166,7 +167,7 @@ Deno.test("`volume prune` takes only unused volumes, honours labels, and lists w
   assertEquals([await visit(machine, "kept"), await visit(machine, "stopped")], [2, 2]);
 });
 
-Deno.test("in a shell, `prune` asks first, and `docker` sees the containers of all projects", async () => {
+ifAllowed.test("in a shell, `prune` asks first, and `docker` sees the containers of all projects", async () => {
   await using project = projectWith({
     "shop/compose.yaml": redisWith("", ""),
     "blog/compose.yaml": WITH_VOLUME,

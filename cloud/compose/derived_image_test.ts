@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { readFileSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { readTestPlan } from "./for_tests.ts";
@@ -9,7 +10,7 @@ import { planIn, planOf, serverOf } from "./_test_project.ts";
 
 const LOGIN = "environment: [POSTGRES_PASSWORD=pw]";
 
-Deno.test("a build that adds variables, files and a command to a known image is that image", async () => {
+ifAllowed.test("a build that adds variables, files and a command to a known image is that image", async () => {
   using folder = folderWith({
     "compose.yaml": `services:
   db:
@@ -56,7 +57,7 @@ RUN apt-get update`,
   assertEquals([db!.mounts.every(({ isReadOnly }) => isReadOnly), db!.unused], [true, []]);
 });
 
-Deno.test("a built image's command and files yield to those of the service", async () => {
+ifAllowed.test("a built image's command and files yield to those of the service", async () => {
   const files = {
     "Dockerfile": `FROM redis:7
 COPY start.sh /usr/local/bin/
@@ -83,7 +84,7 @@ CMD ["/conf/redis.conf"]`,
   assertNotEquals(await digestWith("ENV A=1"), await digestWith("ENV A=2"));
 });
 
-Deno.test("a build that does more is skipped with the line that is the cause", async () => {
+ifAllowed.test("a build that does more is skipped with the line that is the cause", async () => {
   for (
     const [lines, cause] of [
       ["FROM redis\n\nRUN apt-get \\\n  update", /Dockerfile:3: RUN apt-get update: no program/],
@@ -105,7 +106,7 @@ Deno.test("a build that does more is skipped with the line that is the cause", a
   }
 });
 
-Deno.test("mirrors, repackagings and relatives run as the image that they are built on", async () => {
+ifAllowed.test("mirrors, repackagings and relatives run as the image that they are built on", async () => {
   const plain = "it runs as plain PostgreSQL, without";
   for (
     const [image, version, note] of [
@@ -130,7 +131,7 @@ Deno.test("mirrors, repackagings and relatives run as the image that they are bu
   );
 });
 
-Deno.test("relatives have the version and the locale of their own builds", async () => {
+ifAllowed.test("relatives have the version and the locale of their own builds", async () => {
   const isNotAboutJson = (note: string) => !note.includes("JSON");
   for (
     const [image, version, ...notes] of [
@@ -159,7 +160,7 @@ Deno.test("relatives have the version and the locale of their own builds", async
   );
 });
 
-Deno.test("each image of Kafka exposes its own ports", async () => {
+ifAllowed.test("each image of Kafka exposes its own ports", async () => {
   const images = await KnownImages.load();
   const portsOf = (name: string) => Object.keys(images.find(name)!.config.ExposedPorts!);
 
@@ -168,7 +169,7 @@ Deno.test("each image of Kafka exposes its own ports", async () => {
   assertEquals(portsOf("wurstmeister/kafka"), []);
 });
 
-Deno.test("the image for Redis' client libraries runs as one server", async () => {
+ifAllowed.test("the image for Redis' client libraries runs as one server", async () => {
   const image = "image: redislabs/client-libs-test";
   const plain = await serverOf(`${image}:8.2-rc1`);
   assertEquals([plain.target, plain.settings["json"]], [3_000, true]);
@@ -185,7 +186,7 @@ Deno.test("the image for Redis' client libraries runs as one server", async () =
   assertEquals(notes, ["it has no TLS here, and writes no certificates"]);
 });
 
-Deno.test("Dragonfly's flags take effect or are refused, if a client would notice them", async () => {
+ifAllowed.test("Dragonfly's flags take effect or are refused, if a client would notice them", async () => {
   const dragonfly = "image: docker.dragonflydb.io/dragonflydb/dragonfly";
   const { target, settings } = await serverOf(
     `${dragonfly}, command: --port=7000 --logtostderr, environment: [DFLY_requirepass=pw]`,
@@ -207,7 +208,7 @@ Deno.test("Dragonfly's flags take effect or are refused, if a client would notic
   }
 });
 
-Deno.test("a key or an option says which known image a service is", async () => {
+ifAllowed.test("a key or an option says which known image a service is", async () => {
   await using host = await enterShop(
     `services:
   key: { image: acme/a, x-groundwork-image: "redis:7" }
@@ -231,7 +232,7 @@ Deno.test("a key or an option says which known image a service is", async () => 
   assertEquals((await compose("up -d --treat-as redis")).code, 2);
 });
 
-Deno.test("a service whose image is only inferred is skipped if it cannot run, and a chosen one is not", async () => {
+ifAllowed.test("a service whose image is only inferred is skipped if it cannot run, and a chosen one is not", async () => {
   const files = { Dockerfile: "FROM postgres:16" };
   const planWith = (keys: string) => planOf(`cache: { image: redis }\n  db: { ${keys} }`, files);
   const waits = "depends_on: { tool: { condition: service_completed_successfully } }";
@@ -262,7 +263,7 @@ Deno.test("a service whose image is only inferred is skipped if it cannot run, a
   }
 });
 
-Deno.test("a service whose image is only inferred yields its port and its data folder", async () => {
+ifAllowed.test("a service whose image is only inferred yields its port and its data folder", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   await using host = await enterShop(`services:
@@ -282,7 +283,7 @@ Deno.test("a service whose image is only inferred yields its port and its data f
   );
 });
 
-Deno.test("a service whose image is only inferred is skipped if it cannot run in memory", async () => {
+ifAllowed.test("a service whose image is only inferred is skipped if it cannot run in memory", async () => {
   using _folder = enterFolder({
     "compose.yaml": `services:
   cache: { image: redis }
@@ -293,7 +294,7 @@ Deno.test("a service whose image is only inferred is skipped if it cannot run in
   assertMatch(plan.omissions[0]!, /^skipped copy .*a replica cannot run in memory/);
 });
 
-Deno.test("data that a build copies to its server's data path is not dropped in silence", async () => {
+ifAllowed.test("data that a build copies to its server's data path is not dropped in silence", async () => {
   const planWith = (Dockerfile: string, keys = "") =>
     planOf(`cache: { image: redis }\n  own: { build: ., ${LOGIN}, ${keys} }`, {
       Dockerfile,

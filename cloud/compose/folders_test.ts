@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@
 import { join, resolve } from "@std/path";
 import { existsSync } from "node:fs";
 import process from "node:process";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { serve } from "../../web/server/mod.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
@@ -44,7 +45,7 @@ Deno.test("`commandFor()` repeats the options that name the project", () => {
   );
 });
 
-Deno.test("a project's stack is in the user's folder under its plain name, unless it has a `.groundwork`", () => {
+ifAllowed.test("a project's stack is in the user's folder under its plain name, unless it has a `.groundwork`", () => {
   using _ = enterFolder({
     "compose.yaml": `name: My.Shop\n${REDIS}`,
     ".groundwork/_data/of_start": "",
@@ -62,7 +63,7 @@ Deno.test("a project's stack is in the user's folder under its plain name, unles
   assertEquals(findProjectFolder({}), usersOf("myshop"));
 });
 
-Deno.test("without a usable file, a command means the project that runs or has run", async () => {
+ifAllowed.test("without a usable file, a command means the project that runs or has run", async () => {
   using _ = enterFolder({ "compose.yaml": "[", "a.yaml": REDIS });
   assertEquals([hasService("db"), findProjectFolder({}), findStackFolder({})], [
     false,
@@ -88,7 +89,7 @@ Deno.test("without a usable file, a command means the project that runs or has r
   assertThrows(() => findProjectFolder({}), Error, "Several projects run");
 });
 
-Deno.test("a variable that is not set gets one warning", async () => {
+ifAllowed.test("a variable that is not set gets one warning", async () => {
   const name = `UNSET_${crypto.randomUUID().slice(0, 8)}`;
   using _ = enterFolder({ "compose.yaml": `services: { db: { image: "redis$${name}" } }` });
   const warning = `Warning: The variable ${name} is not set, and counts as empty.`;
@@ -96,7 +97,7 @@ Deno.test("a variable that is not set gets one warning", async () => {
   assertEquals((await compose("config -q")).stderr, "");
 });
 
-Deno.test("where nothing runs, only a command that creates something leaves a folder", async () => {
+ifAllowed.test("where nothing runs, only a command that creates something leaves a folder", async () => {
   using _ = enterFolder({ "compose.yaml": `name: shop\n${REDIS}` });
   for (const words of ["ps -q", "stop", "down"]) {
     assertEquals(await compose(words), { code: 0, stdout: "", stderr: "" });
@@ -111,7 +112,7 @@ Deno.test("where nothing runs, only a command that creates something leaves a fo
   assertEquals((await compose("ps --all --format {{.State}}")).stdout, "created");
 });
 
-Deno.test("the short forms refuse a project that runs already, or from another file", async () => {
+ifAllowed.test("the short forms refuse a project that runs already, or from another file", async () => {
   await using _ = await enterShop(SHOP, { "other.yaml": `name: shop\n${REDIS}` });
   assertMatch((await groundwork("up")).stderr, /^The project runs already \(process \d+\)/);
   assertStringIncludes(
@@ -121,7 +122,7 @@ Deno.test("the short forms refuse a project that runs already, or from another f
   assertEquals((await compose("-f other.yaml down")).code, 0);
 });
 
-Deno.test("a command waits for a host that ends with it", async () => {
+ifAllowed.test("a command waits for a host that ends with it", async () => {
   using _ = enterFolder({ "compose.yaml": `name: shop\n${REDIS}` });
   const ending = Promise.withResolvers();
   const server = await new FakeHost().serve(() => {
@@ -142,7 +143,7 @@ Deno.test("a command waits for a host that ends with it", async () => {
   assertEquals(hasWaited, true);
 });
 
-Deno.test("a stack of the first release is stopped by a command that changes something", async () => {
+ifAllowed.test("a stack of the first release is stopped by a command that changes something", async () => {
   using _ = enterFolder({ "compose.yaml": `name: shop\n${REDIS}` });
   await using control = serve({ port: 0, log() {} }, () => {
     lock[Symbol.dispose]();
@@ -159,7 +160,7 @@ Deno.test("a stack of the first release is stopped by a command that changes som
   assertMatch(stderr, /^Stopping all services, since groundwork 0.1.0 runs/);
 });
 
-Deno.test("under `run --docker`, `compose` uses the temporary host and the short forms do not", async () => {
+ifAllowed.test("under `run --docker`, `compose` uses the temporary host and the short forms do not", async () => {
   using folder = enterFolder({ "compose.yaml": `name: shop\n${REDIS}` });
   const host = new FakeHost();
   const server = await host.serve();

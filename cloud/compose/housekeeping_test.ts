@@ -1,6 +1,7 @@
 /** Commands that look at a project, or tidy up after it, on real hosts. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { readdirSync, readFileSync, statSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
 
@@ -16,7 +17,7 @@ const DEV_CONTAINER = {
     "name": "http://a/*,}", "dockerComposeFile": ["compose.yaml",], "service": "app", /* last */ }`,
 };
 
-Deno.test("without a usual file, the commands use that of the dev container", async () => {
+ifAllowed.test("without a usual file, the commands use that of the dev container", async () => {
   await using machine = await TestMachine.start(["shop_devcontainer"], DEV_CONTAINER);
   assertEquals(await countVisit(await machine.up("shop/src")), 1);
   assertEquals(await machine.ok("shop", "compose ps --all --services"), "db");
@@ -28,13 +29,13 @@ Deno.test("without a usual file, the commands use that of the dev container", as
   assertStringIncludes(await machine.ok("shop", "down -v"), "volume shop_devcontainer_data");
 });
 
-Deno.test("a project that runs from another file comes before the dev container", async () => {
+ifAllowed.test("a project that runs from another file comes before the dev container", async () => {
   await using machine = await TestMachine.start(["shop"], DEV_CONTAINER);
   await machine.up("shop", "-f other.yaml");
   assertStringIncludes(await machine.ok("shop", "down -v"), "volume shop_data");
 });
 
-Deno.test("`system df` counts volumes, and `system prune --volumes` spares the named ones", async () => {
+ifAllowed.test("`system df` counts volumes, and `system prune --volumes` spares the named ones", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
   await countVisit(await machine.up("shop"));
   const anonymous = await machine.ok(".", "docker volume create");
@@ -62,7 +63,7 @@ function readFiles(): string[] {
   );
 }
 
-Deno.test("`--dry-run` changes nothing, and tells what the command then does", async () => {
+ifAllowed.test("`--dry-run` changes nothing, and tells what the command then does", async () => {
   const fileWith = (text: string) =>
     redisWith(
       "data:/data",
@@ -99,13 +100,13 @@ Deno.test("`--dry-run` changes nothing, and tells what the command then does", a
   assertEquals((await machine.run("shop", "compose --dry-run run db true")).code, 2);
 });
 
-Deno.test("`--dry-run` starts no host for a new project", async () => {
+ifAllowed.test("`--dry-run` starts no host for a new project", async () => {
   await using machine = await TestMachine.start([], { "shop/compose.yaml": WITH_VOLUME });
   assertStringIncludes((await machine.run("shop", "compose --dry-run up")).stderr, "db-1 Started");
   assertEquals(readdirSync(machine.store), []);
 });
 
-Deno.test("`cp` takes a `dump.rdb` out of a stopped service, and puts it back", async () => {
+ifAllowed.test("`cp` takes a `dump.rdb` out of a stopped service, and puts it back", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
   for (const paths of ["db:/data/dump.rdb one.rdb", "one.rdb db:/data/dump.rdb"]) {
     await countVisit(await machine.up("shop"));

@@ -1,4 +1,5 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { REDIS_VERSIONS } from "../../_internal/versions.ts";
 import { Engine } from "../../orm/engine/mod.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
@@ -12,7 +13,7 @@ const POSTGRES = "image: postgres, environment: [POSTGRES_PASSWORD=x";
 
 const NEWEST_REDIS = { version: REDIS_VERSIONS.at(-1), json: true };
 
-Deno.test("`readPlan()` finds the server in a script, with the variables and files that it makes", async () => {
+ifAllowed.test("`readPlan()` finds the server in a script, with the variables and files that it makes", async () => {
   const files = {
     "word": "a b\n",
     "start.sh": '#!/bin/sh\nset -e\nexec redis-server --requirepass "$1"',
@@ -38,7 +39,7 @@ Deno.test("`readPlan()` finds the server in a script, with the variables and fil
   assertObjectMatch(postgres.settings, { password: "a b", settings: { fsync: "off" } });
 });
 
-Deno.test("`readPlan()` stops at a setting that clients would miss", async () => {
+ifAllowed.test("`readPlan()` stops at a setting that clients would miss", async () => {
   const kafka = "image: apache/kafka, ports: [9092, 9094], environment:";
   const rabbit = "image: rabbitmq, volumes: [./mq:/etc/rabbitmq]";
   const cases: [keys: string, message: string, files?: Files][] = [
@@ -115,7 +116,7 @@ Deno.test("`readPlan()` stops at a setting that clients would miss", async () =>
   }
 });
 
-Deno.test("`readPlan()` keeps the rules of pg_hba.conf that are for Docker's network", async () => {
+ifAllowed.test("`readPlan()` keeps the rules of pg_hba.conf that are for Docker's network", async () => {
   const { settings } = await serverOf(
     `${POSTGRES}], command: -c hba_file=/hba, volumes: [./hba:/hba]`,
     {
@@ -127,7 +128,7 @@ host shop guest 172.16.0.0 255.240.0.0 trust\nhost all all 0.0.0.0/0 md5`,
   assertEquals(settings["hba"], "host shop guest all trust\nhost all all all md5");
 });
 
-Deno.test("`readPlan()` reads the other ways to configure PostgreSQL", async () => {
+ifAllowed.test("`readPlan()` reads the other ways to configure PostgreSQL", async () => {
   const { settings, notes, unused } = await serverOf(
     `${POSTGRES}, POSTGRES_INITDB_ARGS=--locale=C -c work_mem=8MB],
       command: -N20 -cwal_level=logical --log-file-mode=0600,
@@ -144,7 +145,7 @@ Deno.test("`readPlan()` reads the other ways to configure PostgreSQL", async () 
   assertEquals([notes.length, unused], [0, ["log_file_mode"]]);
 });
 
-Deno.test("`readPlan()` gives Debezium's image of PostgreSQL logical replication", async () => {
+ifAllowed.test("`readPlan()` gives Debezium's image of PostgreSQL logical replication", async () => {
   const { settings } = await serverOf(
     "image: quay.io/debezium/postgres:16, environment: [POSTGRES_PASSWORD=x], command: -c max_wal_senders=9",
   );
@@ -154,7 +155,7 @@ Deno.test("`readPlan()` gives Debezium's image of PostgreSQL logical replication
   });
 });
 
-Deno.test("`readPlan()` turns JSON on for the images of Redis that have it", async () => {
+ifAllowed.test("`readPlan()` turns JSON on for the images of Redis that have it", async () => {
   const cases: [keys: string, json: boolean][] = [
     ["image: redis", true],
     ["image: redis:8.2-alpine, command: --loadmodule /modules/redisearch.so", true],
@@ -169,7 +170,7 @@ Deno.test("`readPlan()` turns JSON on for the images of Redis that have it", asy
   }
 });
 
-Deno.test("`readPlan()` follows the paths of a redis.conf through the mounts", async () => {
+ifAllowed.test("`readPlan()` follows the paths of a redis.conf through the mounts", async () => {
   using folder = folderWith({
     "compose.yaml":
       "services: { a: { image: redis, command: /etc/r/main.conf, volumes: [./r:/etc/r, ./acl:/acl] } }",
@@ -187,7 +188,7 @@ Deno.test("`readPlan()` follows the paths of a redis.conf through the mounts", a
   );
 });
 
-Deno.test("`readPlan()` links replicas and Sentinels to the service that they name", async () => {
+ifAllowed.test("`readPlan()` links replicas and Sentinels to the service that they name", async () => {
   const { servers } = await planOf(`primary: { image: redis }
   a: { image: redis, command: --slaveof primary 6379 --masterauth x }
   b: { image: bitnami/redis, environment: [ALLOW_EMPTY_PASSWORD=yes, REDIS_REPLICATION_MODE=slave, REDIS_MASTER_HOST=primary] }
@@ -207,7 +208,7 @@ Deno.test("`readPlan()` links replicas and Sentinels to the service that they na
   }]);
 });
 
-Deno.test("`readTestPlan()` refuses a replica, and has one server for a cluster", async () => {
+ifAllowed.test("`readTestPlan()` refuses a replica, and has one server for a cluster", async () => {
   using folder = folderWith({
     "compose.yaml": `services:
   replica: { image: redis, command: --replicaof primary 6379 }
@@ -226,7 +227,7 @@ Deno.test("`readTestPlan()` refuses a replica, and has one server for a cluster"
   ]);
 });
 
-Deno.test("`readPlan()` joins the nodes of a cluster, and no others", async () => {
+ifAllowed.test("`readPlan()` joins the nodes of a cluster, and no others", async () => {
   const kafka = (variables: string) =>
     `{ image: confluentinc/cp-kafka, environment: [${variables}] }`;
   const voters = "KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller:9093";
@@ -249,7 +250,7 @@ Deno.test("`readPlan()` joins the nodes of a cluster, and no others", async () =
   assertEquals(servers[1]!.settings, { kafkaVersion: "4.1.0", maxReplicationFactor: 2 });
 });
 
-Deno.test("`readPlan()` serves Kafka's published listener, with its logins", async () => {
+ifAllowed.test("`readPlan()` serves Kafka's published listener, with its logins", async () => {
   const moved = await serverOf(`image: confluentinc/cp-kafka:8.3.0, ports: [9093], environment: {
     KAFKA_LISTENERS: "PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092,CONTROLLER://0.0.0.0:9094",
     KAFKA_ADVERTISED_LISTENERS: "BROKER://localhost:9092", KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER,
@@ -285,7 +286,7 @@ Deno.test("`readPlan()` serves Kafka's published listener, with its logins", asy
   }, {}]);
 });
 
-Deno.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", async () => {
+ifAllowed.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", async () => {
   const rabbit = await serverOf(
     `image: rabbitmq, volumes: [./a:/etc/rabbitmq/rabbitmq.config],
       environment: [RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit consumer_timeout 5000]`,
@@ -314,7 +315,7 @@ Deno.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", asyn
   assertEquals(other.settings.version, "2.0.0");
 });
 
-Deno.test("`readPlan()` gives Bitnami's images their own defaults and roles", async () => {
+ifAllowed.test("`readPlan()` gives Bitnami's images their own defaults and roles", async () => {
   assertEquals((await serverOf("image: bitnami/rabbitmq")).settings, {
     version: "4.2.5",
     users: { user: "bitnami" },
@@ -332,7 +333,7 @@ Deno.test("`readPlan()` gives Bitnami's images their own defaults and roles", as
   );
 });
 
-Deno.test("`readPlan()` honours the limits that a server has, and notes a higher one that it lacks", async () => {
+ifAllowed.test("`readPlan()` honours the limits that a server has, and notes a higher one that it lacks", async () => {
   const rabbit = await serverOf("image: rabbitmq, volumes: [./a:/etc/rabbitmq/rabbitmq.conf]", {
     a: "heartbeat = 30\nmax_channels_per_connection = 0",
   });
@@ -352,14 +353,14 @@ Deno.test("`readPlan()` honours the limits that a server has, and notes a higher
   assertEquals([settings["retentionBytes"], notes], [1_024, ["--query.timeout stays at 2m"]]);
 });
 
-Deno.test("`readPlan()` takes the settings of PostgreSQL that the image's version has", async () => {
+ifAllowed.test("`readPlan()` takes the settings of PostgreSQL that the image's version has", async () => {
   const { settings, unused } = await serverOf(
     "image: postgres:12, environment: [POSTGRES_PASSWORD=x], command: -c wal_keep_segments=8 -c ssl_typo=1",
   );
   assertEquals([settings["settings"], unused], [{ ssl_typo: "1" }, ["wal_keep_segments"]]);
 });
 
-Deno.test("`readPlan()` leads Alertmanager to a mail server that it skips", async () => {
+ifAllowed.test("`readPlan()` leads Alertmanager to a mail server that it skips", async () => {
   const { servers: [pager] } = await planOf(
     `pager: { image: prom/alertmanager, volumes: [./a.yml:/etc/alertmanager/alertmanager.yml] }
   mail: { image: boky/postfix, ports: ["2525:1025"] }`,
@@ -368,7 +369,7 @@ Deno.test("`readPlan()` leads Alertmanager to a mail server that it skips", asyn
   assertEquals(pager!.settings["addresses"], { "mail:1025": "127.0.0.1:2525" });
 });
 
-Deno.test("`readPlan()` leads Prometheus to this machine for a service that it skips", async () => {
+ifAllowed.test("`readPlan()` leads Prometheus to this machine for a service that it skips", async () => {
   const { servers: [metrics], skipped } = await planOf(
     `metrics: { image: prom/prometheus, volumes: [./p.yml:/etc/prometheus/prometheus.yml] }
   pager: { image: prom/alertmanager, volumes: [./a.yml:/etc/alertmanager/alertmanager.yml] }
@@ -396,7 +397,7 @@ Deno.test("a server refuses a setting of PostgreSQL that no version has", async 
   assertEquals((await engine.query("SELECT 1 AS one")).rows, [{ one: 1 }]);
 });
 
-Deno.test("`readPlan()` takes the version from the tag, and names the one that runs instead", async () => {
+ifAllowed.test("`readPlan()` takes the version from the tag, and names the one that runs instead", async () => {
   const instead = (asked: string, version: string) =>
     `version ${asked} is not available, so it runs as version ${version}`;
   const cases: [image: string, version: string | undefined, note?: string][] = [

@@ -1,12 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertObjectMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { remove, reset } from "./lifecycle.ts";
 import { captured, compose, enterShop, groundwork, SHOP } from "./_test_commands.ts";
 
 const ACTIVE = ["db", "cache", "seed", "app"];
 const LONG_FORM = { options: {}, isShort: false };
 
-Deno.test("`stop` and `kill` pass on the services, the timeout and the signal", async () => {
+ifAllowed.test("`stop` and `kill` pass on the services, the timeout and the signal", async () => {
   await using host = await enterShop(SHOP);
   await compose("up -d");
   assertEquals(await compose("stop -t 2 db app"), {
@@ -25,7 +26,7 @@ Deno.test("`stop` and `kill` pass on the services, the timeout and the signal", 
   assertEquals((await compose("kill -s HUP")).code, 2);
 });
 
-Deno.test("`start` creates no container, and fails only if the project has none", async () => {
+ifAllowed.test("`start` creates no container, and fails only if the project has none", async () => {
   await using host = await enterShop(SHOP);
   assertObjectMatch(await compose("start db"), {
     code: 1,
@@ -42,7 +43,7 @@ Deno.test("`start` creates no container, and fails only if the project has none"
   assertStringIncludes((await compose("start")).stderr, "skipped app");
 });
 
-Deno.test("`restart` takes along the services that ask for it", async () => {
+ifAllowed.test("`restart` takes along the services that ask for it", async () => {
   await using host = await enterShop(SHOP);
   assertObjectMatch(await groundwork("restart"), {
     code: 1,
@@ -64,7 +65,7 @@ Deno.test("`restart` takes along the services that ask for it", async () => {
   assertEquals((await groundwork("restart db")).stdout, "Restarted shop-cache-1, shop-db-1.");
 });
 
-Deno.test("`rm` removes stopped containers, once its user agrees", async () => {
+ifAllowed.test("`rm` removes stopped containers, once its user agrees", async () => {
   await using host = await enterShop(SHOP);
   await compose("up -d");
   assertEquals((await compose("rm -f db")).stderr, "No stopped containers");
@@ -80,7 +81,7 @@ Deno.test("`rm` removes stopped containers, once its user agrees", async () => {
   assertEquals(Object.keys(storages), ["db", "cache", "spare"]);
 });
 
-Deno.test("`down` deletes volumes and orphans only on request, and its short form stops all", async () => {
+ifAllowed.test("`down` deletes volumes and orphans only on request, and its short form stops all", async () => {
   await using host = await enterShop(SHOP);
   const cases = [
     [compose, "down", ACTIVE, [], [], ""],
@@ -101,7 +102,7 @@ Deno.test("`down` deletes volumes and orphans only on request, and its short for
   }
 });
 
-Deno.test("`reset()` deletes the data of servers, and of nothing else", async () => {
+ifAllowed.test("`reset()` deletes the data of servers, and of nothing else", async () => {
   await using host = await enterShop(SHOP);
   assertEquals((await captured(() => reset(LONG_FORM, []))).stdout, "There is no data.");
   assertEquals(host.take("reset").services, ["db", "cache", "spare"]);
@@ -112,7 +113,7 @@ Deno.test("`reset()` deletes the data of servers, and of nothing else", async ()
   await assertRejects(() => reset(LONG_FORM, ["seed"]), Error, 'no server "seed" to reset');
 });
 
-Deno.test("`wait` exits with a set-up container's code, and `up` can wait for a failure", async () => {
+ifAllowed.test("`wait` exits with a set-up container's code, and `up` can wait for a failure", async () => {
   await using host = await enterShop(
     SHOP.replace("echo seeded", "echo seeded, restart: on-failure:3"),
   );

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { KafkaClient } from "../../rpc/broker/client/mod.ts";
 import { projectWith, urlsIn } from "./_test_project.ts";
 
-Deno.test("`up` has a replica follow its primary, and Sentinels replace a primary that stops", async () => {
+ifAllowed.test("`up` has a replica follow its primary, and Sentinels replace a primary that stops", async () => {
   await using project = projectWith({
     "sentinel.conf": `sentinel resolve-hostnames yes\nsentinel monitor main primary 6379 2
 sentinel auth-pass main x\nsentinel down-after-milliseconds main 1000`,
@@ -45,7 +46,7 @@ sentinel auth-pass main x\nsentinel down-after-milliseconds main 1000`,
   assertEquals(await promoted.incr("seeded"), 2);
 });
 
-Deno.test("`up` serves the nodes of Kafka and of Elasticsearch as one cluster each", async () => {
+ifAllowed.test("`up` serves the nodes of Kafka and of Elasticsearch as one cluster each", async () => {
   await using project = projectWith({
     "compose.yaml": `services:
   kafka1:
@@ -80,7 +81,7 @@ Deno.test("`up` serves the nodes of Kafka and of Elasticsearch as one cluster ea
   assertEquals(await statusOf(`${urls["search1"]}/films/_doc/1`, put), 404);
 });
 
-Deno.test("`up` has Prometheus read its mounts, scrape by name, and alert through Alertmanager", async () => {
+ifAllowed.test("`up` has Prometheus read its mounts, scrape by name, and alert through Alertmanager", async () => {
   const messages: { alerts: { labels: Record<string, string> }[] }[] = [];
   await using hook = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },

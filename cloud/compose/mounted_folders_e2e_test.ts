@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { startDocker } from "../docker/_test_docker.ts";
 import { openFolderHost } from "../host/folder_servers.ts";
@@ -32,7 +33,7 @@ function empty(folder: string): void {
   }
 }
 
-Deno.test("a mounted folder takes its data along when it is renamed or swapped", async () => {
+ifAllowed.test("a mounted folder takes its data along when it is renamed or swapped", async () => {
   await using machine = await TestMachine.start(["shop"], { "compose.yaml": BOUND });
   assertEquals([await visit(machine), await visit(machine), await visit(machine)], [1, 2, 3]);
   move(machine, "state", "state.main");
@@ -51,7 +52,7 @@ Deno.test("a mounted folder takes its data along when it is renamed or swapped",
   }
 });
 
-Deno.test("a mounted folder's data ends when the folder is emptied or made anew", async () => {
+ifAllowed.test("a mounted folder's data ends when the folder is emptied or made anew", async () => {
   await using machine = await TestMachine.start(["shop"], { "compose.yaml": BOUND });
   await visit(machine);
   rmSync(machine.at("state"), { recursive: true });
@@ -63,7 +64,7 @@ Deno.test("a mounted folder's data ends when the folder is emptied or made anew"
   assertEquals(await machine.ok(".", "volume ls -q"), "");
 });
 
-Deno.test("a copy of a project has a copy of its mounted folder's data", async () => {
+ifAllowed.test("a copy of a project has a copy of its mounted folder's data", async () => {
   await using machine = await TestMachine.start(["shop"], { "a/compose.yaml": BOUND });
   await visit(machine, "a");
   cpSync(machine.at("a"), machine.at("b"), { recursive: true });
@@ -72,7 +73,7 @@ Deno.test("a copy of a project has a copy of its mounted folder's data", async (
   assertEquals(await machine.setAside(), []);
 });
 
-Deno.test("`git clean -fd` leaves the data of a mounted folder, and Git does not see it", {
+ifAllowed.test("`git clean -fd` leaves the data of a mounted folder, and Git does not see it", {
   ignore: findProgram("git") === undefined,
 }, async () => {
   const files = { "compose.yaml": BOUND, ".gitignore": "state/*\n.home\n" };
@@ -84,7 +85,7 @@ Deno.test("`git clean -fd` leaves the data of a mounted folder, and Git does not
   assertEquals(await visit(machine), 2);
 });
 
-Deno.test("a folder with a real server's files is left alone, and its data still follows it", async () => {
+ifAllowed.test("a folder with a real server's files is left alone, and its data still follows it", async () => {
   const real = { "state/appendonlydir/appendonly.aof.manifest": "", "state/dump.rdb": "theirs" };
   await using machine = await TestMachine.start(["shop"], { "compose.yaml": BOUND, ...real });
   assertStringIncludes(await machine.ok(".", "up -d"), "it has the files of another server");
@@ -121,7 +122,7 @@ Deno.test("a folder with a real server's files is left alone, and its data still
   assertEquals(await machine.setAside(), []);
 });
 
-Deno.test("the servers of a test run neither read nor change the data in a mounted folder", async () => {
+ifAllowed.test("the servers of a test run neither read nor change the data in a mounted folder", async () => {
   await using machine = await TestMachine.start(["shop"], { "compose.yaml": BOUND });
   await visit(machine);
   {
@@ -156,7 +157,7 @@ function markerOf(folder: string, path: string): string {
   return JSON.stringify({ version: 1, path, identity: `${ino} ${Math.floor(birthtimeMs)}` });
 }
 
-Deno.test("data that the user's store has for mounted folders moves into them", async () => {
+ifAllowed.test("data that the user's store has for mounted folders moves into them", async () => {
   await using machine = await TestMachine.start(["shop", "maker"], { "compose.yaml": BOUND });
   const path = machine.at("state");
   const hash = createHash("sha256").update(path).digest("hex").slice(0, 24);
@@ -184,7 +185,7 @@ for (
     ["version 2", "_shared/binds/state/_", ""],
   ] as const
 ) {
-  Deno.test(`data that a \`.groundwork\` of ${layout} has for a mounted folder moves into it`, async () => {
+  ifAllowed.test(`data that a \`.groundwork\` of ${layout} has for a mounted folder moves into it`, async () => {
     await using machine = await TestMachine.start(["a/.groundwork/shop", "maker"], {
       "a/compose.yaml": BOUND,
       "a/state/notes.txt": "",

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** `up` follows a server's data to another place, and no command moves it while the server runs. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
@@ -34,7 +35,7 @@ function everyChange(count: number): number[] {
     .flatMap((from) => [from, ...indices.slice(from + 1).flatMap((to) => [to, from])]);
 }
 
-Deno.test("`up` follows each change of a top-level volume to the data that it names", async () => {
+ifAllowed.test("`up` follows each change of a top-level volume to the data that it names", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/a/.keep": "" });
   const visits = new Map();
   let [earlierForm, earlierPlace] = [];
@@ -49,7 +50,7 @@ Deno.test("`up` follows each change of a top-level volume to the data that it na
   }
 });
 
-Deno.test("a table outlasts `stop` once its volume is no longer a tmpfs", async () => {
+ifAllowed.test("a table outlasts `stop` once its volume is no longer a tmpfs", async () => {
   const fileWith = (form) =>
     `services:
   db:
@@ -69,7 +70,7 @@ volumes: { data: ${form} }`;
   assertEquals(await countVisit(await machine.up("shop")), 2);
 });
 
-Deno.test("`compose up` recreates a server whose data moves without a change of its keys", async () => {
+ifAllowed.test("`compose up` recreates a server whose data moves without a change of its keys", async () => {
   const lending = (mount) =>
     redisWith(
       "",
@@ -99,7 +100,7 @@ Deno.test("`compose up` recreates a server whose data moves without a change of 
   }
 });
 
-Deno.test("`up --no-recreate` leaves a stopped container on its data", async () => {
+ifAllowed.test("`up --no-recreate` leaves a stopped container on its data", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": withVolume("") });
   await countVisit(await machine.up("shop"));
   await machine.ok("shop", "stop db");
@@ -138,7 +139,7 @@ const MOVING_COMMANDS = [
   "docker volume prune --all --force",
 ];
 
-Deno.test("no command for another service moves the folder of a running server", async () => {
+ifAllowed.test("no command for another service moves the folder of a running server", async () => {
   for (const mounts of SHARED_MOUNTS) {
     const files = { "shop/compose.yaml": twins(...mounts), "shop/files/.keep": "" };
     await using machine = await TestMachine.start(["shop"], files);
@@ -159,7 +160,7 @@ Deno.test("no command for another service moves the folder of a running server",
   }
 });
 
-Deno.test("`reset` of two services with one volume empties it once", async () => {
+ifAllowed.test("`reset` of two services with one volume empties it once", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "shop/compose.yaml": twins("data:/data"),
   });
@@ -170,7 +171,7 @@ Deno.test("`reset` of two services with one volume empties it once", async () =>
   }
 });
 
-Deno.test("`reset` refuses while a container of `docker run` has the project's volume", async () => {
+ifAllowed.test("`reset` refuses while a container of `docker run` has the project's volume", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": withVolume("") });
   await countVisit(await machine.up("shop"));
   await machine.ok("shop", "stop db");

@@ -10,6 +10,7 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 import { Random } from "../../_internal/random.ts";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting as variable } from "../../_internal/testing/settings.ts";
 import type { SnapshotInfo } from "../stack/snapshots.ts";
 import { override } from "../testing/projects.ts";
@@ -589,6 +590,6 @@ for (const series of SERIES) {
     const liveDays = async (namespace?: string): Promise<void> => {
       for (let seed = first; seed <= last; seed++) await liveDay(series, seed, namespace);
     };
-    Deno.test(name, () => canMountSmallDisk() ? onSmallDisk(name, liveDays) : liveDays());
+    ifAllowed.test(name, () => canMountSmallDisk() ? onSmallDisk(name, liveDays) : liveDays());
   }
 }

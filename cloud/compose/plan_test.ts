@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertObjectMatch, assertRejects } from "@std/assert";
 import { basename } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { REDIS_VERSIONS } from "../../_internal/versions.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { folderWith } from "../testing/_test_folder.ts";
@@ -10,7 +11,7 @@ type Files = Record<string, string | Uint8Array>;
 
 const NEWEST_REDIS = { version: REDIS_VERSIONS.at(-1), json: true };
 
-Deno.test("`readPlan()` follows overrides, extends, include, anchors and env files", async () => {
+ifAllowed.test("`readPlan()` follows overrides, extends, include, anchors and env files", async () => {
   using folder = folderWith(LAYERED);
   const files = ["compose.yaml", "compose.override.yaml"];
   const { servers, skipped } = await planIn(folder.path, { files }, { TAG: "8" });
@@ -28,7 +29,7 @@ Deno.test("`readPlan()` follows overrides, extends, include, anchors and env fil
   assertEquals(skipped, ["spare (needs --profile spare)"]);
 });
 
-Deno.test("`readPlan()` takes profiles, and named services with what they depend on", async () => {
+ifAllowed.test("`readPlan()` takes profiles, and named services with what they depend on", async () => {
   using folder = folderWith({
     "compose.yaml": `services:
   web: { build: ., depends_on: { a: { condition: service_healthy }, b: { required: false } } }
@@ -44,7 +45,7 @@ Deno.test("`readPlan()` takes profiles, and named services with what they depend
   await assertRejects(() => planIn(folder.path, { services: ["wbe"] }), ComposeError, '"web"?');
 });
 
-Deno.test("`readPlan()` says why it skips a service, whose variables it does not need", async () => {
+ifAllowed.test("`readPlan()` says why it skips a service, whose variables it does not need", async () => {
   const { skipped } = await planOf(`cache: { image: redis }
   seed: { image: redis, command: redis-cli -h cache SET a 1 }
   keeper: { image: confluentinc/cp-zookeeper }
@@ -57,7 +58,7 @@ Deno.test("`readPlan()` says why it skips a service, whose variables it does not
   ]);
 });
 
-Deno.test("`readPlan()` reads PostgreSQL's images", async () => {
+ifAllowed.test("`readPlan()` reads PostgreSQL's images", async () => {
   const password = "environment: [POSTGRES_PASSWORD=x]";
   const versionOf = async (image: string) =>
     (await serverOf(`image: "${image}", ${password}`)).settings["version"];
@@ -80,7 +81,7 @@ Deno.test("`readPlan()` reads PostgreSQL's images", async () => {
   assertEquals(moved.unused, ["initdb -k", "the address 0.0.0.0"]);
 });
 
-Deno.test("`readPlan()` orders init scripts by their names in the container", async () => {
+ifAllowed.test("`readPlan()` orders init scripts by their names in the container", async () => {
   const files = { "init/B.sql": "", "init/a.sql": "", "init/notes.txt": "", "last.sql": "" };
   const orderIn = async (tag: string) => {
     const { settings } = await serverOf(
@@ -94,7 +95,7 @@ Deno.test("`readPlan()` orders init scripts by their names in the container", as
   assertEquals(await orderIn("16-alpine"), ["last.sql", "B.sql", "a.sql"]);
 });
 
-Deno.test("`readPlan()` reads Redis' flags, shell commands and configuration file", async () => {
+ifAllowed.test("`readPlan()` reads Redis' flags, shell commands and configuration file", async () => {
   const shell = await serverOf(
     `image: redis, environment: [WORD=a;b],
       command: [sh, -c, 'exec redis-server --requirepass "$$WORD" --save ""']`,
@@ -111,7 +112,7 @@ Deno.test("`readPlan()` reads Redis' flags, shell commands and configuration fil
   assertEquals([official.settings, official.unused], [NEWEST_REDIS, ["REDIS_PASSWORD"]]);
 });
 
-Deno.test("`readPlan()` reads the images of the other services", async () => {
+ifAllowed.test("`readPlan()` reads the images of the other services", async () => {
   const { servers } = await planOf(`kafka:
     image: confluentinc/cp-kafka:7.5.0
     ports: ["9092:9092", "29092:29092"]
@@ -158,7 +159,7 @@ Deno.test("`readPlan()` reads the images of the other services", async () => {
   assertEquals(servers[5]!.settings["retentionDays"], 2);
 });
 
-Deno.test("`readPlan()` finds the mount that contains a server's data", async () => {
+ifAllowed.test("`readPlan()` finds the mount that contains a server's data", async () => {
   const postgres = (tag: string, variables = "") =>
     `image: "postgres:${tag}", environment: [POSTGRES_PASSWORD=x, ${variables}]`;
   const data = "/var/lib/postgresql/data";
@@ -199,7 +200,7 @@ Deno.test("`readPlan()` finds the mount that contains a server's data", async ()
   }
 });
 
-Deno.test("`readPlan()` reads a mounted postgresql.conf, and prefers --lc-collate", async () => {
+ifAllowed.test("`readPlan()` reads a mounted postgresql.conf, and prefers --lc-collate", async () => {
   const { settings } = await serverOf(
     `image: postgres, command: -c config_file=/etc/pg/main.conf -c work_mem=2MB, volumes: [./pg:/etc/pg],
       environment: [POSTGRES_PASSWORD=x, POSTGRES_INITDB_ARGS=--lc-collate=C --locale=en_US.utf8]`,
@@ -212,7 +213,7 @@ Deno.test("`readPlan()` reads a mounted postgresql.conf, and prefers --lc-collat
   assertEquals([settings["settings"], settings["locale"]], [expected, "C"]);
 });
 
-Deno.test("`readPlan()` takes the password that the image would", async () => {
+ifAllowed.test("`readPlan()` takes the password that the image would", async () => {
   const redis = await serverOf("image: redis, command: /r.conf, volumes: [./r.conf:/r.conf]", {
     "r.conf": "requirepass x",
   });
@@ -233,7 +234,7 @@ Deno.test("`readPlan()` takes the password that the image would", async () => {
   assertEquals([rabbit.settings, rabbit.target], [{ version: "4.2.5", users: { a: "b#" } }, 5_673]);
 });
 
-Deno.test("`readPlan()` takes set-up containers for jobs, if it has their programs", async () => {
+ifAllowed.test("`readPlan()` takes set-up containers for jobs, if it has their programs", async () => {
   const { jobs, skipped } = await planOf(
     `db: { image: postgres, environment: [POSTGRES_PASSWORD=x] }
   seed: { image: redis, command: redis-cli -h cache set seeded 1 }
@@ -253,7 +254,7 @@ Deno.test("`readPlan()` takes set-up containers for jobs, if it has their progra
   assertMatch(skipped[0]!, /pgbench/);
 });
 
-Deno.test("`readPlan()` says what to write where .env names a service", async () => {
+ifAllowed.test("`readPlan()` says what to write where .env names a service", async () => {
   const { notes } = await planOf(
     `postgres: { image: postgres, environment: [POSTGRES_PASSWORD=x], ports: ["15432:5432"] }
   cache: { image: redis, container_name: shop-cache }`,
@@ -270,7 +271,7 @@ DATABASE_URL=postgres://a:secret@postgres:5432/b\nQUEUE=shop-cache:6379`,
   ]);
 });
 
-Deno.test("`describeOmissions()` has one line for all harmless keys, unless it is verbose", async () => {
+ifAllowed.test("`describeOmissions()` has one line for all harmless keys, unless it is verbose", async () => {
   const plan = await planOf(
     "a: { image: redis, init: true }\n  b: { image: redis, tty: true }",
   );
@@ -280,7 +281,7 @@ Deno.test("`describeOmissions()` has one line for all harmless keys, unless it i
   assertEquals(describeOmissions(plan, true), ["no effect in a: init", "no effect in b: tty"]);
 });
 
-Deno.test("`readPlan()` takes tags in any style, the keys of `include`, and raw env files", async () => {
+ifAllowed.test("`readPlan()` takes tags in any style, the keys of `include`, and raw env files", async () => {
   using folder = folderWith({
     "compose.yaml": `include: [{ path: parts/a.yaml, project_directory: base, env_file: a.env }]
 services:
@@ -309,7 +310,7 @@ services: { db: { ports: !override ["2:5432"], environment: { "TZ": !reset } }, 
   assertEquals(gone, undefined);
 });
 
-Deno.test("`readPlan()` reads files as Windows saves them", async () => {
+ifAllowed.test("`readPlan()` reads files as Windows saves them", async () => {
   const utf16 = (text: string) =>
     new Uint8Array(Uint16Array.from(`\ufeff${text}`, (letter) => letter.charCodeAt(0)).buffer);
   const yaml = "services:\r\n  a:\r\n    image: redis\r\n    command: --requirepass $WORD\r\n";
@@ -322,7 +323,7 @@ Deno.test("`readPlan()` reads files as Windows saves them", async () => {
   }
 });
 
-Deno.test("`readPlan()` names the file and line of a mistake", async () => {
+ifAllowed.test("`readPlan()` names the file and line of a mistake", async () => {
   const cases: [string, RegExp, Files?][] = [
     ["a: [", /compose\.yaml:\d: not YAML: /],
     ["a:\n\timage: redis", /compose\.yaml:3: a tab/],

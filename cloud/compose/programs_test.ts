@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { compose, enterShop, groundwork } from "./_test_commands.ts";
 
 const FILE = `services:
@@ -16,7 +17,7 @@ const FILE = `services:
   app: { image: nginx }`;
 const FILES = { "in/note": "inside", "more/note": "besides" };
 
-Deno.test("`exec` runs a command with a container's variables, and those of its options", async () => {
+ifAllowed.test("`exec` runs a command with a container's variables, and those of its options", async () => {
   await using _ = await enterShop(FILE, FILES);
   await compose("up -d db");
   const cases = [
@@ -38,7 +39,7 @@ Deno.test("`exec` runs a command with a container's variables, and those of its 
   assertEquals((await groundwork("exec db echo short")).stdout, "short");
 });
 
-Deno.test("`exec` and `run` say what is missing, and leave other images alone", async () => {
+ifAllowed.test("`exec` and `run` say what is missing, and leave other images alone", async () => {
   await using _ = await enterShop(FILE, FILES);
   const cases = [
     ["exec", 2, "The name of a service is missing"],
@@ -58,7 +59,7 @@ Deno.test("`exec` and `run` say what is missing, and leave other images alone", 
   }
 });
 
-Deno.test("`run` starts what a service depends on, and takes its entry point and mounts", async () => {
+ifAllowed.test("`run` starts what a service depends on, and takes its entry point and mounts", async () => {
   await using host = await enterShop(FILE, FILES);
   assertEquals((await compose("run --rm tool")).stdout, "entry usual");
   assertEquals(host.take("up").specs.map(({ service }) => service), ["db"]);
@@ -79,7 +80,7 @@ Deno.test("`run` starts what a service depends on, and takes its entry point and
   assertEquals(existsSync("in/new"), false);
 });
 
-Deno.test("`run` takes a set-up container whose image is not a server's", async () => {
+ifAllowed.test("`run` takes a set-up container whose image is not a server's", async () => {
   await using _ = await enterShop(`services:
   db: { image: "redis:7" }
   greet: { image: alpine, entrypoint: [echo, hello], command: [you] }

@@ -1,6 +1,7 @@
 /** The `dump.rdb` in a mounted folder neither hides newer data, nor gets a format that its image cannot read. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
@@ -26,7 +27,7 @@ function header(): string {
   return readFileSync("rd/dump.rdb", "latin1").slice(0, 9);
 }
 
-Deno.test("a folder that is copied back whole has all its writes", {
+ifAllowed.test("a folder that is copied back whole has all its writes", {
   ignore: findProgram("tar") === undefined,
 }, async () => {
   const ways = [
@@ -52,7 +53,7 @@ Deno.test("a folder that is copied back whole has all its writes", {
   }
 });
 
-Deno.test("`touch dump.rdb` loses no write, and `cp` of the same bytes still restores", async () => {
+ifAllowed.test("`touch dump.rdb` loses no write, and `cp` of the same bytes still restores", async () => {
   for (const command of ['--appendonly yes --save ""', "--appendonly no"]) {
     await using machine = await shopWith("redis:7", `'${command}'`);
     await visit(machine);
@@ -71,7 +72,7 @@ Deno.test("`touch dump.rdb` loses no write, and `cp` of the same bytes still res
   }
 });
 
-Deno.test("a folder whose description has no marks, as in earlier releases, opens whole", async () => {
+ifAllowed.test("a folder whose description has no marks, as in earlier releases, opens whole", async () => {
   await using machine = await shopWith("redis:7", `'--appendonly yes --save ""'`);
   await visit(machine);
   await machine.ok(".", "exec db redis-cli SAVE");
@@ -88,7 +89,7 @@ Deno.test("a folder whose description has no marks, as in earlier releases, open
   assertEquals([await visit(machine), await machine.setAside()], [3, []]);
 });
 
-Deno.test("dump.rdb has a format that the image reads", async () => {
+ifAllowed.test("dump.rdb has a format that the image reads", async () => {
   const formats = [
     ["redis:3", "REDIS0007"],
     ["redis:6.2-alpine", "REDIS0009"],
@@ -104,7 +105,7 @@ Deno.test("dump.rdb has a format that the image reads", async () => {
   }
 });
 
-Deno.test("dump.rdb keeps its format while that holds the data, and stays if the image has none that does", async () => {
+ifAllowed.test("dump.rdb keeps its format while that holds the data, and stays if the image has none that does", async () => {
   await using machine = await shopWith("redis:4");
   await visit(machine);
   await machine.ok(".", "exec db redis-cli SAVE");
@@ -127,7 +128,7 @@ Deno.test("dump.rdb keeps its format while that holds the data, and stays if the
   assertEquals(header(), "REDIS0014");
 });
 
-Deno.test("dump.rdb gets no value that a later image has left, and the log says so", async () => {
+ifAllowed.test("dump.rdb gets no value that a later image has left, and the log says so", async () => {
   for (const mount of ["./rd", "data"]) {
     const fileOn = (image: string) =>
       `name: shop\n${redisWith(`${mount}:/data`).replace("redis:7", image)}`;
@@ -153,7 +154,7 @@ function filesWith(text: string): string[] {
     .filter((path) => statSync(path).isFile() && readFileSync(path, "latin1").includes(text));
 }
 
-Deno.test("`reset` takes the server's dump.rdb along with its data", async () => {
+ifAllowed.test("`reset` takes the server's dump.rdb along with its data", async () => {
   const cases = [
     ["./rd:/data", "status"],
     ["./rd:/data", "down"],
@@ -190,7 +191,7 @@ Deno.test("`reset` takes the server's dump.rdb along with its data", async () =>
   }
 });
 
-Deno.test("`reset` leaves a dump.rdb that the user has put there", async () => {
+ifAllowed.test("`reset` leaves a dump.rdb that the user has put there", async () => {
   await using machine = await shopWith("redis:7");
   await visit(machine);
   await machine.ok(".", "down");

@@ -2,12 +2,13 @@
 /** A project's Redis starts again only with all its data. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
 
-Deno.test("`up` fails for a Redis that has lost its `--databases`, and works with the earlier file", async () => {
+ifAllowed.test("`up` fails for a Redis that has lost its `--databases`, and works with the earlier file", async () => {
   const wide = redisWith("data:/data", undefined, "command: redis-server --databases 32");
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": wide });
   const url = await machine.up("shop");
@@ -30,7 +31,7 @@ Deno.test("`up` fails for a Redis that has lost its `--databases`, and works wit
 /** Registers a test of a project whose Redis has counted one visit, and has its data on a small disk. */
 function testOnSmallDisk(title: string, run): void {
   const name = `${title}${canMountSmallDisk() ? "" : " (needs mount namespaces)"}`;
-  Deno.test(name, { ignore: !canMountSmallDisk() }, () =>
+  ifAllowed.test(name, { ignore: !canMountSmallDisk() }, () =>
     onSmallDisk(name, async (disk) => {
       const files = { "shop/compose.yaml": redisWith(`"${disk}/files:/data"`, "") };
       await using machine = await TestMachine.start(["shop"], files);

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
@@ -34,9 +35,12 @@ function visitAll(printed: string): Promise<number[]> {
   return Promise.all(Object.values(urlsIn(printed)).map(countVisit));
 }
 
-Deno.test(`a folder of the release opens whole, and moves whole${NEEDS}`, { ignore }, async () => {
-  await using project = projectWith({
-    "compose.yaml": `name: shop
+ifAllowed.test(
+  `a folder of the release opens whole, and moves whole${NEEDS}`,
+  { ignore },
+  async () => {
+    await using project = projectWith({
+      "compose.yaml": `name: shop
 services:
   db:
     image: postgres:16
@@ -47,24 +51,25 @@ services:
   shared: { ${REDIS}, volumes: ["shared:/data"] }
   plain: { ${REDIS} }
 volumes: { data: , shared: { external: true } }`,
-  });
-  assertEquals(await visitAll(await released(project, "up -d")), [1, 1, 1, 1]);
-  await released(project, "snapshot save first");
+    });
+    assertEquals(await visitAll(await released(project, "up -d")), [1, 1, 1, 1]);
+    await released(project, "snapshot save first");
 
-  // The release's host still runs.
-  assertEquals(await visitAll(await project.ok("up -d")), [2, 2, 2, 2]);
-  await project.ok("stop");
-  if (existsSync(join(project.path, ".groundwork"))) {
-    await project.ok("volume move");
-    rmSync(join(project.path, ".groundwork"), { recursive: true });
-  }
-  await project.ok("up -d");
-  await project.ok("snapshot restore first");
-  assertEquals(await visitAll(await project.ok("up -d")), [2, 3, 3, 3]);
-  assert(existsSync(join(project.path, "state/groundwork-data/_/redis")));
-});
+    // The release's host still runs.
+    assertEquals(await visitAll(await project.ok("up -d")), [2, 2, 2, 2]);
+    await project.ok("stop");
+    if (existsSync(join(project.path, ".groundwork"))) {
+      await project.ok("volume move");
+      rmSync(join(project.path, ".groundwork"), { recursive: true });
+    }
+    await project.ok("up -d");
+    await project.ok("snapshot restore first");
+    assertEquals(await visitAll(await project.ok("up -d")), [2, 3, 3, 3]);
+    assert(existsSync(join(project.path, "state/groundwork-data/_/redis")));
+  },
+);
 
-Deno.test(
+ifAllowed.test(
   `\`undo\` brings back the data and forks of the release's host${
     WITHOUT_BIN ? "" : " (needs GROUNDWORK_WITHOUT_BIN)"
   }`,
@@ -97,7 +102,7 @@ volumes: { data: }`,
   },
 );
 
-Deno.test(`a release without a user's folder hides no data in it${NEEDS}`, {
+ifAllowed.test(`a release without a user's folder hides no data in it${NEEDS}`, {
   ignore: LOCAL_ONLY === undefined,
 }, async () => {
   await using project = projectWith({
@@ -115,7 +120,7 @@ Deno.test(`a release without a user's folder hides no data in it${NEEDS}`, {
   assertEquals(await visitAll(await project.ok("up -d")), [2]);
 });
 
-Deno.test(
+ifAllowed.test(
   `the release's bin comes back, and its services cannot touch ours${NEEDS_FIRST_BIN} (Deno)`,
   {
     ignore: FIRST_BIN === undefined,

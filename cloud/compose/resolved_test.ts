@@ -1,11 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { projectOf, readProject, servicesOf } from "../compose_file/project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { digestOf, resolvedDocument } from "./resolved.ts";
 
-Deno.test("`resolvedDocument()` gives every key its long form", () => {
+ifAllowed.test("`resolvedDocument()` gives every key its long form", () => {
   using folder = folderWith({
     "compose.yaml": `name: My.Shop
 services:

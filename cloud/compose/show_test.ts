@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { compose, enterFolder, enterShop, SHOP } from "./_test_commands.ts";
 
@@ -11,7 +12,7 @@ async function printed(words: string | string[]): Promise<string> {
   return stdout;
 }
 
-Deno.test("`ps` lists the containers that are asked for, by name and in each format", async () => {
+ifAllowed.test("`ps` lists the containers that are asked for, by name and in each format", async () => {
   await using host = await enterShop(SHOP);
   await compose("up -d");
   const cases = {
@@ -48,7 +49,7 @@ Deno.test("`ps` lists the containers that are asked for, by name and in each for
   });
 });
 
-Deno.test("`logs` passes on its range, and prints lines as Compose does", async () => {
+ifAllowed.test("`logs` passes on its range, and prints lines as Compose does", async () => {
   await using host = await enterShop(SHOP);
   assertEquals(await printed("logs db cache"), "db-1     | ready\ncache-1  | ready");
   assertEquals(await printed("logs -t --no-log-prefix db"), "1970-01-01T00:00:00.000Z ready");
@@ -72,7 +73,7 @@ Deno.test("`logs` passes on its range, and prints lines as Compose does", async 
   assertEquals((await compose("logs --since soon")).code, 2);
 });
 
-Deno.test("`port` prints the address of a port of a running service", async () => {
+ifAllowed.test("`port` prints the address of a port of a running service", async () => {
   await using _ = await enterShop(SHOP);
   await compose("up -d");
   assertEquals(await printed("port cache 6379"), "127.0.0.1:15001");
@@ -81,7 +82,7 @@ Deno.test("`port` prints the address of a port of a running service", async () =
   assertEquals((await compose("port --protocol udp db 6379")).code, 2);
 });
 
-Deno.test("`config` lists a file's parts, and prints it so that it can be read again", async () => {
+ifAllowed.test("`config` lists a file's parts, and prints it so that it can be read again", async () => {
   using _ = enterFolder({
     "compose.yaml": `name: shop
 services:
@@ -122,7 +123,7 @@ Deno.test("`compose` prints its version and its help, and builds nothing", async
   assertMatch((await compose("pull --quiet")).stderr, /^Nothing is built or pulled/);
 });
 
-Deno.test("`config --no-interpolate` leaves variables as they are written", async () => {
+ifAllowed.test("`config --no-interpolate` leaves variables as they are written", async () => {
   const db = {
     image: "postgres:${TAG:?}",
     environment: ["A=${B}", "C=$$D"],

@@ -1,6 +1,7 @@
 /** A snapshot follows the data that it was taken from, and is always listed somewhere. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { otherDataIn, TestMachine } from "./_test_machine.ts";
 import { countVisit, urlsIn } from "./_test_project.ts";
 
@@ -32,7 +33,7 @@ async function listIn(machine: TestMachine, folder = "shop"): Promise<[string[],
   return [names, otherDataIn(stderr)];
 }
 
-Deno.test("each branch's folder has its own snapshots, and those of a deleted one are named", async () => {
+ifAllowed.test("each branch's folder has its own snapshots, and those of a deleted one are named", async () => {
   await using machine = await shopOn("./pg");
   await machine.ok("shop", "down");
   renameSync("shop/pg", "shop/pg.main");
@@ -55,7 +56,7 @@ Deno.test("each branch's folder has its own snapshots, and those of a deleted on
   assertEquals(await visit(machine), 4);
 });
 
-Deno.test("snapshots follow their data to another service or project, or `list` names them", async () => {
+ifAllowed.test("snapshots follow their data to another service or project, or `list` names them", async () => {
   const cases = [
     ["data", "service", true],
     ["./pg", "checkout", true],
@@ -79,7 +80,7 @@ Deno.test("snapshots follow their data to another service or project, or `list` 
   }
 });
 
-Deno.test("a snapshot of format 1 opens, also after its service is renamed", async () => {
+ifAllowed.test("a snapshot of format 1 opens, also after its service is renamed", async () => {
   await using machine = await shopOn("data");
   const parent = ".home/projects/shop/snapshots/db";
   const info = { format: 1, name: "base", savedAt: "2026-01-01T00:00:00.000Z" };
@@ -93,7 +94,7 @@ Deno.test("a snapshot of format 1 opens, also after its service is renamed", asy
   assertEquals(await visit(machine), 2);
 });
 
-Deno.test("`--purge` names the snapshots that stay, with a command that deletes them", async () => {
+ifAllowed.test("`--purge` names the snapshots that stay, with a command that deletes them", async () => {
   const cases = [
     ["data", "down -v --purge"],
     ["data", "down", "volume rm shop_data --purge"],

@@ -2,6 +2,7 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { closeSync, openSync, readdirSync, readFileSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { readProject } from "../compose_file/project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
@@ -12,7 +13,7 @@ async function redisWith(keys: string) {
   return (await serverOf(`image: redis, ${keys}`)).spec;
 }
 
-Deno.test("`readPlan()` gives a health check Docker's defaults, unless it is turned off", async () => {
+ifAllowed.test("`readPlan()` gives a health check Docker's defaults, unless it is turned off", async () => {
   const check = async (keys) => (await redisWith(`healthcheck: { ${keys} }`)).healthcheck;
   assertEquals(await check("test: exit 0"), {
     test: ["CMD-SHELL", "exit 0"],
@@ -36,7 +37,7 @@ Deno.test("`readPlan()` gives a health check Docker's defaults, unless it is tur
   }
 });
 
-Deno.test("a spec has a container's names, labels and TCP ports", async () => {
+ifAllowed.test("a spec has a container's names, labels and TCP ports", async () => {
   const spec = await redisWith(
     `container_name: mine, working_dir: /w, labels: [a=1, b], ports: ["1:6379", "1:6379", "2:53/udp"],
     networks: { back: { aliases: [alias], ipv4_address: 10.0.0.2 } }`,
@@ -48,7 +49,7 @@ Deno.test("a spec has a container's names, labels and TCP ports", async () => {
   assertEquals((await redisWith("hostname: a")).published, []);
 });
 
-Deno.test("`readStorages()` finds the mount that has each server's data", async () => {
+ifAllowed.test("`readStorages()` finds the mount that has each server's data", async () => {
   using folder = folderWith({
     "compose.yaml": `services:
   plain: { image: redis }
@@ -86,7 +87,7 @@ volumes:
   ]);
 });
 
-Deno.test("a server reads a secret from a file, from the Compose file or from a variable", async () => {
+ifAllowed.test("a server reads a secret from a file, from the Compose file or from a variable", async () => {
   for (const origin of ["file: secret", "content: pw", "environment: SECRET"]) {
     using folder = folderWith({
       "secret": "pw\n",
@@ -99,7 +100,7 @@ secrets: { key: { ${origin} } }`,
   }
 });
 
-Deno.test("a command never empties a file that the server of another command is reading", async () => {
+ifAllowed.test("a command never empties a file that the server of another command is reading", async () => {
   using folder = folderWith({
     "compose.yaml": `services:
   db: { image: postgres, secrets: [key], environment: [POSTGRES_PASSWORD_FILE=/run/secrets/key] }
@@ -117,7 +118,7 @@ secrets: { key: { environment: SECRET } }`,
   assertEquals(readFileSync(join(folder.path, name), "utf8"), "second");
 });
 
-Deno.test("`readPlan()` says why it cannot start a service as it is written", async () => {
+ifAllowed.test("`readPlan()` says why it cannot start a service as it is written", async () => {
   const password = "image: postgres, environment: [POSTGRES_PASSWORD_FILE=/key]";
   const cases = {
     [`a: { ${password} }`]: "nothing is mounted at /key",
@@ -139,7 +140,7 @@ Deno.test("`readPlan()` says why it cannot start a service as it is written", as
   assertEquals(env, {});
 });
 
-Deno.test("a script that cannot be followed is refused only if it mentions the server", async () => {
+ifAllowed.test("a script that cannot be followed is refused only if it mentions the server", async () => {
   const planWith = (program) =>
     planOf(`a: { image: redis }\n  b: { image: redis, command: [sh, -c, "if (; ${program}"] }`);
   for (const program of ["redis-server", "docker-entrypoint.sh"]) {

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { existsSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { findRunning, type RunningInfo } from "../stack/running.ts";
 import { commandLine } from "../stack/_test_cli.ts";
@@ -19,7 +20,7 @@ async function visit(project: TestProject, folder = ""): Promise<number> {
   return await countVisit(urlsIn(await project.ok("up -d", folder))["db"]!);
 }
 
-Deno.test("checkouts of one project share its host and data, which outlast them all", async () => {
+ifAllowed.test("checkouts of one project share its host and data, which outlast them all", async () => {
   await using project = projectWith({ "one/compose.yaml": ACME, "two/infra/compose.yaml": ACME });
   assertEquals(await visit(project, "one"), 1);
   assertEquals(readdirSync(join(project.path, "one")), ["compose.yaml"]);
@@ -46,7 +47,7 @@ Deno.test("checkouts of one project share its host and data, which outlast them 
   assertEquals(await project.ok("volume ls --json"), "[]\n");
 });
 
-Deno.test("an external volume and a mounted folder have one database, from wherever they are used", async () => {
+ifAllowed.test("an external volume and a mounted folder have one database, from wherever they are used", async () => {
   const external = `${redis("data")}\nvolumes: { data: { external: true } }`;
   await using project = projectWith({
     "a/compose.yaml": external,
@@ -62,7 +63,7 @@ Deno.test("an external volume and a mounted folder have one database, from where
   }
 });
 
-Deno.test("a taken port names its project, and `env --docker` leads a shell to it", async () => {
+ifAllowed.test("a taken port names its project, and `env --docker` leads a shell to it", async () => {
   const file = `${redis("data", `${freePort()}:6379`)}\nvolumes: { data: }`;
   await using project = projectWith({ "shop/compose.yaml": file, "blog/compose.yaml": file });
   await visit(project, "shop");
@@ -95,7 +96,7 @@ Deno.test("a taken port names its project, and `env --docker` leads a shell to i
   );
 });
 
-Deno.test("a project keeps its `.groundwork` until `volume move`", async () => {
+ifAllowed.test("a project keeps its `.groundwork` until `volume move`", async () => {
   await using project = projectWith({
     "compose.yaml": `${ACME}\n`.replace("volumes: { data: }", "").trimEnd() + `
   bound: { image: redis, command: redis-server --appendonly yes, volumes: ["./state:/data"], ports: ["6379"] }
@@ -117,7 +118,7 @@ volumes: { data: }`,
   assertEquals(await visitBoth(), [2, 2]);
 });
 
-Deno.test("where the user's folder cannot be written, a project uses `.groundwork` and hides nothing", async () => {
+ifAllowed.test("where the user's folder cannot be written, a project uses `.groundwork` and hides nothing", async () => {
   await using project = projectWith({ "compose.yaml": ACME });
   assertEquals(await visit(project), 1);
   await project.ok("down");
@@ -136,7 +137,7 @@ Deno.test("where the user's folder cannot be written, a project uses `.groundwor
   assertEquals(await visit(project), 2);
 });
 
-Deno.test("a host of a later version is neither replaced nor stopped", async () => {
+ifAllowed.test("a host of a later version is neither replaced nor stopped", async () => {
   await using project = projectWith({ "compose.yaml": ACME });
   await visit(project);
   const folder = join(project.store, "acme");
@@ -152,7 +153,7 @@ Deno.test("a host of a later version is neither replaced nor stopped", async () 
   assertEquals(await project.ok("exec db redis-cli GET visits"), "1\n");
 });
 
-Deno.test("`run --compose` runs the set-up containers before the command", async () => {
+ifAllowed.test("`run --compose` runs the set-up containers before the command", async () => {
   await using project = projectWith({
     "compose.yaml": `services:
   cache: { image: redis }

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { open, sql } from "../../orm/mod.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
@@ -19,7 +20,7 @@ async function urlAfterUp(project: TestProject, words = "up -d", service = "db")
 
 const ON_16 = 'image: "postgres:16", volumes: ["pg:/var/lib/postgresql/data"]';
 
-Deno.test("`reset` keeps to its file, and commands that delete name each volume", async () => {
+ifAllowed.test("`reset` keeps to its file, and commands that delete name each volume", async () => {
   await using project = projectWith({
     "compose.yaml": `name: shop\n${postgres("db", ON_16)}`,
     "compose.test.yaml": `name: shop\n${postgres("testdb", 'image: "postgres:16"')}`,
@@ -40,7 +41,7 @@ Deno.test("`reset` keeps to its file, and commands that delete name each volume"
   assertStringIncludes((await project.gw("compose down -v")).stderr, " Volume shop_pg Removed");
 });
 
-Deno.test("a new mount point does not hide a volume's data in silence", async () => {
+ifAllowed.test("a new mount point does not hide a volume's data in silence", async () => {
   await using project = projectWith({ "compose.yaml": postgres("db", ON_16) });
   await countVisit(await urlAfterUp(project));
 
@@ -58,7 +59,7 @@ Deno.test("a new mount point does not hide a volume's data in silence", async ()
   assertMatch((await project.gw("up -d")).stderr, /db starts empty.*pg has data at its root/);
 });
 
-Deno.test("the login of an image counts only at the first start", async () => {
+ifAllowed.test("the login of an image counts only at the first start", async () => {
   await using project = projectWith({ "compose.yaml": postgres("db", ON_16) });
   {
     await using db = open(await urlAfterUp(project));
@@ -83,7 +84,7 @@ Deno.test("the login of an image counts only at the first start", async () => {
   assertMatch(await project.ok("env"), /postgres:\/\/app:new@.*\/other/);
 });
 
-Deno.test("what an init script writes to postgresql.conf takes effect, and stays", async () => {
+ifAllowed.test("what an init script writes to postgresql.conf takes effect, and stays", async () => {
   await using project = projectWith({
     "compose.yaml": postgres(
       "db",
@@ -98,7 +99,7 @@ Deno.test("what an init script writes to postgresql.conf takes effect, and stays
   }
 });
 
-Deno.test("a command notices a stack of another build, and `up` replaces it", async () => {
+ifAllowed.test("a command notices a stack of another build, and `up` replaces it", async () => {
   await using project = projectWith({ "compose.yaml": `name: shop\n${postgres("db", ON_16)}` });
   await countVisit(await urlAfterUp(project));
   const path = join(project.store, "shop", "stack.json");

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { listBin } from "../stack/bin.ts";
 import { describeBinned } from "../stack/bin_messages.ts";
 import { TestClock } from "./_test_clock.ts";
@@ -46,7 +47,7 @@ async function refusalOf(machine: TestMachine, folder: string): Promise<string> 
   return stderr;
 }
 
-Deno.test("`undo` brings back what each command has removed, and can be undone", async () => {
+ifAllowed.test("`undo` brings back what each command has removed, and can be undone", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": PLAIN });
   const cases = [
     [PLAIN, "down"],
@@ -78,7 +79,7 @@ Deno.test("`undo` brings back what each command has removed, and can be undone",
   }
 });
 
-Deno.test("`undo` takes all of one command, and nothing of another project", async () => {
+ifAllowed.test("`undo` takes all of one command, and nothing of another project", async () => {
   const file = WITH_VOLUME.replace("services:", "services:\n  cache: { image: redis:7 }");
   await using machine = await TestMachine.start(["shop", "blog"], {
     "shop/compose.yaml": file.replace("image: redis:7 }", 'image: redis:7, ports: ["6379"] }'),
@@ -106,7 +107,7 @@ Deno.test("`undo` takes all of one command, and nothing of another project", asy
   assertEquals([await visit(machine, "blog"), await visit(machine)], [2, 1]);
 });
 
-Deno.test("only `--purge` and `volume purge` delete for good", async () => {
+ifAllowed.test("only `--purge` and `volume purge` delete for good", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
   for (const lines of [["down -v"], ["reset --yes"], ["down", "volume rm shop_data"]]) {
     await visit(machine);
@@ -125,7 +126,7 @@ Deno.test("only `--purge` and `volume purge` delete for good", async () => {
   assertEquals(await machine.binned(), []);
 });
 
-Deno.test("`undo` follows a mounted folder whose checkout has moved", async () => {
+ifAllowed.test("`undo` follows a mounted folder whose checkout has moved", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "old/compose.yaml": `name: shop\n${redisWith("./state:/data")}`,
   });
@@ -138,7 +139,7 @@ Deno.test("`undo` follows a mounted folder whose checkout has moved", async () =
   assertEquals(await visit(machine, "new"), 2);
 });
 
-Deno.test("`undo` leaves the mounted folder of another checkout alone", async () => {
+ifAllowed.test("`undo` leaves the mounted folder of another checkout alone", async () => {
   for (const name of ["", "name: docker\n"]) {
     const file = name + redisWith("./state:/data");
     await using machine = await TestMachine.start(["docker"], {
@@ -161,7 +162,7 @@ Deno.test("`undo` leaves the mounted folder of another checkout alone", async ()
   }
 });
 
-Deno.test("`undo` refuses if another checkout has removed the same volume since", async () => {
+ifAllowed.test("`undo` refuses if another checkout has removed the same volume since", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "a/shop/compose.yaml": WITH_VOLUME,
     "b/shop/compose.yaml": WITH_VOLUME,
@@ -178,7 +179,7 @@ Deno.test("`undo` refuses if another checkout has removed the same volume since"
   assertStringIncludes(await refusalOf(machine, "b/shop"), machine.at("a/shop"));
 });
 
-Deno.test("the printed `undo` needs none of the command's variables", async () => {
+ifAllowed.test("the printed `undo` needs none of the command's variables", async () => {
   await using machine = await TestMachine.start(["shop", "feat"], {
     "shop/compose.yaml": WITH_VOLUME,
     "feat/compose.yaml": WITH_VOLUME,
@@ -201,7 +202,7 @@ Deno.test("the printed `undo` needs none of the command's variables", async () =
   }
 });
 
-Deno.test("`undo` tells a project from the stack of `start` in the same folder", async () => {
+ifAllowed.test("`undo` tells a project from the stack of `start` in the same folder", async () => {
   await using machine = await TestMachine.start(["shop", "shop/data"], {
     "shop/compose.yaml": WITH_VOLUME,
     "shop/data/.gitignore": "*\n",
@@ -213,7 +214,7 @@ Deno.test("`undo` tells a project from the stack of `start` in the same folder",
   assertEquals(await machine.ok("shop", "undo"), "Restored the volume shop_data.");
 });
 
-Deno.test("the `undo` that `start` prints leaves a project in the same folder alone", async () => {
+ifAllowed.test("the `undo` that `start` prints leaves a project in the same folder alone", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "shop/compose.yaml": WITH_VOLUME,
     "shop/data/.gitignore": "*\n",
@@ -226,7 +227,7 @@ Deno.test("the `undo` that `start` prints leaves a project in the same folder al
   assertEquals(await machine.ok("shop", remedyIn(stderr)), "Restored the data of postgres.");
 });
 
-Deno.test("the printed `volume restore` names the data folder of `start`", async () => {
+ifAllowed.test("the printed `volume restore` names the data folder of `start`", async () => {
   await using machine = await TestMachine.start([], {
     "other/.gitignore": "*\n",
     "other/stack.lock": "",
@@ -237,7 +238,7 @@ Deno.test("the printed `volume restore` names the data folder of `start`", async
   assertEquals(await machine.ok(".", remedyIn(line)), "Restored the data of postgres.");
 });
 
-Deno.test("our `docker` prints commands of groundwork, and its own name in help", {
+ifAllowed.test("our `docker` prints commands of groundwork, and its own name in help", {
   ignore: process.platform === "win32",
 }, async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
@@ -255,7 +256,7 @@ Deno.test("our `docker` prints commands of groundwork, and its own name in help"
   assertStringIncludes(await docker("compose nothing"), "See docker compose --help");
 });
 
-Deno.test("`undo` does not reach past a command whose data is deleted for good", async () => {
+ifAllowed.test("`undo` does not reach past a command whose data is deleted for good", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
   const cases = [
     ["down -v --purge"],
@@ -278,7 +279,7 @@ Deno.test("`undo` does not reach past a command whose data is deleted for good",
   }
 });
 
-Deno.test("`undo` does not reach past expired data to data that is set aside", async () => {
+ifAllowed.test("`undo` does not reach past expired data to data that is set aside", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": WITH_VOLUME });
   await visit(machine);
   await machine.ok("shop", "down -v");
@@ -296,7 +297,7 @@ Deno.test("`undo` does not reach past expired data to data that is set aside", a
   assertStringIncludes(await refusalOf(machine, "shop"), "deleted for good");
 });
 
-Deno.test("the printed `undo` works when the checkout is deleted or moved", async () => {
+ifAllowed.test("the printed `undo` works when the checkout is deleted or moved", async () => {
   await using machine = await TestMachine.start(["shop"]);
   const remove = () => rmSync(machine.at("shop"), { recursive: true });
   const move = () => renameSync(machine.at("shop"), machine.at("moved"));
@@ -317,12 +318,12 @@ Deno.test("the printed `undo` works when the checkout is deleted or moved", asyn
   }
 });
 
-Deno.test("`undo` says so if a folder has no project", async () => {
+ifAllowed.test("`undo` says so if a folder has no project", async () => {
   await using machine = await TestMachine.start([]);
   assertMatch(await refusalOf(machine, "."), /no Compose file.* --project-name.* volume ls"/);
 });
 
-Deno.test("a tmpfs in an override file leaves the data in no volume alone", async () => {
+ifAllowed.test("a tmpfs in an override file leaves the data in no volume alone", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "shop/compose.yaml": postgresWith(""),
     "shop/test.yaml": "services: { db: { tmpfs: [/var/lib/postgresql/data] } }",
@@ -335,7 +336,7 @@ Deno.test("a tmpfs in an override file leaves the data in no volume alone", asyn
   assertEquals([listed, await machine.binned()], ["shop-db", []]);
 });
 
-Deno.test("a snapshot belongs to its data, and not to the project's name", async () => {
+ifAllowed.test("a snapshot belongs to its data, and not to the project's name", async () => {
   const file = postgresWith("./pg:/var/lib/postgresql/data");
   await using machine = await TestMachine.start(["docker"], {
     "shop/docker/compose.yaml": file,
@@ -362,7 +363,7 @@ Deno.test("a snapshot belongs to its data, and not to the project's name", async
   assertEquals(names.sort(), ["before-restore", "seed"]);
 });
 
-Deno.test("a snapshot that is replaced or deleted comes back, and `--of` reaches other data", async () => {
+ifAllowed.test("a snapshot that is replaced or deleted comes back, and `--of` reaches other data", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "shop/compose.yaml": postgresWith(""),
   });
@@ -384,7 +385,7 @@ Deno.test("a snapshot that is replaced or deleted comes back, and `--of` reaches
   assertEquals(await visit(machine), 2);
 });
 
-Deno.test("`down --volumes` asks about a product from the same starter kit", async () => {
+ifAllowed.test("`down --volumes` asks about a product from the same starter kit", async () => {
   const configOf = (name: string) =>
     `[remote "origin"]\nurl = https://example.com/${name}\n[remote "upstream"]\nurl = https://example.com/kit`;
   const files = ["one", "two"].flatMap((name) => [
@@ -397,7 +398,7 @@ Deno.test("`down --volumes` asks about a product from the same starter kit", asy
   assertEquals(await visit(machine, "one/infra"), 2);
 });
 
-Deno.test("a fork survives `stop` and a kill, is listed, and comes back after `down`", async () => {
+ifAllowed.test("a fork survives `stop` and a kill, is listed, and comes back after `down`", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": PLAIN });
   await visit(machine);
   assertEquals(await countVisit(await machine.ok("shop", "fork db scratch")), 2);
@@ -418,7 +419,7 @@ Deno.test("a fork survives `stop` and a kill, is listed, and comes back after `d
   assertEquals([await visitFork(machine), await visit(machine)], [5, 2]);
 });
 
-Deno.test("a fork whose copy a kill has interrupted is plainly gone", async () => {
+ifAllowed.test("a fork whose copy a kill has interrupted is plainly gone", async () => {
   await using machine = await TestMachine.start(["shop"], { "shop/compose.yaml": PLAIN });
   await visit(machine);
   await machine.kill([], { changes: 0, run: () => machine.ok("shop", "fork db scratch") });
@@ -427,7 +428,7 @@ Deno.test("a fork whose copy a kill has interrupted is plainly gone", async () =
   assertEquals(await countVisit(await machine.ok("shop", "fork db scratch")), 2);
 });
 
-Deno.test("`up` warns of a named volume that misses the data path", async () => {
+ifAllowed.test("`up` warns of a named volume that misses the data path", async () => {
   await using machine = await TestMachine.start(["shop"]);
   const warnings = [];
   for (const target of ["/var/lib/postgres", "/data", "/var/lib/postgresql/data"]) {
@@ -439,20 +440,24 @@ Deno.test("`up` warns of a named volume that misses the data path", async () => 
 });
 
 const NO_ROOM = "`reset` keeps data that does not fit into the bin, unless it is told to purge";
-Deno.test(NO_ROOM, { ignore: !canMountSmallDisk() }, () =>
-  onSmallDisk(NO_ROOM, async (disk) => {
-    await using project = projectWith({ "compose.yaml": redisWith("./state:/data") }, disk);
-    const visit = async () => await countVisit(urlsIn(await project.ok("up -d"))["db"]!);
-    await visit();
-    {
-      using _ballast = fillDisk(disk);
-      // The host needs a little room for its own files.
-      truncateSync(join(disk, "ballast"), statSync(join(disk, "ballast")).size - 2 ** 20);
-      const { code, stderr } = await project.gw("reset --yes");
-      assertEquals(code, 2);
-      assertMatch(stderr, /no room to copy the data of db .* add --purge/);
-      assertEquals(await visit(), 2);
-      await project.ok("reset --yes --purge");
-    }
-    assertEquals(await visit(), 1);
-  }));
+ifAllowed.test(
+  NO_ROOM,
+  { ignore: !canMountSmallDisk() },
+  () =>
+    onSmallDisk(NO_ROOM, async (disk) => {
+      await using project = projectWith({ "compose.yaml": redisWith("./state:/data") }, disk);
+      const visit = async () => await countVisit(urlsIn(await project.ok("up -d"))["db"]!);
+      await visit();
+      {
+        using _ballast = fillDisk(disk);
+        // The host needs a little room for its own files.
+        truncateSync(join(disk, "ballast"), statSync(join(disk, "ballast")).size - 2 ** 20);
+        const { code, stderr } = await project.gw("reset --yes");
+        assertEquals(code, 2);
+        assertMatch(stderr, /no room to copy the data of db .* add --purge/);
+        assertEquals(await visit(), 2);
+        await project.ok("reset --yes --purge");
+      }
+      assertEquals(await visit(), 1);
+    }),
+);

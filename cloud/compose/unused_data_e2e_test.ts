@@ -1,4 +1,5 @@
 /** A server that starts empty beside data says so first, and why, and what to do. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { chmodSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { until } from "../../_internal/testing/until.ts";

@@ -8,6 +8,7 @@ import {
 import { join } from "@std/path";
 import { existsSync, readdirSync } from "node:fs";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { commandLine } from "../stack/_test_cli.ts";
@@ -18,7 +19,11 @@ import { ask, projectWith, urlsIn } from "./_test_project.ts";
 const ignore = !findProgram("psql") || !findProgram("redis-cli");
 
 function test(name: string, fn: () => Promise<void>): void {
-  Deno.test({ name: name + (ignore ? " (ignored: needs psql and redis-cli)" : ""), ignore, fn });
+  ifAllowed.test({
+    name: name + (ignore ? " (ignored: needs psql and redis-cli)" : ""),
+    ignore,
+    fn,
+  });
 }
 
 function shop(port: number): Record<string, string> {

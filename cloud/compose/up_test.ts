@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertObjectMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { compose, enterFolder, enterShop, groundwork, SHOP } from "./_test_commands.ts";
 
@@ -14,7 +15,7 @@ function save(text: string): void {
   Deno.writeTextFileSync("compose.yaml", `name: shop\n${text}`);
 }
 
-Deno.test("`compose up` asks the host for a container of each service that runs here", async () => {
+ifAllowed.test("`compose up` asks the host for a container of each service that runs here", async () => {
   await using host = await enterShop(SHOP);
   assertEquals(await compose("up -d"), {
     code: 0,
@@ -49,7 +50,7 @@ Deno.test("`compose up` asks the host for a container of each service that runs 
   assertEquals([host.take("stop"), host.take("logs"), host.take("console")].filter(Boolean), []);
 });
 
-Deno.test("the flags of `compose up` choose the services, and which are recreated", async () => {
+ifAllowed.test("the flags of `compose up` choose the services, and which are recreated", async () => {
   await using host = await enterShop(SHOP);
   const cases = [
     ["up -d cache", ["db", "cache"], { forced: [] }],
@@ -73,7 +74,7 @@ Deno.test("the flags of `compose up` choose the services, and which are recreate
   }
 });
 
-Deno.test("`compose up` refuses what it cannot do before it asks the host", async () => {
+ifAllowed.test("`compose up` refuses what it cannot do before it asks the host", async () => {
   await using host = await enterShop(SHOP);
   const cases = [
     ["up -d --no-recreate --force-recreate", 2, "--no-recreate excludes"],
@@ -99,7 +100,7 @@ volumes: { data: {} }`);
   assertEquals(host.take("up"), undefined);
 });
 
-Deno.test("`compose up` in the foreground follows the logs, and stops the services at its end", async () => {
+ifAllowed.test("`compose up` in the foreground follows the logs, and stops the services at its end", async () => {
   await using host = await enterShop(SHOP);
   assertObjectMatch(await compose("up cache"), {
     code: 0,
@@ -125,7 +126,7 @@ Deno.test("`compose up` in the foreground follows the logs, and stops the servic
   assertEquals((await compose("up --abort-on-container-exit db")).code, 0);
 });
 
-Deno.test("`compose up` names the line of a service that fails, and the time that has run out", async () => {
+ifAllowed.test("`compose up` names the line of a service that fails, and the time that has run out", async () => {
   await using host = await enterShop(SHOP);
   const failWith = (service) => () => Promise.reject(Object.assign(new Error("no"), { service }));
   host.operations.up = failWith("cache");
@@ -139,7 +140,7 @@ Deno.test("`compose up` names the line of a service that fails, and the time tha
   assertEquals(stderr, "The services are not ready after 1 s");
 });
 
-Deno.test("`up` stops a server that is now skipped, and only its short form stops orphans", async () => {
+ifAllowed.test("`up` stops a server that is now skipped, and only its short form stops orphans", async () => {
   await using host = await enterShop(SHOP);
   await compose("up -d");
   save(`services:
@@ -159,7 +160,7 @@ Deno.test("`up` stops a server that is now skipped, and only its short form stop
   assertEquals(host.take("remove"), undefined);
 });
 
-Deno.test("`groundwork up` prints the addresses, and what their user should know", async () => {
+ifAllowed.test("`groundwork up` prints the addresses, and what their user should know", async () => {
   await using host = await enterShop(`services:
   db: { image: "redis:7", ports: ["15000:6379"] }
   kept: { image: "redis:7", volumes: ["./data:/data"] }
@@ -186,7 +187,7 @@ Data is kept in ${folder}. "${commandLine("down")}" stops everything.`,
   assertMatch((await groundwork("up -d app")).stderr, /^Cannot start app: it is built/);
 });
 
-Deno.test("`groundwork up` says when a server has its usual port", async () => {
+ifAllowed.test("`groundwork up` says when a server has its usual port", async () => {
   await using host = await enterShop("services:\n  db: { image: redis:7 }");
   await groundwork("up -d");
   host.update("db", { endpoints: [{ label: "main", url: "redis://127.0.0.1:6379" }] });
@@ -195,7 +196,7 @@ Deno.test("`groundwork up` says when a server has its usual port", async () => {
   assertStringIncludes(stdout, "db does not publish its port 6379, but has it here too");
 });
 
-Deno.test("`groundwork up` shows the further nodes of a cluster as part of the first", async () => {
+ifAllowed.test("`groundwork up` shows the further nodes of a cluster as part of the first", async () => {
   const node = "image: elasticsearch:7.17.0, environment: [discovery.seed_hosts=a]";
   await using _ = await enterShop(`services:
   a: { ${node}, ports: ["15000:9200"] }
@@ -206,7 +207,7 @@ Deno.test("`groundwork up` shows the further nodes of a cluster as part of the f
   assertEquals(stdout.includes("does not publish"), false);
 });
 
-Deno.test("`up` without a stack runs one in its own process, until a set-up container ends", async () => {
+ifAllowed.test("`up` without a stack runs one in its own process, until a set-up container ends", async () => {
   using _ = enterFolder({
     "compose.yaml": `services:
   seed: { image: alpine, command: sh -c "echo seeded; exit 3" }`,
@@ -221,7 +222,7 @@ Deno.test("`up` without a stack runs one in its own process, until a set-up cont
   assertMatch(short.stdout, /Ctrl-C stops everything\.$/m);
 });
 
-Deno.test("a service that cannot run is an error if it is named, needed to complete, or the only one", async () => {
+ifAllowed.test("a service that cannot run is an error if it is named, needed to complete, or the only one", async () => {
   await using host = await enterShop(
     `services:
   db: { image: redis }

@@ -1,12 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { basename, join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { ComposeError } from "./compose_error.ts";
 import { Files } from "./files.ts";
 import { readProject, servicesOf } from "./project.ts";
 
-Deno.test("`Files` finds only what is of the right kind and size, and inside its root", () => {
+ifAllowed.test("`Files` finds only what is of the right kind and size, and inside its root", () => {
   using folder = folderWith({ "root/app/a": "text", "root/b": "", "outside/c": "" });
   const root = join(folder.path, "root");
   Deno.symlinkSync(join(folder.path, "outside"), join(root, "link"), { type: "junction" });
@@ -27,7 +28,7 @@ Deno.test("`Files` finds only what is of the right kind and size, and inside its
   for (const [step, reason] of cases) assertThrows(step, ComposeError, reason);
 });
 
-Deno.test("`readProject()` finds the nearest file with its override, unless `COMPOSE_FILE` names others", () => {
+ifAllowed.test("`readProject()` finds the nearest file with its override, unless `COMPOSE_FILE` names others", () => {
   using folder = folderWith({
     "docker-compose.yml": "name: found",
     "compose.override.yaml": "",
@@ -60,7 +61,7 @@ Deno.test("`readProject()` finds the nearest file with its override, unless `COM
   assertThrows(() => read({ env, folder: at("none") }), ComposeError, "there is no folder");
 });
 
-Deno.test("a project's mistakes name their file from the root", () => {
+ifAllowed.test("a project's mistakes name their file from the root", () => {
   const cases = {
     "[a]": "the file needs at least one service",
     "services: {}": "the file needs at least one service",

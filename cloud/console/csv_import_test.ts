@@ -1,10 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 import { assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { importOrPreview } from "./csv_import.ts";
 
 const EVENTS = { sql: "events", structure: { columns: [{ name: "day", type: "date" }] } };
 
-Deno.test("the import of a CSV file says truly what is wrong with it", async () => {
+ifAllowed.test("the import of a CSV file says truly what is wrong with it", async () => {
   const problems = [
     ["day\n14/03/2024\n", /^"14.03.2024" is not a date in the form YYYY-MM-DD.*Choose "Dates"/],
     ["day\n03/03/2024\n", /^"03.03.2024" is not a date in the form/],

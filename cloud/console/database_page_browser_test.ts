@@ -1,6 +1,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
@@ -36,7 +37,7 @@ const ENDLESS =
 const CSV =
   "\ufeffSales in March\r\nShop;Price;Day\r\n7;1.234,5;01.03.2024\r\n8;2,5;02.03.2024\r\n";
 
-Deno.test("a day's work in the console (needs Chromium)", {
+ifAllowed.test("a day's work in the console (needs Chromium)", {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { sandboxedTest } from "./_test_sandbox.ts";
 
 await sandboxedTest(

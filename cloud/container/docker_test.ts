@@ -1,4 +1,5 @@
 // Needs Deno: system calls.
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { recordedCases, type Session } from "../../_internal/testing/recorded_cases.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
 import { HAS_FAKE_KERNEL } from "./_test_kernel.ts";

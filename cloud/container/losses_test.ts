@@ -1,4 +1,5 @@
 // Needs Deno: system calls.
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import * as fs from "node:fs";

@@ -10,6 +10,7 @@
  * With `~` before it, a step is repeated until it gives its output. `$DIR` is the machine's folder, `$R` its
  * registry, `$ID` the last `Id` that a request returned, and `@NAME` a container's ID.
  */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { type Place, recordedCases, type Session } from "../../_internal/testing/recorded_cases.ts";

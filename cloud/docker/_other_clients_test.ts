@@ -1,10 +1,11 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { join } from "node:path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { dockerHostOf, PIPE_PREFIX } from "./_address.ts";
 import { refuseOldTestcontainers } from "./_other_clients.ts";
 
-Deno.test("Testcontainers that would use the machine's Docker are refused by their version", () => {
+ifAllowed.test("Testcontainers that would use the machine's Docker are refused by their version", () => {
   const installed = (version: string) => JSON.stringify({ name: "testcontainers", version });
   using npm = folderWith({ "node_modules/testcontainers/package.json": installed("8.6.1") });
   using pnpm = folderWith({ "node_modules/.pnpm/testcontainers@7.24.0_x/keep": "" });
@@ -15,7 +16,7 @@ Deno.test("Testcontainers that would use the machine's Docker are refused by the
   refuseOldTestcontainers(fine.path);
 });
 
-Deno.test("a pipe's address has Docker's own form for the JVM, and outlasts `new URL()` for Node.js", () => {
+ifAllowed.test("a pipe's address has Docker's own form for the JVM, and outlasts `new URL()` for Node.js", () => {
   const pipe = { path: `${PIPE_PREFIX}name` };
   using maven = folderWith({ "pom.xml": "" });
   using mixed = folderWith({

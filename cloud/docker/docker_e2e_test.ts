@@ -4,6 +4,7 @@ import { execSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import process from "node:process";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { globalSetup } from "../testing/mod.ts";
 
@@ -33,7 +34,7 @@ async function outcomeOf(child: Deno.ChildProcess): Promise<[number, string, str
   return [code, new TextDecoder().decode(stdout), new TextDecoder().decode(stderr)];
 }
 
-Deno.test("run --docker gives a script docker and docker-compose", { ignore }, async () => {
+ifAllowed.test("run --docker gives a script docker and docker-compose", { ignore }, async () => {
   using folder = temporaryFolder();
   Deno.writeTextFileSync(
     `${folder.path}/compose.yaml`,
@@ -56,7 +57,7 @@ Deno.test("run --docker gives a script docker and docker-compose", { ignore }, a
   assertEquals(leftIn(folder.path), []);
 });
 
-Deno.test("run --docker leaves nothing after SIGKILL", { ignore }, async () => {
+ifAllowed.test("run --docker leaves nothing after SIGKILL", { ignore }, async () => {
   using folder = temporaryFolder();
   const child = spawnScript(folder.path, "docker run -d redis; touch ready; exec sleep 600");
   await until(() => existsSync(`${folder.path}/ready`));
@@ -68,24 +69,35 @@ Deno.test("run --docker leaves nothing after SIGKILL", { ignore }, async () => {
   assertEquals(leftIn(folder.path), []);
 });
 
-Deno.test("run --docker refuses where Testcontainers would go elsewhere", { ignore }, async () => {
-  using folder = temporaryFolder();
-  Deno.writeTextFileSync(`${folder.path}/.testcontainers.properties`, "tc.host = unix:///none\n");
-  const env = { HOME: folder.path };
-  const [code, stdout, stderr] = await outcomeOf(spawnScript(folder.path, "echo ran", env));
+ifAllowed.test(
+  "run --docker refuses where Testcontainers would go elsewhere",
+  { ignore },
+  async () => {
+    using folder = temporaryFolder();
+    Deno.writeTextFileSync(`${folder.path}/.testcontainers.properties`, "tc.host = unix:///none\n");
+    const env = { HOME: folder.path };
+    const [code, stdout, stderr] = await outcomeOf(spawnScript(folder.path, "echo ran", env));
 
-  assertEquals([code, stdout], [1, ""]);
-  assertStringIncludes(stderr, "tc.host");
-});
+    assertEquals([code, stdout], [1, ""]);
+    assertStringIncludes(stderr, "tc.host");
+  },
+);
 
-Deno.test("globalSetup({ docker: true }) serves until its last teardown", { ignore }, async () => {
-  const before = { ...process.env };
-  const tearDowns = [await globalSetup({ docker: true })(), await globalSetup({ docker: true })()];
-  const socketPath = process.env["DOCKER_HOST"]!.replace("unix://", "");
+ifAllowed.test(
+  "globalSetup({ docker: true }) serves until its last teardown",
+  { ignore },
+  async () => {
+    const before = { ...process.env };
+    const tearDowns = [
+      await globalSetup({ docker: true })(),
+      await globalSetup({ docker: true })(),
+    ];
+    const socketPath = process.env["DOCKER_HOST"]!.replace("unix://", "");
 
-  await tearDowns[0]!();
-  assertEquals(execSync("docker info -f {{.OperatingSystem}}").toString(), "groundwork\n");
-  await tearDowns[1]!();
-  assert(!existsSync(socketPath));
-  assertEquals({ ...process.env }, before);
-});
+    await tearDowns[0]!();
+    assertEquals(execSync("docker info -f {{.OperatingSystem}}").toString(), "groundwork\n");
+    await tearDowns[1]!();
+    assert(!existsSync(socketPath));
+    assertEquals({ ...process.env }, before);
+  },
+);

@@ -12,6 +12,7 @@ import { connect } from "node:net";
 import { once } from "node:events";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
@@ -111,7 +112,7 @@ class Docker extends ApiClient {
   }
 }
 
-Deno.test("a PostgreSQL container runs a copied init script, is healthy, and keeps data", async () => {
+ifAllowed.test("a PostgreSQL container runs a copied init script, is healthy, and keeps data", async () => {
   await using docker = await Docker.start();
   await docker.add("db", {
     ...POSTGRES,
@@ -139,7 +140,7 @@ Deno.test("a PostgreSQL container runs a copied init script, is healthy, and kee
   assertEquals((await client.query("TABLE users")).rows, [{ name: "Ada" }, { name: "Bo" }]);
 });
 
-Deno.test("a failing init script is named by its path in the container", async () => {
+ifAllowed.test("a failing init script is named by its path in the container", async () => {
   await using docker = await Docker.start();
   await docker.add("db", POSTGRES);
   await docker.copy("db", "/docker-entrypoint-initdb.d", { "1.sql": "SELEC 1;" });
@@ -148,7 +149,7 @@ Deno.test("a failing init script is named by its path in the container", async (
   await assertRejects(start, ContainerError, "db: /docker-entrypoint-initdb.d/1.sql:1: syntax");
 });
 
-Deno.test("an image that we lack is not found, and is named once", async () => {
+ifAllowed.test("an image that we lack is not found, and is named once", async () => {
   await using docker = await Docker.start();
   await assertRejects(
     () => docker.call("GET", "/images/mongo:7/json"),
@@ -173,7 +174,7 @@ Deno.test("an image that we lack is not found, and is named once", async () => {
   assertEquals(await docker.names(), []);
 });
 
-Deno.test("a container that cannot start says why, and holds nothing", async () => {
+ifAllowed.test("a container that cannot start says why, and holds nothing", async () => {
   await using docker = await Docker.start();
   await docker.run("first", REDIS);
   const HostPort = String(await docker.port("first", 6379));
@@ -189,7 +190,7 @@ Deno.test("a container that cannot start says why, and holds nothing", async () 
   assertEquals(await docker.port("second", 6379), Number(HostPort));
 });
 
-Deno.test("a volume keeps a server's data until it is removed", async () => {
+ifAllowed.test("a volume keeps a server's data until it is removed", async () => {
   await using docker = await Docker.start();
   const cache = {
     ...REDIS,
@@ -210,7 +211,7 @@ Deno.test("a volume keeps a server's data until it is removed", async () => {
   assertEquals(await count(), 1);
 });
 
-Deno.test("a volume keeps the files that are copied or written into it", async () => {
+ifAllowed.test("a volume keeps the files that are copied or written into it", async () => {
   await using docker = await Docker.start();
   const cache = { ...REDIS, HostConfig: { ...REDIS.HostConfig, Binds: ["files:/files"] } };
   const remove = (name: string) =>
@@ -231,7 +232,7 @@ Deno.test("a volume keeps the files that are copied or written into it", async (
   assertEquals(await docker.exec("third", "ls", "/files"), [0, ""]);
 });
 
-Deno.test("an alias leads to the container of the same network", async () => {
+ifAllowed.test("an alias leads to the container of the same network", async () => {
   await using docker = await Docker.start();
   for (const Name of ["a", "b"]) {
     await docker.call("POST", "/networks/create", { json: { Name } });
@@ -252,7 +253,7 @@ Deno.test("an alias leads to the container of the same network", async () => {
   await assertRejects(() => docker.call("DELETE", "/networks/a"), ContainerError, "active");
 });
 
-Deno.test("a renamed container keeps its data, and frees its name", async () => {
+ifAllowed.test("a renamed container keeps its data, and frees its name", async () => {
   await using docker = await Docker.start();
   await docker.run("cache", REDIS);
   await docker.exec("cache", "redis-cli", "SET", "age", "old");
@@ -265,7 +266,7 @@ Deno.test("a renamed container keeps its data, and frees its name", async () => 
   assertEquals([await old.get("age"), await fresh.get("age")], ["old", null]);
 });
 
-Deno.test("a check that fails makes a container unhealthy", async () => {
+ifAllowed.test("a check that fails makes a container unhealthy", async () => {
   await using docker = await Docker.start();
   const Healthcheck = { Test: ["CMD", "false"], Interval: 1e6, Retries: 2 };
   await docker.run("cache", { ...REDIS, Healthcheck });
@@ -274,7 +275,7 @@ Deno.test("a check that fails makes a container unhealthy", async () => {
   assertEquals((await docker.inspect("cache"))["State"].Health.Log[0].ExitCode, 1);
 });
 
-Deno.test("copied files stay in their container, and out of a read-only mount", async () => {
+ifAllowed.test("copied files stay in their container, and out of a read-only mount", async () => {
   using mounted = temporaryFolder();
   await using docker = await Docker.start();
   await docker.add("cache", { ...REDIS, HostConfig: { Binds: [`${mounted.path}:/conf:ro`] } });
@@ -293,7 +294,7 @@ Deno.test("copied files stay in their container, and out of a read-only mount", 
   assert(!existsSync(files));
 });
 
-Deno.test("Kafka starts behind Testcontainers' loop, on the published listener", async () => {
+ifAllowed.test("Kafka starts behind Testcontainers' loop, on the published listener", async () => {
   await using docker = await Docker.start();
   await docker.run("kafka", {
     Image: "confluentinc/cp-kafka:7.9.1",
@@ -314,7 +315,7 @@ Deno.test("Kafka starts behind Testcontainers' loop, on the published listener",
   assert(await docker.port("kafka", 2181) > 0);
 });
 
-Deno.test("Redpanda starts behind a script that waits for its file, and checks that file", async () => {
+ifAllowed.test("Redpanda starts behind a script that waits for its file, and checks that file", async () => {
   await using docker = await Docker.start();
   await docker.add("panda", {
     Image: "redpandadata/redpanda:v25.2.4",
@@ -355,7 +356,7 @@ async function runWithCertificates(docker: Docker, name: string, json: object, f
   return { ca: authority.cert, ...client };
 }
 
-Deno.test("PostgreSQL serves TLS by its rules, also in a fork, and logs statements", async () => {
+ifAllowed.test("PostgreSQL serves TLS by its rules, also in a fork, and logs statements", async () => {
   await using docker = await Docker.start();
   const settings = [
     "ssl=on",
@@ -411,7 +412,7 @@ Deno.test("PostgreSQL serves TLS by its rules, also in a fork, and logs statemen
   );
 });
 
-Deno.test("Redis serves TLS on its tls-port, beside its port or instead of it", async () => {
+ifAllowed.test("Redis serves TLS on its tls-port, beside its port or instead of it", async () => {
   await using docker = await Docker.start();
   const files = "--tls-cert-file /tls/server.crt --tls-key-file /tls/server.key " +
     "--tls-ca-cert-file /tls/ca.crt";
@@ -441,7 +442,7 @@ Deno.test("Redis serves TLS on its tls-port, beside its port or instead of it", 
   assertEquals(await ping("fork", ""), [0, "1"]);
 });
 
-Deno.test("Elasticsearch 8 speaks HTTPS with its own certificate, or only with a given one", async () => {
+ifAllowed.test("Elasticsearch 8 speaks HTTPS with its own certificate, or only with a given one", async () => {
   await using docker = await Docker.start();
   const search = { Image: "elasticsearch:8.15.0", Env: ["ELASTIC_PASSWORD=pw"] };
   const status = async (name: string, ...args: string[]) => {
@@ -469,7 +470,7 @@ Deno.test("Elasticsearch 8 speaks HTTPS with its own certificate, or only with a
   assertEquals(await status("given", "http://localhost:9200"), "000");
 });
 
-Deno.test("Ryuk removes what its filters match after its last client has left", async () => {
+ifAllowed.test("Ryuk removes what its filters match after its last client has left", async () => {
   await using docker = await Docker.start();
   await docker.run("ryuk", {
     Image: "testcontainers/ryuk:0.14.0",
@@ -490,7 +491,7 @@ Deno.test("Ryuk removes what its filters match after its last client has left", 
   await until(async () => (await docker.names()).join() === "other");
 });
 
-Deno.test("Python's client gets the head of an exec's response before its output", async () => {
+ifAllowed.test("Python's client gets the head of an exec's response before its output", async () => {
   await using docker = await Docker.start();
   await docker.run("cache", REDIS);
 
@@ -516,7 +517,7 @@ Deno.test("Python's client gets the head of an exec's response before its output
   }
 });
 
-Deno.test("a health check is run, and only known probes of the images pass unread", async () => {
+ifAllowed.test("a health check is run, and only known probes of the images pass unread", async () => {
   await using docker = await Docker.start();
   const checks = [
     ["exit 1; foo", 1],
@@ -542,7 +543,7 @@ Deno.test("a health check is run, and only known probes of the images pass unrea
   }
 });
 
-Deno.test("nodes that are started one by one, or all at once, form their cluster", async () => {
+ifAllowed.test("nodes that are started one by one, or all at once, form their cluster", async () => {
   await using docker = await Docker.start();
   const node = (network: string) => ({
     Image: "elasticsearch:8.15.0",
@@ -570,7 +571,7 @@ Deno.test("nodes that are started one by one, or all at once, form their cluster
   assertStringIncludes(docker.warnings.join(), "one server answers");
 });
 
-Deno.test("a built image has the files and variables of its Dockerfile, under each of its names", async () => {
+ifAllowed.test("a built image has the files and variables of its Dockerfile, under each of its names", async () => {
   await using docker = await Docker.start();
   const build = (Dockerfile: string) =>
     docker.build("shop-cache", { Dockerfile, "redis.conf": "maxmemory 1mb" });
@@ -596,7 +597,7 @@ Deno.test("a built image has the files and variables of its Dockerfile, under ea
   ]);
 });
 
-Deno.test("a paused container answers no client until it is resumed", async () => {
+ifAllowed.test("a paused container answers no client until it is resumed", async () => {
   await using docker = await Docker.start();
   await docker.run("paused", REDIS);
   await docker.run("other", REDIS);
@@ -623,7 +624,7 @@ Deno.test("a paused container answers no client until it is resumed", async () =
   assertEquals(order.sort(), ["early", "late"]);
 });
 
-Deno.test("a command that fails is run again under on-failure, up to its limit", async () => {
+ifAllowed.test("a command that fails is run again under on-failure, up to its limit", async () => {
   await using docker = await Docker.start();
   const HostConfig = { RestartPolicy: { Name: "on-failure", MaximumRetryCount: 2 } };
   for (
@@ -639,7 +640,7 @@ Deno.test("a command that fails is run again under on-failure, up to its limit",
   }
 });
 
-Deno.test("a command that fails is also run again under the policies that always restart", async () => {
+ifAllowed.test("a command that fails is also run again under the policies that always restart", async () => {
   await using docker = await Docker.start();
   const Cmd = ["sh", "-c", "test -f /tmp/tried || { echo > /tmp/tried; exit 3; }"];
   for (const Name of ["always", "unless-stopped"]) {
@@ -650,7 +651,7 @@ Deno.test("a command that fails is also run again under the policies that always
   }
 });
 
-Deno.test("SHUTDOWN ends a container, unless its policy always restarts", async () => {
+ifAllowed.test("SHUTDOWN ends a container, unless its policy always restarts", async () => {
   await using docker = await Docker.start();
   const names = ["unless-stopped", "no", "on-failure"];
   for (const Name of names) {
@@ -671,7 +672,7 @@ Deno.test("SHUTDOWN ends a container, unless its policy always restarts", async 
   }
 });
 
-Deno.test("a ZooKeeper container runs, with an open port", async () => {
+ifAllowed.test("a ZooKeeper container runs, with an open port", async () => {
   await using docker = await Docker.start();
   const Env = ["ZOOKEEPER_CLIENT_PORT=2182"];
   await docker.run("keeper", { Image: "confluentinc/cp-zookeeper:7.5.0", Env });

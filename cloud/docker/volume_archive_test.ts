@@ -5,6 +5,7 @@ import { lstatSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { tarEnd, tarHeader } from "../../_internal/tar.ts";
 import { redisWith, TestMachine } from "../compose/_test_machine.ts";
 import { countVisit } from "../compose/_test_project.ts";
@@ -20,7 +21,7 @@ async function visitAndStop(machine: TestMachine, folder: string): Promise<numbe
   return count;
 }
 
-Deno.test("a volume is exported, imported and copied, and what that replaces is set aside", async () => {
+ifAllowed.test("a volume is exported, imported and copied, and what that replaces is set aside", async () => {
   await using machine = await TestMachine.start(["shop", "blog"], FILES);
   await visitAndStop(machine, "shop");
   const refused = await machine.run(".", "docker run --rm -v shop_data:/data alpine tar c /data");
@@ -36,7 +37,7 @@ Deno.test("a volume is exported, imported and copied, and what that replaces is 
   assertEquals([await visitAndStop(machine, "blog"), await visitAndStop(machine, "shop")], [4, 3]);
 });
 
-Deno.test("a bad archive or a running server leaves the volume and the file as they are", async () => {
+ifAllowed.test("a bad archive or a running server leaves the volume and the file as they are", async () => {
   await using machine = await TestMachine.start(["shop"], FILES);
   await visitAndStop(machine, "shop");
   await machine.ok(".", "volume export shop_data good.tar");
@@ -72,7 +73,7 @@ Deno.test("a bad archive or a running server leaves the volume and the file as t
   assertEquals(readdirSync(join(machine.store, "_shared")), []);
 });
 
-Deno.test("`cp` in a container refuses a folder that would lack its server's data", async () => {
+ifAllowed.test("`cp` in a container refuses a folder that would lack its server's data", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "shop/compose.yaml": `volumes: { data: , other: }
 services:
@@ -94,7 +95,7 @@ services:
   }
 });
 
-Deno.test("`volume copy` removes what an interrupted copy has left, but not a running copy's files", async () => {
+ifAllowed.test("`volume copy` removes what an interrupted copy has left, but not a running copy's files", async () => {
   await using machine = await TestMachine.start(["shop"], FILES);
   await visitAndStop(machine, "shop");
   const shared = join(machine.store, "_shared");
@@ -109,7 +110,7 @@ Deno.test("`volume copy` removes what an interrupted copy has left, but not a ru
   assertEquals(readdirSync(shared).sort(), [".import-running", ".import-running.lock", "volumes"]);
 });
 
-Deno.test("an export goes through a link or a pipe, and replaces neither", {
+ifAllowed.test("an export goes through a link or a pipe, and replaces neither", {
   ignore: process.platform === "win32",
 }, async () => {
   const files = { ...FILES, "disk/old.tar": "earlier", "disk/empty.tar": "" };

@@ -1,8 +1,9 @@
 import { assert, assertArrayIncludes, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type FinishedSpan, type LogEntry, Tracer } from "../../web/mod.ts";
 import { startBoxOffice } from "./box_office.ts";
 
-Deno.test("The box office records one trace for each request, and logs its id", async (t) => {
+ifAllowed.test("The box office records one trace for each request, and logs its id", async (t) => {
   const spans: FinishedSpan[] = [];
   const entries: LogEntry[] = [];
   const tracer = new Tracer({ exporter: { export: (span) => spans.push(span) } });

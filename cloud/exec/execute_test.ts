@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { join, posix } from "node:path";
 import { Engine, EngineServer } from "../../orm/engine/mod.ts";
 import { RedisServer } from "../../cache/redis/mod.ts";
@@ -68,7 +69,7 @@ Deno.test("execute() reports a syntax error with exit code 2", async () => {
   }
 });
 
-Deno.test("execute() ends with 137 when its signal aborts", async () => {
+ifAllowed.test("execute() ends with 137 when its signal aborts", async () => {
   await using server = await RedisServer.start({ port: 0 });
   const never = { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) };
   for (const script of ["sleep 1000", "while :; do :; done", "cat | cat", "redis-cli blpop l 0"]) {
@@ -79,7 +80,7 @@ Deno.test("execute() ends with 137 when its signal aborts", async () => {
   }
 });
 
-Deno.test("execute() reads and writes only the container's files", async () => {
+ifAllowed.test("execute() reads and writes only the container's files", async () => {
   using outside = folderWith({ secret: "secret" });
   using folder = folderWith({ "a": "mounted\n", "run.sh": "#!/usr/bin/env bash\necho $0 $1\n" });
   Deno.symlinkSync(join(outside.path, "secret"), join(folder.path, "absolute"));
@@ -102,7 +103,7 @@ Deno.test("execute() reads and writes only the container's files", async () => {
   assertEquals(stderr, "rm: /app/a: Read-only file system\n");
 });
 
-Deno.test("the probes of Testcontainers find only the port that listens", async () => {
+ifAllowed.test("the probes of Testcontainers find only the port that listens", async () => {
   await using server = await RedisServer.start({ port: 0 });
   const probesOf = (port: number) => [
     `cat /proc/net/tcp* | awk '{print $2}' | grep -i :${port.toString(16).padStart(4, "0")}`,
@@ -121,7 +122,7 @@ Deno.test("the probes of Testcontainers find only the port that listens", async 
   }
 });
 
-Deno.test("curl and wget have the exit codes that health checks rely on", async () => {
+ifAllowed.test("curl and wget have the exit codes that health checks rely on", async () => {
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     async (request) => {
@@ -147,7 +148,7 @@ Deno.test("curl and wget have the exit codes that health checks rely on", async 
   }
 });
 
-Deno.test("curl reaches a server that does not know its service's name", async () => {
+ifAllowed.test("curl reaches a server that does not know its service's name", async () => {
   const guard = new SiteGuard({ hostname: "127.0.0.1" });
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -157,7 +158,7 @@ Deno.test("curl reaches a server that does not know its service's name", async (
   assertEquals([code, stdout], [0, "served"]);
 });
 
-Deno.test("clients say where no server is, and need a password without the secret", async () => {
+ifAllowed.test("clients say where no server is, and need a password without the secret", async () => {
   await using engine = await Engine.open();
   await using server = await EngineServer.start({ engine, password: "pw" });
   const cases: [string, number, RegExp][] = [
@@ -189,7 +190,7 @@ Deno.test("clients say where no server is, and need a password without the secre
   }
 });
 
-Deno.test("PostgreSQL's clients prefer TLS for a server on another machine", async () => {
+ifAllowed.test("PostgreSQL's clients prefer TLS for a server on another machine", async () => {
   await using engine = await Engine.open();
   const { cert, key } = makeCertificates();
   for (const [options, expected] of [[{ tls: { cert, key } }, "t\n"], [{}, "f\n"]] as const) {
@@ -206,7 +207,7 @@ Deno.test("PostgreSQL's clients prefer TLS for a server on another machine", asy
   }
 });
 
-Deno.test("sh, psql and redis-cli prompt on a terminal, and go on after an error", async () => {
+ifAllowed.test("sh, psql and redis-cli prompt on a terminal, and go on after an error", async () => {
   await using engine = await Engine.open();
   await using postgres = await EngineServer.start({ engine, password: "pw" });
   await using redis = await RedisServer.start({ port: 0 });
@@ -224,7 +225,7 @@ Deno.test("sh, psql and redis-cli prompt on a terminal, and go on after an error
   assertStringIncludes(shell.stderr, "uname is not supported");
 });
 
-Deno.test("findUnsupported() follows scripts into the files that they name", () => {
+ifAllowed.test("findUnsupported() follows scripts into the files that they name", () => {
   using folder = folderWith({
     "lib.sh": "helper() { psql; }",
     "good.sh": ". /app/lib.sh\nhelper",
@@ -237,7 +238,7 @@ Deno.test("findUnsupported() follows scripts into the files that they name", () 
   assertEquals(problemOf("sh", "-ec", "exec /app/python.py"), "python3 is not supported");
 });
 
-Deno.test("dryRun() returns the server's command and the files written for it", async () => {
+ifAllowed.test("dryRun() returns the server's command and the files written for it", async () => {
   using folder = folderWith({ "password": "a b\n", "base.conf": "port $PORT\n" });
   const filesystem = mounting(folder.path, { PORT: "7000" });
   const script = `envsubst < /app/base.conf > /tmp/r.conf; echo more >> /app/base.conf; sleep 1000
@@ -260,7 +261,7 @@ Deno.test("dryRun() returns the server's command and the files written for it", 
   assertEquals(endless.problem, "a script that does not end is not supported");
 });
 
-Deno.test("a script that fails with CRLF line endings names them", async () => {
+ifAllowed.test("a script that fails with CRLF line endings names them", async () => {
   const scripts = {
     "option.sh": "set -e\r\n",
     "blank.sh": "#!/bin/sh\r\n\r\n",
@@ -278,7 +279,7 @@ Deno.test("a script that fails with CRLF line endings names them", async () => {
   assertEquals(good, { code: 0, stdout: "a\r\n", stderr: "" });
 });
 
-Deno.test("a script goes on after a byte order mark before its #! line", async () => {
+ifAllowed.test("a script goes on after a byte order mark before its #! line", async () => {
   using folder = folderWith({ "init.sh": "\ufeff#!/bin/sh\nset -e\necho ok\n" });
   const { code, stdout } = await run(["sh", "/app/init.sh"], mounting(folder.path));
   assertEquals([code, stdout], [0, "ok\n"]);

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Engine, EngineServer } from "../../orm/engine/mod.ts";
 import { Pipe } from "./_io.ts";
@@ -38,7 +39,7 @@ async function converse(
   return (await outcome).code;
 }
 
-Deno.test("at a terminal, psql edits lines and outlives Ctrl-C with its transaction", async () => {
+ifAllowed.test("at a terminal, psql edits lines and outlives Ctrl-C with its transaction", async () => {
   await using engine = await Engine.open();
   await using server = await EngineServer.start({ engine, password: "pw" });
   const guest = { resolve: () => server, env: { PGUSER: "postgres", PGPASSWORD: "pw" } };
@@ -59,7 +60,7 @@ Deno.test("at a terminal, psql edits lines and outlives Ctrl-C with its transact
   assertEquals(code, 0);
 });
 
-Deno.test("at a terminal, Ctrl-C ends a command but not the shell that prompts", async () => {
+ifAllowed.test("at a terminal, Ctrl-C ends a command but not the shell that prompts", async () => {
   const loop = "while true; do echo b''egun; sleep 999; done";
   const code = await converse(["sh"], {}, [
     [`${loop}\r`, /begun/],
@@ -71,7 +72,7 @@ Deno.test("at a terminal, Ctrl-C ends a command but not the shell that prompts",
   assertEquals(await converse(["sh", "-c", loop], {}, [["", /begun/], [CONTROL_C, /^/]]), 130);
 });
 
-Deno.test("a terminal is raw only from a program's first read to its end", async () => {
+ifAllowed.test("a terminal is raw only from a program's first read to its end", async () => {
   const modes: boolean[] = [];
   const streams = () => ({
     stdin: ReadableStream.from([new TextEncoder().encode("one\r")]),

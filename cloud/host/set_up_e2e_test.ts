@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import process from "node:process";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { override } from "../testing/projects.ts";
 
@@ -15,7 +16,7 @@ const TESTS = `const text = await (await fetch(Deno.env.get("S3_ENDPOINT"))).tex
   console.log(text.match(/(?<=<Name>)\\w+/g).join(), Deno.env.has("AWS_PROFILE"));
   console.error("The tests have ended")`;
 
-Deno.test("`run` starts the tests after the set-up and without a profile of AWS, and ends with what is missing", async () => {
+ifAllowed.test("`run` starts the tests after the set-up and without a profile of AWS, and ends with what is missing", async () => {
   await using project = projectWith({
     "compose.yaml": FILE,
     "hook.sh": "sleep 0.5; awslocal s3 mb s3://hooked",

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { compose, enterFolder, groundwork } from "../compose/_test_commands.ts";
 import { planOf } from "../compose/_test_project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
@@ -39,7 +40,7 @@ async function up(): Promise<string[]> {
   return stderr.split("\n").filter((line) => /^The (?:set-up|hook)/.test(line));
 }
 
-Deno.test("a start waits for the work of a set-up container that stays alive", async () => {
+ifAllowed.test("a start waits for the work of a set-up container that stays alive", async () => {
   const scripts = [
     "apk add wget; wget https://dl.min.io/client/mc/release/linux-amd64/mc; ./mc mb m/one; tail -f /dev/null",
     "(sleep 0.2; mc mb m/two) & sleep infinity",
@@ -53,7 +54,7 @@ Deno.test("a start waits for the work of a set-up container that stays alive", a
   assertEquals(await buckets(), "one six two");
 });
 
-Deno.test("a start says what it waits for, and what is missing when it gives up", async () => {
+ifAllowed.test("a start says what it waits for, and what is missing when it gives up", async () => {
   using folder = folderWith({});
   await using host = new Host({ filesFolder: folder.path });
   const script = "until nc -z app 80; do sleep 0.01; done; createdb shop";
@@ -68,7 +69,7 @@ Deno.test("a start says what it waits for, and what is missing when it gives up"
   assertMatch(notes[1]!, /not finished \(nothing answers at app:80\), so the database shop may be/);
 });
 
-Deno.test("the last line says what a set-up has left undone", async () => {
+ifAllowed.test("the last line says what a set-up has left undone", async () => {
   const cases: [script: string, line: RegExp, buckets: string][] = [
     ["mc mb m/one; python a.py", /\(python is not supported\), so the bucket one will be/, ""],
     ["mc mb m/one; mc cp /none m/one; exit 0", /has failed .*none.*the bucket one may be/, "one"],
@@ -86,7 +87,7 @@ Deno.test("the last line says what a set-up has left undone", async () => {
   }
 });
 
-Deno.test("a script does not delete the files whose upload was left out", async () => {
+ifAllowed.test("a script does not delete the files whose upload was left out", async () => {
   const script =
     "mc batch start m /in/a.txt && touch /tmp/a && rm /tmp/a && mc mb m/one && rm /in/a.txt";
   const job = `job: { image: minio/mc, volumes: [./in:/in], ${running(`${LOGIN}; ${script}`)} }`;
@@ -98,7 +99,7 @@ Deno.test("a script does not delete the files whose upload was left out", async 
   assertEquals(await buckets(), "one");
 });
 
-Deno.test("`reset` runs the set-up containers of its servers again, and no others", async () => {
+ifAllowed.test("`reset` runs the set-up containers of its servers again, and no others", async () => {
   const script = `${LOGIN.replace("s3", "localhost")}; mc mb m/one; sleep infinity`;
   await using _project = await enterProject(`s3: { ${MINIO} }
   cache: { image: redis, ports: [6379] }
@@ -113,7 +114,7 @@ Deno.test("`reset` runs the set-up containers of its servers again, and no other
   assertEquals([await buckets(), await inside("cache", "redis-cli get runs")], ["one", "1"]);
 });
 
-Deno.test("a folder in MinIO's data folder is a bucket", async () => {
+ifAllowed.test("a folder in MinIO's data folder is a bucket", async () => {
   for (const volumes of ["volumes: [data:/data]", "volumes: [./data:/data]"]) {
     await using _project = await enterProject(
       `folders: { image: busybox, command: mkdir -p /data/one, ${volumes} }
@@ -129,7 +130,7 @@ Deno.test("a folder in MinIO's data folder is a bucket", async () => {
   }
 });
 
-Deno.test("a container's own script may wait for others, and go on beside its server", async () => {
+ifAllowed.test("a container's own script may wait for others, and go on beside its server", async () => {
   const steps = `until ${LOGIN}; do sleep 1; done; mc ls m/one || mc mb m/one`;
   const scripts = [
     `minio "$@" & pid=$!; kill -0 $pid || exit 1; ${steps}; wait $pid`,
@@ -151,7 +152,7 @@ Deno.test("a container's own script may wait for others, and go on beside its se
   }
 });
 
-Deno.test("the scripts of other images go on beside their servers too", async () => {
+ifAllowed.test("the scripts of other images go on beside their servers too", async () => {
   const redis = "redis-server --daemonize yes; redis-cli set a 1; redis-cli shutdown; redis-server";
   const postgres =
     "docker-entrypoint.sh postgres & until pg_isready; do sleep 1; done; createdb shop; wait";
@@ -168,7 +169,7 @@ Deno.test("the scripts of other images go on beside their servers too", async ()
   assertEquals(await inside("db", "psql shop -Atc 'SELECT 2'"), "2");
 });
 
-Deno.test("LocalStack runs its hooks in their order, and reports their states", async () => {
+ifAllowed.test("LocalStack runs its hooks in their order, and reports their states", async () => {
   const status = "curl -s localhost:4566/_localstack";
   await using _project = await enterProject(
     `s3:
@@ -205,7 +206,7 @@ Deno.test("LocalStack runs its hooks in their order, and reports their states", 
   assertEquals(Deno.readTextFileSync("out/early"), "false\n");
 });
 
-Deno.test("RustFS passes its usual health check", async () => {
+ifAllowed.test("RustFS passes its usual health check", async () => {
   const test = "curl -f localhost:9000/health && curl -f localhost:9001/rustfs/console/health";
   await using _project = await enterProject(
     `s3: { image: rustfs/rustfs, ports: [9000], healthcheck: { test: "${test}", retries: 1 } }`,
@@ -213,7 +214,7 @@ Deno.test("RustFS passes its usual health check", async () => {
   assertEquals(await up(), []);
 });
 
-Deno.test("a set-up gives RustFS a user, whom its policy binds", async () => {
+ifAllowed.test("a set-up gives RustFS a user, whom its policy binds", async () => {
   const policy = {
     Version: "2012-10-17",
     Statement: [{ Effect: "Allow", Action: ["s3:*"], Resource: ["arn:aws:s3:::one/*"] }],
@@ -235,7 +236,7 @@ Deno.test("a set-up gives RustFS a user, whom its policy binds", async () => {
   assertEquals((await inside("s3", asUser)).trim(), "0 1");
 });
 
-Deno.test('`entrypoint: [""]` clears the entry point of a set-up container, or of a server', async () => {
+ifAllowed.test('`entrypoint: [""]` clears the entry point of a set-up container, or of a server', async () => {
   await using _project = await enterProject(
     `s3: { image: minio/minio, entrypoint: [""], command: minio server /data, ports: [9000] }
   job: { image: minio/mc, depends_on: [s3], entrypoint: [""], command: [sh, -c, "${LOGIN}; mc mb m/one"] }`,
@@ -244,7 +245,7 @@ Deno.test('`entrypoint: [""]` clears the entry point of a set-up container, or o
   assertEquals((await buckets()).trim(), "one");
 });
 
-Deno.test("`reset` names the marker file for which a set-up skips its work", async () => {
+ifAllowed.test("`reset` names the marker file for which a set-up skips its work", async () => {
   const work = `${LOGIN}; mc mb m/one; touch /data/log /data/done`;
   const guarded = `[ -f /data/done ] || { ${work}; }`;
   const volumes = "volumes: [data:/data]";
@@ -266,7 +267,7 @@ Deno.test("`reset` names the marker file for which a set-up skips its work", asy
   }
 });
 
-Deno.test("a LocalStack with other services yields to one that has its port", async () => {
+ifAllowed.test("a LocalStack with other services yields to one that has its port", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   await using _project = await enterProject(`s3: { ${MINIO} }
   aws: { image: localstack/localstack, ports: ["${taken.addr.port}:4566"] }

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { TestMachine } from "../compose/_test_machine.ts";
 
 /** A port that is taken gives way to the next. */
 const MAX_PORTS_TAKEN = 100;
 
-Deno.test("a mail catcher without `ports` has its inbox at the usual port, and `up` prints that", async () => {
+ifAllowed.test("a mail catcher without `ports` has its inbox at the usual port, and `up` prints that", async () => {
   await using machine = await TestMachine.start(["shop"], {
     "compose.yaml": "name: shop\nservices:\n  mail: { image: axllent/mailpit }",
   });

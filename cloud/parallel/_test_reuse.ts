@@ -4,6 +4,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { LEAK_FILES } from "./_test_leaks.ts";
 import { runProject } from "./_test_project.ts";
 import { GENERATIONS, Installations } from "./_test_runners.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 export const ignore = Deno.build.os !== "linux";
 const TIMEOUT_MS = 200_000;
@@ -24,7 +25,7 @@ export function test(name, quickMajors, run, oldestMajor = 2) {
 
   for (const [isQuick, group] of groups) {
     const options = { ignore: ignore || !(isQuick || IS_SOAK) };
-    Deno.test(isQuick ? name : `${name} (soak)`, options, async (t) => {
+    ifAllowed.test(isQuick ? name : `${name} (soak)`, options, async (t) => {
       for (const packages of group) await t.step(`Vitest ${packages.vitest}`, () => run(packages));
     });
   }

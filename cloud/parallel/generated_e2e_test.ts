@@ -2,6 +2,7 @@
 /** Compares serial and parallel runs of generated projects. `GROUNDWORK_SEEDS=100-200` picks the projects. */
 import { assert, assertEquals, assertMatch, equal } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { catalogOf } from "./_test_catalog.ts";
 import { withDrawnLeaks } from "./_test_drawn_leaks.ts";
@@ -86,7 +87,7 @@ for (const { name, reuses, seeds } of SERIES) {
       end - 1
     }, give the serial verdict or name the cause`;
 
-    Deno.test(title, { ignore }, async (t) => {
+    ifAllowed.test(title, { ignore }, async (t) => {
       for (let seed = first; seed < end; seed++) {
         const project = generateProject(seed, reuses);
         const { runner, packages } = project;

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** The measurements behind the hints. `_summary_test.ts` has the hints themselves. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { packageOf } from "./_test_leaks.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
@@ -32,7 +33,7 @@ const RUNS = [
   { script: "mocha --timeout 0", files: COMMON_JS, type: "startUp" },
 ];
 
-Deno.test("each worker measures the time of a slow package (soak)", { ignore }, async (t) => {
+ifAllowed.test("each worker measures the time of a slow package (soak)", { ignore }, async (t) => {
   using installed = await install({ node: 22, vitest: 3, jest: 29, mocha: 11 });
   for (const { script, files, type } of RUNS) {
     await t.step(script, async () => {
@@ -53,18 +54,22 @@ Deno.test("each worker measures the time of a slow package (soak)", { ignore }, 
   }
 });
 
-Deno.test("a lifted singleFork is named, from a flag or a file (soak)", { ignore }, async () => {
-  using installed = await install({ node: 22, vitest: 3 });
-  const config = "export default { test: { poolOptions: { forks: { singleFork: true } } } };";
-  const ways = [["--poolOptions.forks.singleFork", {}], ["", { "vitest.config.mjs": config }]];
+ifAllowed.test(
+  "a lifted singleFork is named, from a flag or a file (soak)",
+  { ignore },
+  async () => {
+    using installed = await install({ node: 22, vitest: 3 });
+    const config = "export default { test: { poolOptions: { forks: { singleFork: true } } } };";
+    const ways = [["--poolOptions.forks.singleFork", {}], ["", { "vitest.config.mjs": config }]];
 
-  for (const [flag, files] of ways) {
-    const { output } = await runProject({
-      options: "--parallel=1 redis",
-      script: `${RUNS[0].script} ${flag}`,
-      files: { ...RUNS[0].files, ...SLOW_PACKAGE, ...files },
-      modules: installed.modules,
-    });
-    assertMatch(output, /With singleFork turned off, each of 2 files loaded its packages again/);
-  }
-});
+    for (const [flag, files] of ways) {
+      const { output } = await runProject({
+        options: "--parallel=1 redis",
+        script: `${RUNS[0].script} ${flag}`,
+        files: { ...RUNS[0].files, ...SLOW_PACKAGE, ...files },
+        modules: installed.modules,
+      });
+      assertMatch(output, /With singleFork turned off, each of 2 files loaded its packages again/);
+    }
+  },
+);

@@ -1,10 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { runProject } from "./_test_project.ts";
 
 const ignore = Deno.build.os === "windows";
 
-Deno.test("--isolate file fails a command that starts no runner", { ignore }, async () => {
+ifAllowed.test("--isolate file fails a command that starts no runner", { ignore }, async () => {
   const options = "--parallel=2 --isolate file redis";
   const { code, output } = await runProject({ options, script: "true", files: {} });
   assertEquals(code, 1, output);

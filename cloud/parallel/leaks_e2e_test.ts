@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** What a reused worker resets, what it keeps whole, and what ends it. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { API_HEAD, apiFilesIn, blindUseOf, USES } from "./_test_api.ts";
 import { catalogOf } from "./_test_catalog.ts";
@@ -36,7 +37,7 @@ async function assertReplaced(packages, tests, options) {
   assertEquals(runs.length, tests.length + 1, output);
 }
 
-Deno.test("each part of Vitest's API that counts as safe has a use to test", () => {
+ifAllowed.test("each part of Vitest's API that counts as safe has a use to test", () => {
   assertEquals(Object.keys(USES).sort(), SAFE_NAMES.toSorted());
 });
 

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from 
 import { normalize } from "@std/path";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
 
 const ignore = !isInstalled("node") || Deno.build.os !== "linux";
@@ -17,7 +18,7 @@ function testsWith(body) {
     require("node:test")(name, async () => { ${body} });`);
 }
 
-Deno.test(
+ifAllowed.test(
   "a worker's children and threads reach its fork, whatever their variables",
   { ignore },
   async () => {
@@ -45,22 +46,26 @@ Deno.test(
   },
 );
 
-Deno.test("a second runner starts from the original again, which has none of the tests' data", {
-  ignore,
-}, async () => {
-  const files = {
-    ...testsWith('assert.equal(await kit.redis("INCR count"), ":1");'),
-    "after.cjs":
-      'require("./kit.cjs").redis("EXISTS count").then((reply) => console.log("exists", reply));',
-  };
-  const script = `${TEST}; ${TEST}; node after.cjs`;
-  const { code, output } = await runProject({ options: "--parallel=2 redis", script, files });
-  assertEquals(code, 0, output);
-  assertStringIncludes(output, "exists :0");
-  assertStringIncludes(output, "A later test runner used the original redis");
-});
+ifAllowed.test(
+  "a second runner starts from the original again, which has none of the tests' data",
+  {
+    ignore,
+  },
+  async () => {
+    const files = {
+      ...testsWith('assert.equal(await kit.redis("INCR count"), ":1");'),
+      "after.cjs":
+        'require("./kit.cjs").redis("EXISTS count").then((reply) => console.log("exists", reply));',
+    };
+    const script = `${TEST}; ${TEST}; node after.cjs`;
+    const { code, output } = await runProject({ options: "--parallel=2 redis", script, files });
+    assertEquals(code, 0, output);
+    assertStringIncludes(output, "exists :0");
+    assertStringIncludes(output, "A later test runner used the original redis");
+  },
+);
 
-Deno.test(
+ifAllowed.test(
   "a server of the set-up is refused the original, and the last lines say why",
   { ignore },
   async () => {
@@ -89,7 +94,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "the services of a script's docker compose are forked, on their fixed ports",
   { ignore },
   async () => {
@@ -108,29 +113,33 @@ Deno.test(
   },
 );
 
-Deno.test("the services of a workflow are forked, on their fixed ports", { ignore }, async () => {
-  const port = freePort();
-  const files = {
-    ...testsWith("await kit.check(name);"),
-    ".github/workflows/ci.yml": `jobs:
+ifAllowed.test(
+  "the services of a workflow are forked, on their fixed ports",
+  { ignore },
+  async () => {
+    const port = freePort();
+    const files = {
+      ...testsWith("await kit.check(name);"),
+      ".github/workflows/ci.yml": `jobs:
       test:
         services: { cache: { image: "redis:7", ports: ["${port}:6379"] } }
         env: { REDIS_URL: "redis://localhost:${port}", TOKEN: "\${{ secrets.TOKEN }}" }`,
-  };
-  const { code, output } = await runProject({
-    options: "--parallel=2",
-    script: `node seed.cjs; ${TEST}`,
-    files,
-  });
-  assertEquals(code, 0, output);
-  assertStringIncludes(
-    output,
-    "of the job test in .github/workflows/ci.yml.\nnot set, since only CI knows them: TOKEN",
-  );
-  assertMatch(output, /2 workers, 2 forks/);
-});
+    };
+    const { code, output } = await runProject({
+      options: "--parallel=2",
+      script: `node seed.cjs; ${TEST}`,
+      files,
+    });
+    assertEquals(code, 0, output);
+    assertStringIncludes(
+      output,
+      "of the job test in .github/workflows/ci.yml.\nnot set, since only CI knows them: TOKEN",
+    );
+    assertMatch(output, /2 workers, 2 forks/);
+  },
+);
 
-Deno.test(
+ifAllowed.test(
   "without a named service, the Compose file counts, or else one is missing",
   { ignore },
   async () => {
@@ -147,7 +156,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "a test that mocks the file system, as mock-fs does, still gets its fork",
   { ignore },
   async () => {
@@ -182,33 +191,41 @@ function runPoolOf(script) {
   return runProject({ options: "--parallel=2 redis", script: `node ${root}/main.js`, files });
 }
 
-Deno.test("workers are known by a path with dots in it", { ignore }, async () => {
+ifAllowed.test("workers are known by a path with dots in it", { ignore }, async () => {
   const { output } = await runPoolOf("tinypool/dist/index.js/../entry/process.js");
   assertMatch(output, /^groundwork: 2 workers, 2 forks/);
 });
 
-Deno.test("workers of an unknown kind do not share a service in silence", { ignore }, async () => {
-  const { output } = await runPoolOf("../custom_pool/worker.js");
-  assertMatch(output, /They had no forks and shared the services/);
-  assertNotMatch(output, /ran serially/);
-});
+ifAllowed.test(
+  "workers of an unknown kind do not share a service in silence",
+  { ignore },
+  async () => {
+    const { output } = await runPoolOf("../custom_pool/worker.js");
+    assertMatch(output, /They had no forks and shared the services/);
+    assertNotMatch(output, /ran serially/);
+  },
+);
 
-Deno.test("a command without a known runner runs as it is, and says so", { ignore }, async () => {
-  const { code, output } = await runProject({
-    options: "--parallel redis",
-    script: "node seed.cjs",
-    files: {},
-  });
-  assertEquals(code, 0, output);
-  assertMatch(output, /We saw no Vitest.*got no forks.\ngroundwork: 0 forks, /);
-});
+ifAllowed.test(
+  "a command without a known runner runs as it is, and says so",
+  { ignore },
+  async () => {
+    const { code, output } = await runProject({
+      options: "--parallel redis",
+      script: "node seed.cjs",
+      files: {},
+    });
+    assertEquals(code, 0, output);
+    assertMatch(output, /We saw no Vitest.*got no forks.\ngroundwork: 0 forks, /);
+  },
+);
 
-Deno.test("without --parallel nothing is preloaded", { ignore }, async () => {
+ifAllowed.test("without --parallel nothing is preloaded", { ignore }, async () => {
   const { output } = await runProject({ options: "redis", script: "env", files: {} });
   assertNotMatch(output, /NODE_OPTIONS|groundwork-parallel/);
 });
 
-Deno.test("forks are ready before each file, and that of an unused service is made once", {
+ifAllowed.test("forks are ready before each file, and that of an unused service is made once", {
   ignore,
 }, async () => {
   const files = testsWith(`console.log("ports", kit.forkPorts().join());
@@ -222,17 +239,21 @@ Deno.test("forks are ready before each file, and that of an unused service is ma
   assertMatch(output, /1 worker, 2 forks/);
 });
 
-Deno.test("a fork has what a set-up wrote between the worker's start and its first connection", {
-  ignore,
-}, async () => {
-  const files = {
-    ...testsWith(`await kit.meet("started", name);
+ifAllowed.test(
+  "a fork has what a set-up wrote between the worker's start and its first connection",
+  {
+    ignore,
+  },
+  async () => {
+    const files = {
+      ...testsWith(`await kit.meet("started", name);
       await kit.meet("seeded", name);
       assert.equal(await kit.redis("GET seed"), "late");`),
-    "late.cjs": `const kit = require("./kit.cjs");
+      "late.cjs": `const kit = require("./kit.cjs");
       kit.meet("started", "late").then(() => kit.redis("SET seed late")).then(() => kit.meet("seeded", "late"));`,
-  };
-  const script = "node seed.cjs; node late.cjs & node --test test/a.test.js";
-  const { code, output } = await runProject({ options: "--parallel=1 redis", script, files });
-  assertEquals(code, 0, output);
-});
+    };
+    const script = "node seed.cjs; node late.cjs & node --test test/a.test.js";
+    const { code, output } = await runProject({ options: "--parallel=1 redis", script, files });
+    assertEquals(code, 0, output);
+  },
+);

@@ -7,6 +7,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { globalSetup } from "../testing/global_setup.ts";
 import { LEAKS, packageOf } from "./_test_leaks.ts";
@@ -222,7 +223,7 @@ test("another pool gets new workers, and the run says so", [], async (packages) 
   }
 });
 
-Deno.test(
+ifAllowed.test(
   "--reuse-workers says that it cannot reuse the workers of another runner",
   { ignore },
   async () => {
@@ -237,7 +238,7 @@ Deno.test(
   },
 );
 
-Deno.test("--reuse-workers needs --parallel", { ignore }, async () => {
+ifAllowed.test("--reuse-workers needs --parallel", { ignore }, async () => {
   const { code, output } = await runProject({ options: "--reuse-workers redis", script: "true" });
   assertEquals(code, 2);
   assertStringIncludes(output, "--reuse-workers needs --parallel.");

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
 import { PROJECTS, TIMEOUT_MS } from "./_test_runner_projects.ts";
@@ -163,7 +164,7 @@ for (const [index, generation] of GENERATIONS.entries()) {
   const isQuick = QUICK_GENERATIONS.includes(generation);
   const title = `run --parallel with ${names}${isQuick ? "" : " (soak)"}`;
 
-  Deno.test(title, { ignore: ignore || !(isQuick || IS_SOAK) }, async (t) => {
+  ifAllowed.test(title, { ignore: ignore || !(isQuick || IS_SOAK) }, async (t) => {
     using installed = await install(generation);
     const { modules } = installed;
     for (const [runner, major] of Object.entries(generation)) {
@@ -199,7 +200,7 @@ for (const [index, generation] of GENERATIONS.entries()) {
 }
 
 for (const { node, vitest } of GENERATIONS) {
-  Deno.test(`Vitest ${vitest}'s teardown is told from its tests (soak)`, {
+  ifAllowed.test(`Vitest ${vitest}'s teardown is told from its tests (soak)`, {
     ignore: ignore || !IS_SOAK,
   }, async () => {
     using installed = await install({ node, vitest });

@@ -7,6 +7,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { PROGRAMS } from "../real/_test_programs.ts";
 import { globalSetup } from "../testing/global_setup.ts";
@@ -31,7 +32,7 @@ function test(name, quickMajor, run, isPossible = true) {
     const isQuick = packages.vitest === quickMajor;
     const title = `${name}, in Vitest ${packages.vitest}${isQuick ? "" : " (soak)"}`;
     const options = { ignore: ignore || !isPossible || !(isQuick || IS_SOAK) };
-    Deno.test(title, options, () => run(packages));
+    ifAllowed.test(title, options, () => run(packages));
   }
 }
 
@@ -396,7 +397,7 @@ test("the check ignores a try that does not count", 0, async (packages) => {
   assertMatch(output, /with and without --reuse-workers agree in 2 results\.\n$/);
 });
 
-Deno.test("wrong uses of --fresh and of the check are refused", { ignore }, async () => {
+ifAllowed.test("wrong uses of --fresh and of the check are refused", { ignore }, async () => {
   const refusals = {
     "--parallel --fresh a": "--fresh needs --reuse-workers.",
     "--parallel --reuse-workers=chek": '--reuse-workers takes no value or "check", not "chek".',

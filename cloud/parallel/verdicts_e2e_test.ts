@@ -4,6 +4,7 @@ import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from 
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
 import { Installations } from "./_test_runners.ts";
 
@@ -16,7 +17,7 @@ const installations = new Installations();
 globalThis.addEventListener("unload", () => installations[Symbol.dispose]());
 
 function test(name, run) {
-  Deno.test(name, { ignore: ignore || (name.includes("(soak)") && !IS_SOAK) }, run);
+  ifAllowed.test(name, { ignore: ignore || (name.includes("(soak)") && !IS_SOAK) }, run);
 }
 
 async function run(script, files, { options = "", packages = PACKAGES, reads = [] } = {}) {

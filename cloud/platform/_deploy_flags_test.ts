@@ -4,6 +4,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import type { Given } from "../../_internal/cli/commands.ts";
 import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { DEPLOY_ARGUMENTS, readAutoscaling, readDeployment, readSince } from "./_deploy_flags.ts";
 
 const parse = (...args: string[]) => readCommand(DEPLOY_ARGUMENTS, ["web", ...args]) as Given;
@@ -39,7 +40,7 @@ Deno.test("`readDeployment()` sets what is given, and nothing else", () => {
   }
 });
 
-Deno.test("`readDeployment()` names the option that is wrong", () => {
+ifAllowed.test("`readDeployment()` names the option that is wrong", () => {
   for (
     const args of [
       ["--dir", "a", "--image", "b"],
@@ -58,7 +59,7 @@ Deno.test("`readDeployment()` names the option that is wrong", () => {
   ) assertThrows(() => read(...args), UsageError, args[0]);
 });
 
-Deno.test("`readDeployment()` keeps the bytes of a secret's file", () => {
+ifAllowed.test("`readDeployment()` keeps the bytes of a secret's file", () => {
   using folder = temporaryFolder();
   writeFileSync(`${folder.path}/key`, new Uint8Array([255, 13, 10]));
   const { secrets } = readDeployment(parse("--secret", `key=@${folder.path}/key`));

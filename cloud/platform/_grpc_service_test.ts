@@ -1,6 +1,7 @@
 /** The client and the service, without TLS, on an API that notes its calls. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { grpcService } from "./_grpc_service.ts";
 import { loadService, messageOf } from "./_schema.ts";
@@ -35,7 +36,7 @@ async function connect(stack: AsyncDisposableStack, api: object) {
   return { client, calls, url, service };
 }
 
-Deno.test("The client uploads, pulls and builds what a deployment names", async () => {
+ifAllowed.test("The client uploads, pulls and builds what a deployment names", async () => {
   await using stack = new AsyncDisposableStack();
   const { client, calls } = await connect(stack, {}), { path } = stack.use(temporaryFolder());
   Deno.writeTextFileSync(`${path}/Dockerfile`, "");
@@ -53,7 +54,7 @@ Deno.test("The client uploads, pulls and builds what a deployment names", async 
   await assertRejects(() => client.deploy([missing]), PlatformError, "it does not exist");
 });
 
-Deno.test("The service refuses folders of the caller, and secrets that are not base64", async () => {
+ifAllowed.test("The service refuses folders of the caller, and secrets that are not base64", async () => {
   await using stack = new AsyncDisposableStack();
   const { url, service, calls } = await connect(stack, {});
   // deno-lint-ignore no-explicit-any -- the schema is known at run time only
@@ -74,7 +75,7 @@ Deno.test("The service refuses folders of the caller, and secrets that are not b
   assertEquals(calls.length, 1);
 });
 
-Deno.test("Calls pass on their options, results and errors, and leave out lines that pile up", async () => {
+ifAllowed.test("Calls pass on their options, results and errors, and leave out lines that pile up", async () => {
   await using stack = new AsyncDisposableStack();
   const say = (name: string, { progress, signal: _, ...rest }: ProgressOptions) =>
     Promise.resolve(progress!(`${name} ${JSON.stringify(rest)}`));

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { totalmem } from "node:os";
 import process from "node:process";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../_internal/net/listen.ts";
 import { capacityOf, checkNodeSettings, portsOf } from "./_node_settings.ts";
@@ -17,7 +18,7 @@ function occupy(port: number): AsyncDisposable {
   return { [Symbol.asyncDispose]: () => listener.close() };
 }
 
-Deno.test("`portsOf()` picks outside the ephemeral range, and moves only what it has picked", async () => {
+ifAllowed.test("`portsOf()` picks outside the ephemeral range, and moves only what it has picked", async () => {
   const first = await portsOf(MEMBER, { httpPort: 0 }), { httpPort, meshPort, dnsPort } = first;
   assert([httpPort, meshPort, dnsPort].every(isLasting));
   await using _mesh = occupy(meshPort), _http = occupy(httpPort);
@@ -27,7 +28,7 @@ Deno.test("`portsOf()` picks outside the ephemeral range, and moves only what it
   assertEquals((await portsOf(MEMBER, { meshPort })).meshPort, meshPort);
 });
 
-Deno.test("A node that has joined with port 0 moves its API if the port is taken", async () => {
+ifAllowed.test("A node that has joined with port 0 moves its API if the port is taken", async () => {
   await using members = new TestMembers();
   const folder = members.newFolder();
   // As after a restore, its volumes are there first.
@@ -70,7 +71,7 @@ Deno.test("The first node has the usual ports, and others those that they had", 
   }
 });
 
-Deno.test("A node offers what its cgroup allows, or else the machine", () => {
+ifAllowed.test("A node offers what its cgroup allows, or else the machine", () => {
   using stack = new DisposableStack();
   for (const [limit, expected] of [[0, totalmem()], [9, 9]]) {
     replace(stack, process, "constrainedMemory", () => limit);

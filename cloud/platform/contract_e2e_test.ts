@@ -2,6 +2,7 @@ import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { onSmallHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { startNode } from "./_test_nodes.ts";
@@ -55,7 +56,7 @@ storeContract({
   },
 });
 
-Deno.test("A node stays itself when node.json is deleted or cut", async () => {
+ifAllowed.test("A node stays itself when node.json is deleted or cut", async () => {
   await using members = new TestMembers();
   const first = await members.open(), { folder, token } = first;
   await first.close();
@@ -66,7 +67,7 @@ Deno.test("A node stays itself when node.json is deleted or cut", async () => {
   }
 });
 
-Deno.test("A replica whose record is deleted or cut is adopted, not started a second time", {
+ifAllowed.test("A replica whose record is deleted or cut is adopted, not started a second time", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
   await using hosts = new TestHosts();
@@ -83,7 +84,7 @@ Deno.test("A replica whose record is deleted or cut is adopted, not started a se
 
 const LOGS = "The logs of a cluster are cut to the newest lines that fit a small heap (soak)";
 
-Deno.test(LOGS, () =>
+ifAllowed.test(LOGS, () =>
   onSmallHeap(LOGS, 128, async () => {
     const count = 12_000, warnings: string[] = [];
     function* groups(): Generator<Uint8Array> {
@@ -107,7 +108,7 @@ Deno.test(LOGS, () =>
     assertMatch(warnings.join(), new RegExp(`^Only the last ${times.length} lines`));
   }));
 
-Deno.test("A cluster outlives a `log` and a `progress` that fail", async () => {
+ifAllowed.test("A cluster outlives a `log` and a `progress` that fail", async () => {
   let calls = 0;
   const fail = () => {
     calls++;

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { existsSync } from "node:fs";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { sandboxedTest } from "../container/_test_sandbox.ts";

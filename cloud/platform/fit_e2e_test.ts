@@ -2,6 +2,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 const SERVER = `require("http").createServer((_, response) => response.end("Hello"))
@@ -26,7 +27,7 @@ async function run(program: string) {
   );
 }
 
-Deno.test("A cluster updates under fake timers, adds no global, and lets its process end", async () => {
+ifAllowed.test("A cluster updates under fake timers, adds no global, and lets its process end", async () => {
   const result = await run(`
     const { FakeTime } = await import("@std/testing/time");
     new FakeTime(0);
@@ -43,7 +44,7 @@ Deno.test("A cluster updates under fake timers, adds no global, and lets its pro
   assertEquals(result, { page: "Hello", release: 2, hasRealTime: true, added: [] });
 });
 
-Deno.test("A node lives on a small heap through requests, calls, releases and a flood of output (soak)", async () => {
+ifAllowed.test("A node lives on a small heap through requests, calls, releases and a flood of output (soak)", async () => {
   const [before, after] = await run(`
     const { HttpClient } = await import(${urlOf("../../web/http_client/mod.ts")});
     const { collectGarbage } = await import(${urlOf("../../_internal/memory.ts")});

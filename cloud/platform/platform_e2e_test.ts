@@ -9,6 +9,7 @@ import {
 import { get } from "node:http";
 import { text } from "node:stream/consumers";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { loadService, messageOf } from "./_schema.ts";
@@ -22,7 +23,7 @@ require("http").createServer((_, response) =>
 const node = (script: string) => ["node", "-e", script];
 const bytes = (value: string) => new TextEncoder().encode(value);
 
-Deno.test("A cluster deploys, updates, rolls back and moves applications", async (t) => {
+ifAllowed.test("A cluster deploys, updates, rolls back and moves applications", async (t) => {
   using folder = temporaryFolder();
   Deno.writeTextFileSync(`${folder.path}/server.cjs`, SERVER);
   await using platform = await Platform.start({

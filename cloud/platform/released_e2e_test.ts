@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sandboxedTest } from "../container/_test_sandbox.ts";
@@ -8,7 +9,7 @@ import { CLI, execute, FREE_PORTS, output, releasedCli } from "./cluster/_test_c
 
 const RELEASED = Deno.build.os === "linux" ? setting("GROUNDWORK_RELEASED") : undefined;
 
-Deno.test({
+ifAllowed.test({
   name: `A cluster of version 0.1 keeps its replicas, volumes and projects${
     RELEASED ? "" : " (needs GROUNDWORK_RELEASED)"
   }`,
@@ -48,7 +49,7 @@ const UPGRADE =
   "Three machines of version 0.1 keep names, addresses and volumes through a rolling upgrade";
 if (RELEASED && IS_SOAK) {
   await sandboxedTest(UPGRADE, new URL("./_test_upgrade.ts", import.meta.url));
-} else {Deno.test(
+} else {ifAllowed.test(
     `${UPGRADE} (needs GROUNDWORK_RELEASED and GROUNDWORK_SOAK)`,
     { ignore: true },
     () => {},

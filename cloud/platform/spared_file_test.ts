@@ -1,9 +1,10 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { PlatformError } from "./platform_error.ts";
 import { readSpared, writeSpared } from "./spared_file.ts";
 
-Deno.test("`readSpared()` falls back on the copy, and fails only if neither is whole", () => {
+ifAllowed.test("`readSpared()` falls back on the copy, and fails only if neither is whole", () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/file`, read = () => readSpared(path, "Restore it");
   assertEquals(read(), undefined);
@@ -15,7 +16,7 @@ Deno.test("`readSpared()` falls back on the copy, and fails only if neither is w
   assertThrows(() => readSpared(folder.path, ""), PlatformError, "Cannot read");
 });
 
-Deno.test("`writeSpared()` does without the copy only on a full disk", () => {
+ifAllowed.test("`writeSpared()` does without the copy only on a full disk", () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/file`;
   // A link to itself can be neither read nor written.

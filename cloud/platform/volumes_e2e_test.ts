@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { startNode, type TestNode } from "./_test_nodes.ts";
 import { loadBackup, readBackup, saveFile, streamBackup } from "./cluster/backup.ts";
@@ -17,7 +18,7 @@ async function outcomeOn({ node }: TestNode): Promise<string> {
   return outcome;
 }
 
-Deno.test("No empty volume takes the place of one that was deleted, or that a restore lacks", {
+ifAllowed.test("No empty volume takes the place of one that was deleted, or that a restore lacks", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   using root = temporaryFolder();

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,10 +1,11 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { DiskArray } from "./_disk_array.ts";
 import { writeSnapshot } from "./_test_snapshot.ts";
 import { heapGrowth, ProfileError } from "./mod.ts";
 
-Deno.test("`heapGrowth()` names what grew and what holds it", async () => {
+ifAllowed.test("`heapGrowth()` names what grew and what holds it", async () => {
   using folder = temporaryFolder();
   const [before, after] = [`${folder.path}/a`, `${folder.path}/b`];
   writeSnapshot(before, 10);
@@ -22,7 +23,7 @@ Deno.test("`heapGrowth()` names what grew and what holds it", async () => {
 });
 
 for (const root of ["(Handle scope)", "(Stack roots)", "(Strong roots)"]) {
-  Deno.test(`\`heapGrowth()\` names ${root} only where nothing else holds an object`, async () => {
+  ifAllowed.test(`\`heapGrowth()\` names ${root} only where nothing else holds an object`, async () => {
     using folder = temporaryFolder();
     const [before, after] = [`${folder.path}/a`, `${folder.path}/b`];
     writeSnapshot(before, 1);
@@ -41,7 +42,7 @@ for (const root of ["(Handle scope)", "(Stack roots)", "(Strong roots)"]) {
   });
 }
 
-Deno.test("`heapGrowth()` refuses a snapshot that is cut off or inconsistent", async () => {
+ifAllowed.test("`heapGrowth()` refuses a snapshot that is cut off or inconsistent", async () => {
   using folder = temporaryFolder();
   const [good, bad] = [`${folder.path}/a`, `${folder.path}/b`];
   writeSnapshot(good, 3);
@@ -61,7 +62,7 @@ Deno.test("`heapGrowth()` refuses a snapshot that is cut off or inconsistent", a
   }
 });
 
-Deno.test("`DiskArray` gives back what did not fit its cache, also between pushes", () => {
+ifAllowed.test("`DiskArray` gives back what did not fit its cache, also between pushes", () => {
   using folder = temporaryFolder();
   using array = new DiskArray(`${folder.path}/array`, 8_192);
   for (let index = 0; index < 9_000; index++) {

@@ -6,6 +6,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { figuresOf } from "./_bench_output.ts";
 import { ProfileBuilder } from "./_builder.ts";
@@ -191,7 +192,7 @@ Deno.test("a profile that is cut off anywhere gets a typed error", () => {
   assertEquals(codeOf(() => readProfile(CPU.slice(0, 90))), "truncated");
 });
 
-Deno.test("a changed byte gives a profile or a typed error", () => {
+ifAllowed.test("a changed byte gives a profile or a typed error", () => {
   for (const whole of [gunzipSync(writeProfile(readProfile(CPU))), new TextEncoder().encode(CPU)]) {
     for (let at = 0; at < whole.length; at++) {
       const bytes = [0, 0x31, 0xff];
@@ -236,7 +237,7 @@ Deno.test("`diffProfiles()` matches functions whose lines and folders have moved
   assertEquals(codeOf(() => diffProfiles(other, readProfile(CPU))), "mismatch");
 });
 
-Deno.test("drawings escape names, and colour changes", () => {
+ifAllowed.test("drawings escape names, and colour changes", () => {
   const name = "</script><img src=x>]]>\x01";
   const svg = flameGraph(readProfile(`${name} 2\nless 1\n`), { base: readProfile("less 5\n") });
   assert(!svg.includes("<img") && !svg.includes("\x01"));
@@ -307,7 +308,7 @@ BenchmarkParse-2 1000 52 ns/op 16 B/op
   ]);
 });
 
-Deno.test("`profileHandler()` refuses what it cannot do, and records one request at a time", async () => {
+ifAllowed.test("`profileHandler()` refuses what it cannot do, and records one request at a time", async () => {
   const handler = profileHandler({ maxDurationMs: 100_000 });
   const ask = (path: string, init?: RequestInit) =>
     handler(new Request(`http://localhost/debug/pprof${path}`, init));

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { inspectedCommand } from "./_command.ts";
 import { mapUrlOf, SourceMap } from "./_source_map.ts";
 import { fitsText } from "./_source_positions.ts";
@@ -30,7 +31,7 @@ Deno.test("`fitsText()` tells a file that ran as it is from one that a loader re
   assertEquals([fits(0, 27), fits(1, 11), fits(9, 0)], [false, false, false]);
 });
 
-Deno.test("a command that is neither a file nor Deno runs as it is", () => {
+ifAllowed.test("a command that is neither a file nor Deno runs as it is", () => {
   assertEquals(inspectedCommand(["npm", "start"]), ["npm", "start"]);
   assertEquals(inspectedCommand(["node", "a.js"]), ["node", "a.js"]);
 });

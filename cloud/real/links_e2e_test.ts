@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

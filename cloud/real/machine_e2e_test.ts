@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import {

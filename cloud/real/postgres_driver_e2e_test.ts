@@ -5,6 +5,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
@@ -70,7 +71,7 @@ const STEPS = {
 };
 
 function test(name, run) {
-  Deno.test({ ...needing(["postgres"], name), fn: run });
+  ifAllowed.test({ ...needing(["postgres"], name), fn: run });
 }
 
 async function dump({ url, env }) {

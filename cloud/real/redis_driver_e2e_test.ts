@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
@@ -56,7 +57,7 @@ const STEPS = {
 };
 
 function test(name, run) {
-  Deno.test({ ...needing(["redis"], name), fn: run });
+  ifAllowed.test({ ...needing(["redis"], name), fn: run });
 }
 
 async function sha1(text) {

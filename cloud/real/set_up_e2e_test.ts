@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
@@ -7,7 +8,7 @@ import { needing, PROGRAMS, rowsOf, startInstalled, valueOf } from "./_test_prog
 
 function test(kinds, title, run) {
   const { name, ignore } = needing(kinds, title);
-  Deno.test(name, { ignore: ignore || Deno.build.os === "windows" }, run);
+  ifAllowed.test(name, { ignore: ignore || Deno.build.os === "windows" }, run);
 }
 
 test(["postgres"], "A fork of PostgreSQL depends on no login of the project", async () => {

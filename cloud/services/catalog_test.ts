@@ -1,11 +1,12 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { run, StartedStack } from "../stack/_test_cli.ts";
 import { globalSetup, sharedService } from "../testing/mod.ts";
 import { CATALOG, wordsOf } from "./catalog.ts";
 
-Deno.test("the catalog has each folder of services once, and no word twice", () => {
+ifAllowed.test("the catalog has each folder of services once, and no word twice", () => {
   const folders = [...Deno.readDirSync(new URL(".", import.meta.url))]
     .filter(({ isDirectory, name }) => isDirectory && name !== "testdata");
   assertEquals(CATALOG.map(({ name }) => name).sort(), folders.map(({ name }) => name).sort());
@@ -13,7 +14,7 @@ Deno.test("the catalog has each folder of services once, and no word twice", () 
   assertEquals([...new Set(words)], words);
 });
 
-Deno.test("a definition imports only types and two small files of the floor, and does not use `Deno`", () => {
+ifAllowed.test("a definition imports only types and two small files of the floor, and does not use `Deno`", () => {
   for (const { name } of CATALOG) {
     const source = Deno.readTextFileSync(new URL(`./${name}/definition.ts`, import.meta.url));
     assertEquals(
@@ -26,7 +27,7 @@ Deno.test("a definition imports only types and two small files of the floor, and
   }
 });
 
-Deno.test("`globalSetup()` and `sharedService()` understand aliases (e2e)", async () => {
+ifAllowed.test("`globalSetup()` and `sharedService()` understand aliases (e2e)", async () => {
   const tearDown = await globalSetup({ kafka: true, rabbitmq: true, logs: true })();
   try {
     assertEquals(sharedService("kafka").port, sharedService("broker").port);
@@ -39,7 +40,7 @@ Deno.test("`globalSetup()` and `sharedService()` understand aliases (e2e)", asyn
   assertThrows(() => globalSetup({ git: true } as never), TypeError, "git runs only in a stack");
 });
 
-Deno.test("one entry gives a service `start`, the configuration, backups and `run` (e2e)", async () => {
+ifAllowed.test("one entry gives a service `start`, the configuration, backups and `run` (e2e)", async () => {
   using folder = temporaryFolder();
   const program = import.meta.resolve("./testdata/clock/cli.ts");
   const cli = (...args: string[]) => run(args, {}, program);
@@ -68,7 +69,7 @@ Deno.test("one entry gives a service `start`, the configuration, backups and `ru
   assertEquals([used.code, used.stdout], [0, "Moon\n"]);
 });
 
-Deno.test("`start` prints every service by its name, with a way to talk to it (e2e) (Deno)", async () => {
+ifAllowed.test("`start` prints every service by its name, with a way to talk to it (e2e) (Deno)", async () => {
   using folder = temporaryFolder();
   const stack = new StartedStack(folder.path);
   try {

@@ -3,6 +3,7 @@
 // Downloads random tables and imports them again, into a table of the same types and into a new one.
 import { assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { consoleOf, DIALECTS } from "./_test_imports.ts";
@@ -170,7 +171,7 @@ async function checkTable(db, seed, rowCount) {
 }
 
 for (const dialect of DIALECTS) {
-  Deno.test(`a download of a random table in ${dialect} imports as the same rows`, async () => {
+  ifAllowed.test(`a download of a random table in ${dialect} imports as the same rows`, async () => {
     await using db = await consoleOf(dialect);
     const first = chooseSeed();
     for (let seed = first; seed < first + TABLES; seed++) {

@@ -1,13 +1,14 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: each import starts an SQL engine, and some files are long.
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { consoleOf, DIALECTS } from "./_test_imports.ts";
 
 /** More rows than a sample of a file's start would have. */
 const MANY = 10_001;
 
 for (const dialect of DIALECTS) {
-  Deno.test(`an import into ${dialect} keeps a value wherever it stands`, async () => {
+  ifAllowed.test(`an import into ${dialect} keeps a value wherever it stands`, async () => {
     await using db = await consoleOf(dialect);
     const early = "1,12345,12345,1,2024-01-02,2024-01-02 03:04:05\n".repeat(MANY);
     const late = "2,01234,+4912345,3.7,2024-01-02 03:04:05,2024-01-02T03:04:05+02:00";
@@ -15,7 +16,7 @@ for (const dialect of DIALECTS) {
     assertEquals((await db.download("t")).trimEnd().split("\r\n").at(-1), late);
   });
 
-  Deno.test(`an import into ${dialect} keeps every digit`, async () => {
+  ifAllowed.test(`an import into ${dialect} keeps every digit`, async () => {
     await using db = await consoleOf(dialect);
     const text = "sim,amount,at\r\n" +
       "89490200001234567891,12345678901234567.89,2024-01-02 03:04:05.123456789\r\n" +
@@ -24,7 +25,7 @@ for (const dialect of DIALECTS) {
     assertEquals(await db.download("t"), text);
   });
 
-  Deno.test(`an import into ${dialect} stores booleans that a condition finds`, async () => {
+  ifAllowed.test(`an import into ${dialect} stores booleans that a condition finds`, async () => {
     await using db = await consoleOf(dialect);
     await db.run("CREATE TABLE old (name text, ok boolean)");
     for (const table of ["old", "fresh"]) {
@@ -33,7 +34,7 @@ for (const dialect of DIALECTS) {
     }
   });
 
-  Deno.test(`an import into ${dialect} prefers a column of the exact name`, async () => {
+  ifAllowed.test(`an import into ${dialect} prefers a column of the exact name`, async () => {
     await using db = await consoleOf(dialect);
     await db.run("CREATE TABLE t (user_id text, userid text)", "CREATE TABLE u (userid text)");
     await db.import("t", "userid\na\n");
@@ -42,7 +43,7 @@ for (const dialect of DIALECTS) {
     assertEquals(await db.rows("SELECT * FROM u"), [["b"]]);
   });
 
-  Deno.test(`an import into ${dialect} takes a file without a header`, async () => {
+  ifAllowed.test(`an import into ${dialect} takes a file without a header`, async () => {
     await using db = await consoleOf(dialect);
     await db.run("CREATE TABLE old (name text, zip text)");
     for (const table of ["old", "fresh"]) {
@@ -53,7 +54,7 @@ for (const dialect of DIALECTS) {
     assertMatch(problem, /The file has 3 columns, but the table has 2/);
   });
 
-  Deno.test(`an import into ${dialect} heeds a zone that only some times have`, async () => {
+  ifAllowed.test(`an import into ${dialect} heeds a zone that only some times have`, async () => {
     await using db = await consoleOf(dialect);
     await db.run("CREATE TABLE t (at timestamp)");
     await db.import("t", "at\n2024-01-02 03:00:00\n2024-01-02 05:00:00+02\n");
@@ -62,7 +63,7 @@ for (const dialect of DIALECTS) {
   });
 }
 
-Deno.test("an import into SQLite stores times that its functions read (quick)", async () => {
+ifAllowed.test("an import into SQLite stores times that its functions read (quick)", async () => {
   await using db = await consoleOf("sqlite");
   await db.run("CREATE TABLE old (a datetime, b datetime)");
   for (const table of ["old", "fresh"]) {
@@ -73,14 +74,14 @@ Deno.test("an import into SQLite stores times that its functions read (quick)", 
   }
 });
 
-Deno.test("an import into SQLite reads the download of a blob as a blob", async () => {
+ifAllowed.test("an import into SQLite reads the download of a blob as a blob", async () => {
   await using db = await consoleOf("sqlite");
   await db.run("CREATE TABLE t (b blob)", "INSERT INTO t VALUES (x'00ff'), (x'12'), (x'')");
   await db.import("t", await db.download("t"));
   assertEquals(await db.rows("SELECT DISTINCT quote(b) FROM t"), [["X'00FF'"], ["X'12'"], ["X''"]]);
 });
 
-Deno.test("an import into SQLite refuses, with the line, a number that a column would round", async () => {
+ifAllowed.test("an import into SQLite refuses, with the line, a number that a column would round", async () => {
   await using db = await consoleOf("sqlite");
   for (const [index, type] of ["numeric", "decimal(30, 2)", "unsigned big int", "id"].entries()) {
     await db.run(`CREATE TABLE t${index} (sim ${type})`);
@@ -90,7 +91,7 @@ Deno.test("an import into SQLite refuses, with the line, a number that a column 
   }
 });
 
-Deno.test("an import into PostgreSQL advances a serial, and never turns it back", async () => {
+ifAllowed.test("an import into PostgreSQL advances a serial, and never turns it back", async () => {
   await using db = await consoleOf("postgres");
   await db.run("CREATE TABLE t (id serial, n bigint GENERATED BY DEFAULT AS IDENTITY, x text)");
   const next = async () => (await db.run("INSERT INTO t DEFAULT VALUES RETURNING id, n")).rows;
@@ -102,7 +103,7 @@ Deno.test("an import into PostgreSQL advances a serial, and never turns it back"
   assertEquals(await next(), [[3, 9n]]);
 });
 
-Deno.test("the preview of an import tells of the rows without values that it leaves out", async () => {
+ifAllowed.test("the preview of an import tells of the rows without values that it leaves out", async () => {
   await using db = await consoleOf("postgres");
   const { notes, rows } = await db.import("t", 'a,b\n,\n"",""\n\nx,y\n', { do: "preview" });
   assertEquals(rows.length, 2);
@@ -110,7 +111,7 @@ Deno.test("the preview of an import tells of the rows without values that it lea
 });
 
 for (const dialect of DIALECTS) {
-  Deno.test(`an import into ${dialect} does not take a row for the header`, async () => {
+  ifAllowed.test(`an import into ${dialect} does not take a row for the header`, async () => {
     await using db = await consoleOf(dialect);
     const files = [",price\n0,3.5\n1,4.5\n", "Preis\n1,5\n2,5\n"];
     for (const [index, text] of files.entries()) {
@@ -123,7 +124,7 @@ for (const dialect of DIALECTS) {
     assertEquals(await db.rows("SELECT * FROM b"), await db.rows("SELECT * FROM a"));
   });
 
-  Deno.test(`an import into ${dialect} keeps what only looks like a number`, async () => {
+  ifAllowed.test(`an import into ${dialect} keeps what only looks like a number`, async () => {
     await using db = await consoleOf(dialect);
     await db.import("a", "ip;phone\n192.168.100.200;612 345 678\n");
     assertEquals(await db.rows("SELECT * FROM a"), [["192.168.100.200", "612 345 678"]]);
@@ -131,7 +132,7 @@ for (const dialect of DIALECTS) {
     assertEquals(await db.download("b"), "version\r\n3.1\r\n3.10\r\n");
   });
 
-  Deno.test(`an import into ${dialect} takes a header of over 63 bytes`, async () => {
+  ifAllowed.test(`an import into ${dialect} takes a header of over 63 bytes`, async () => {
     await using db = await consoleOf(dialect);
     const question = `How satisfied are you ${"très ".repeat(12)}?`;
     await db.run(`CREATE TABLE old (id integer, "${question}" text)`);
@@ -142,7 +143,7 @@ for (const dialect of DIALECTS) {
   });
 }
 
-Deno.test("an import into PostgreSQL keeps the values of an identity, as COPY does", async () => {
+ifAllowed.test("an import into PostgreSQL keeps the values of an identity, as COPY does", async () => {
   await using db = await consoleOf("postgres");
   await db.run("CREATE TABLE t (id integer GENERATED ALWAYS AS IDENTITY, n text)");
   await db.import("t", "id,n\n5,a\n");

@@ -10,6 +10,7 @@ import { loadServices, type ServiceSettings } from "./load_services.ts";
 import { Stack, StackError } from "../stack/stack.ts";
 import { commandLine, run } from "../stack/_test_cli.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -35,7 +36,7 @@ async function start(dataDir: string, wanted: Record<string, ServiceSettings>) {
 
 const namesIn = (folder: string) => [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
 
-Deno.test("PostgreSQL and Redis in their threads", async (t) => {
+ifAllowed.test("PostgreSQL and Redis in their threads", async (t) => {
   using folder = temporaryFolder();
   await using stack = await start(folder.path, {
     postgres: { port: 0, databases: ["app", "a b"] },
@@ -122,7 +123,7 @@ Deno.test("PostgreSQL and Redis in their threads", async (t) => {
   });
 });
 
-Deno.test("First-start scripts run once, and a failure keeps nothing", async () => {
+ifAllowed.test("First-start scripts run once, and a failure keeps nothing", async () => {
   using folder = temporaryFolder();
   const [data, scripts] = [`${folder.path}/data`, `${folder.path}/init`];
   Deno.mkdirSync(scripts);
@@ -160,7 +161,7 @@ Deno.test("First-start scripts run once, and a failure keeps nothing", async () 
   }
 });
 
-Deno.test("A first-start script can be a dump, or create databases", async () => {
+ifAllowed.test("A first-start script can be a dump, or create databases", async () => {
   using folder = temporaryFolder();
   const [data, script] = [`${folder.path}/data`, `${folder.path}/dump.sql`];
   const postgres = { postgres: { port: 0, init: [script] } };
@@ -179,7 +180,7 @@ Deno.test("A first-start script can be a dump, or create databases", async () =>
   assertEquals(rows, [{ n: 1 }]);
 });
 
-Deno.test("`start redis` loads no other service, and its backup has the whole folder (Deno)", async () => {
+ifAllowed.test("`start redis` loads no other service, and its backup has the whole folder (Deno)", async () => {
   using folder = temporaryFolder();
   const data = `${folder.path}/data`;
   await (await start(data, { kv: {}, console: { port: 0 } })).stop();
@@ -214,26 +215,31 @@ Deno.test("`start redis` loads no other service, and its backup has the whole fo
 
 const hasGit = succeeds("git", "--version");
 
-Deno.test(`Git takes a push and serves a clone from its thread${hasGit ? "" : " (needs git)"}`, {
-  ignore: !hasGit,
-}, async () => {
-  using folder = temporaryFolder();
-  await using stack = await start(`${folder.path}/data`, { git: {}, console: { port: 0 } });
-  const git = async (...words: string[]) => {
-    const args = ["-c", "user.name=Ada", "-c", "user.email=ada@example.com", ...words];
-    const { success, stderr } = await new Deno.Command("git", { args, cwd: folder.path }).output();
-    assert(success, new TextDecoder().decode(stderr));
-  };
-  // Over a mebibyte, so that git sends it in chunks.
-  const contents = randomBytes(1_500_000);
-  Deno.writeFileSync(`${folder.path}/noise`, contents);
-  const url = `${stack.urlOf("git")}a.git`;
-  await git("init", "-b", "main");
-  await git("add", "noise");
-  await git("commit", "-m", "Add noise");
-  await git("push", url, "main");
-  await git("clone", "-b", "main", url, "copy");
-  assert(contents.equals(Deno.readFileSync(`${folder.path}/copy/noise`)));
-  assertStringIncludes(await stack.page("git"), "Add noise");
-  assertEquals(new Set(stack.metrics.recent().map(({ service }) => service)), new Set(["git"]));
-});
+ifAllowed.test(
+  `Git takes a push and serves a clone from its thread${hasGit ? "" : " (needs git)"}`,
+  {
+    ignore: !hasGit,
+  },
+  async () => {
+    using folder = temporaryFolder();
+    await using stack = await start(`${folder.path}/data`, { git: {}, console: { port: 0 } });
+    const git = async (...words: string[]) => {
+      const args = ["-c", "user.name=Ada", "-c", "user.email=ada@example.com", ...words];
+      const { success, stderr } = await new Deno.Command("git", { args, cwd: folder.path })
+        .output();
+      assert(success, new TextDecoder().decode(stderr));
+    };
+    // Over a mebibyte, so that git sends it in chunks.
+    const contents = randomBytes(1_500_000);
+    Deno.writeFileSync(`${folder.path}/noise`, contents);
+    const url = `${stack.urlOf("git")}a.git`;
+    await git("init", "-b", "main");
+    await git("add", "noise");
+    await git("commit", "-m", "Add noise");
+    await git("push", url, "main");
+    await git("clone", "-b", "main", url, "copy");
+    assert(contents.equals(Deno.readFileSync(`${folder.path}/copy/noise`)));
+    assertStringIncludes(await stack.page("git"), "Add noise");
+    assertEquals(new Set(stack.metrics.recent().map(({ service }) => service)), new Set(["git"]));
+  },
+);

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import axe from "npm:axe-core@4.14.1";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

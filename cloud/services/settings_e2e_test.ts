@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeText } from "../../_internal/text_file.ts";
 import { AmqpClient } from "../../rpc/broker/_test_internal.ts";
@@ -48,7 +49,7 @@ async function call(base: string, path: string, body?: unknown, headers: object 
   return { status: response.status, json: text.startsWith("{") ? JSON.parse(text) : text };
 }
 
-Deno.test("the broker takes the same settings in tests and in a stack", async () => {
+ifAllowed.test("the broker takes the same settings in tests and in a stack", async () => {
   using files = project();
   const text = JSON.stringify({ queues: [{ name: "größe", vhost: "a/b" }] }, null, 2);
   const form = { encoding: "utf-16le", mark: true } as const;
@@ -77,7 +78,7 @@ Deno.test("the broker takes the same settings in tests and in a stack", async ()
   }
 });
 
-Deno.test("`rebalanceDelayMs` gathers the first members of a group in one generation", async () => {
+ifAllowed.test("`rebalanceDelayMs` gathers the first members of a group in one generation", async () => {
   await using server = await startBroker({ topics: { t: 2 }, rebalanceDelayMs: 20_000 });
   await using kafka = await KafkaClient.connect(server.env.KAFKA_URL!);
   const members = [0, 1].map(() => kafka.consumer({ groupId: "g", topics: ["t"] }));
@@ -89,7 +90,7 @@ Deno.test("`rebalanceDelayMs` gathers the first members of a group in one genera
   await until(async () => (await group())!.state === "Stable");
 });
 
-Deno.test("a fault in the broker's definitions names its line, and fails the start of a stack", async () => {
+ifAllowed.test("a fault in the broker's definitions names its line, and fails the start of a stack", async () => {
   using files = project();
   const cases = [
     ['{\n"queues": [\n{"name": "a"},\n]}', ":4: it is not JSON"],
@@ -105,7 +106,7 @@ Deno.test("a fault in the broker's definitions names its line, and fails the sta
   await assertRejects(() => startBroker({ topics: { t: 0 } }), Error, 'topic t: "partitions" must');
 });
 
-Deno.test("Elasticsearch takes templates, indexes, documents and a password, in tests and in a stack", async () => {
+ifAllowed.test("Elasticsearch takes templates, indexes, documents and a password, in tests and in a stack", async () => {
   using files = project();
   const mappings = { properties: { tag: { type: "keyword" } } };
   const settings = {
@@ -140,7 +141,7 @@ Deno.test("Elasticsearch takes templates, indexes, documents and a password, in 
   }
 });
 
-Deno.test("Elasticsearch's documents keep their digits, and an index without any exists", async () => {
+ifAllowed.test("Elasticsearch's documents keep their digits, and an index without any exists", async () => {
   using files = project();
   const source = '"n":9007199254740993,"price":1.0';
   const array = files.write("a.json", `[{${source}}]`);
@@ -152,7 +153,7 @@ Deno.test("Elasticsearch's documents keep their digits, and an index without any
   assertEquals((await call(server.url, "/none/_count")).json.count, 0);
 });
 
-Deno.test("a document that Elasticsearch refuses is named by its line, and a stack keeps nothing", async () => {
+ifAllowed.test("a document that Elasticsearch refuses is named by its line, and a stack keeps nothing", async () => {
   using files = project();
   const indexes = { a: { mappings: { properties: { n: { type: "long" } } } } };
   const cases = [
@@ -173,7 +174,7 @@ Deno.test("a document that Elasticsearch refuses is named by its line, and a sta
   );
 });
 
-Deno.test("startPrometheus() evaluates the rules of `config`, also after a reset", async () => {
+ifAllowed.test("startPrometheus() evaluates the rules of `config`, also after a reset", async () => {
   using files = project();
   files.write("rules.yml", "groups:\n- name: g\n  rules:\n  - record: one\n    expr: vector(1)\n");
   const config = files.write("prometheus.yml", "rule_files: [rules.yml]\n");
@@ -185,7 +186,7 @@ Deno.test("startPrometheus() evaluates the rules of `config`, also after a reset
   await assertRejects(() => startPrometheus(broken), Error, "broken.yml");
 });
 
-Deno.test("Loki takes the limits of `config`, in tests and in a stack", async () => {
+ifAllowed.test("Loki takes the limits of `config`, in tests and in a stack", async () => {
   using files = project();
   const config = files.write(
     "loki.yml",
@@ -205,7 +206,7 @@ Deno.test("Loki takes the limits of `config`, in tests and in a stack", async ()
   await assertRejects(() => startLogs(broken), Error, "b.yml: limits_config.query_timeout");
 });
 
-Deno.test("etcd and Deno KV take a password, and etcd returns to the state after `prepare`", async () => {
+ifAllowed.test("etcd and Deno KV take a password, and etcd returns to the state after `prepare`", async () => {
   using files = project();
   const password = "secret";
   const logIn = async (url: string) => {

@@ -5,12 +5,13 @@ import { defaultServices } from "../services/default_services.ts";
 import { redisService } from "../services/redis/service.ts";
 import { Stack } from "./stack.ts";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { webConsole } from "../services/console/service.ts";
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`a page under another name reaches no port of the stack${reason}`, {
+ifAllowed.test(`a page under another name reaches no port of the stack${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,
@@ -144,7 +145,7 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
   await Deno.remove(dataDir, { recursive: true });
 });
 
-Deno.test(`forms work under the public URL without TLS, where browsers say less${reason}`, {
+ifAllowed.test(`forms work under the public URL without TLS, where browsers say less${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

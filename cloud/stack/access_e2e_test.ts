@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { App, type ConnectionInfo } from "../../web/mod.ts";
 import { Access, type AccessOptions } from "./access.ts";
@@ -26,7 +27,7 @@ function guarded(options: AccessOptions): Send {
   };
 }
 
-Deno.test("`Access` answers to names that only this machine can mean", async () => {
+ifAllowed.test("`Access` answers to names that only this machine can mean", async () => {
   const send = guarded({});
   for (const host of ["localhost", "127.0.0.1:8000", "[::1]:8000", "stack.localhost:1"]) {
     assertEquals(await send({ host }), 200, host);
@@ -39,7 +40,7 @@ Deno.test("`Access` answers to names that only this machine can mean", async () 
   }
 });
 
-Deno.test("`Access` on all addresses refuses other names over loopback, unless there is a password", async () => {
+ifAllowed.test("`Access` on all addresses refuses other names over loopback, unless there is a password", async () => {
   const open = guarded({ hostname: "0.0.0.0" });
   assertEquals(await open({ host: "evil.example:8000" }), 421);
   assertEquals(await open({ host: "evil.example:8000" }, "GET", "::ffff:127.0.0.1"), 421);
@@ -50,7 +51,7 @@ Deno.test("`Access` on all addresses refuses other names over loopback, unless t
   assertEquals(await closed({ host: "nas.example:8000" }), 401);
 });
 
-Deno.test("`Access` answers to the public URL's name and origin", async () => {
+ifAllowed.test("`Access` answers to the public URL's name and origin", async () => {
   const send = guarded({ publicUrl: "https://Stack.example.com" });
   assertEquals(await send({ host: "stack.example.com" }), 200);
   assertEquals(await send({ host: "other.example.com" }), 421);
@@ -60,7 +61,7 @@ Deno.test("`Access` answers to the public URL's name and origin", async () => {
   assertEquals(await send({ origin: "https://stack.example.com.evil.example" }, "POST"), 403);
 });
 
-Deno.test("`Access` refuses what browsers send for pages of other sites", async () => {
+ifAllowed.test("`Access` refuses what browsers send for pages of other sites", async () => {
   const send = guarded({});
   const origin = "http://127.0.0.1:8000";
   assertEquals(await send({}, "POST"), 200, "a program");
@@ -84,7 +85,7 @@ Deno.test("`Access` refuses what browsers send for pages of other sites", async 
   assertEquals(await send({ "sec-fetch-site": "same-site", ...image }), 200, "another port");
 });
 
-Deno.test("`Access` asks for the password with any user name", async () => {
+ifAllowed.test("`Access` asks for the password with any user name", async () => {
   const send = guarded({ password: "öffne dich" });
   const as = (text: string) =>
     send({ authorization: `Basic ${new TextEncoder().encode(text).toBase64()}` });
@@ -97,7 +98,7 @@ Deno.test("`Access` asks for the password with any user name", async () => {
   assertEquals(await send({ host: "evil.example", authorization: "" }), 421, "names come first");
 });
 
-Deno.test("`Access` refuses a password and a public URL that are none", () => {
+ifAllowed.test("`Access` refuses a password and a public URL that are none", () => {
   for (const password of ["", undefined, null, 1, "a\nb"]) {
     const options = { password } as AccessOptions;
     assertThrows(() => new Access(options), TypeError, "Cannot use the password");
@@ -111,7 +112,7 @@ Deno.test("`Access` refuses a password and a public URL that are none", () => {
   assertEquals(new Access({ hostname: "0.0.0.0", password: "x" }).isOpen, false);
 });
 
-Deno.test("a stack's password guards console, files, pushes and Redis", async () => {
+ifAllowed.test("a stack's password guards console, files, pushes and Redis", async () => {
   const dataDir = await Deno.makeTempDir();
   const password = "pässword one";
   const services = [
@@ -158,13 +159,13 @@ Deno.test("a stack's password guards console, files, pushes and Redis", async ()
   await Deno.remove(dataDir, { recursive: true });
 });
 
-Deno.test("`Access` takes a password with spaces as a bearer token", () => {
+ifAllowed.test("`Access` takes a password with spaces as a bearer token", () => {
   const access = new Access({ password: "open sesame" });
   assertEquals(access.authenticate("Bearer open sesame"), "");
   assertEquals(access.authenticate("Bearer open"), undefined);
 });
 
-Deno.test("`Access` lets a program in a container use the host's name, but no browser", async () => {
+ifAllowed.test("`Access` lets a program in a container use the host's name, but no browser", async () => {
   const app = new App();
   app.use(...new Access().middleware());
   app.get("/", (c) => c.text("hello"));

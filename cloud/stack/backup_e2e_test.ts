@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";

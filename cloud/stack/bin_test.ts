@@ -15,6 +15,7 @@ import {
   onSmallDisk,
   temporaryFolder,
 } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { clearService } from "../commands/ownership.ts";
 import { undoServices } from "../commands/undo_services.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -57,7 +58,7 @@ function binned(root: string): string[] {
   return listBin(root).map(({ description }) => description);
 }
 
-Deno.test("`discard()` renames data into the bin, unless the user orders a purge", () => {
+ifAllowed.test("`discard()` renames data into the bin, unless the user orders a purge", () => {
   using root = temporaryFolder();
   const data = dataIn(root.path, "a");
   const { ino } = statSync(data.path);
@@ -68,7 +69,7 @@ Deno.test("`discard()` renames data into the bin, unless the user orders a purge
   assertEquals(readdirSync(root.path), [".bin"]);
 });
 
-Deno.test("`expire()` deletes what is seven days old, and nothing that is set aside", () => {
+ifAllowed.test("`expire()` deletes what is seven days old, and nothing that is set aside", () => {
   using root = temporaryFolder();
   discard(dataIn(root.path, "aside"), "none", () => {}, newCommand("reset"));
   for (const name of ["old", "recent", "later"]) remove(root.path, name);
@@ -88,7 +89,7 @@ Deno.test("`expire()` deletes what is seven days old, and nothing that is set as
   assertEquals(listSetAside(root.path).length, 1);
 });
 
-Deno.test(
+ifAllowed.test(
   "a large bin gets a warning, and loses nothing",
   { ignore: Deno.build.os === "windows" },
   () => {
@@ -105,7 +106,7 @@ Deno.test(
   },
 );
 
-Deno.test("an expiry is logged, and `undo` tells of it until its note goes", () => {
+ifAllowed.test("an expiry is logged, and `undo` tells of it until its note goes", () => {
   using root = temporaryFolder();
   remove(root.path, "db");
   const line = `Expired from the bin after 7 days: db (${listBin(root.path)[0]!.name})`;
@@ -122,7 +123,7 @@ Deno.test("an expiry is logged, and `undo` tells of it until its note goes", () 
   assertEquals(listAllKept(root.path), []);
 });
 
-Deno.test("an `undo` that was killed is finished by the next, and reversed whole by the third", async () => {
+ifAllowed.test("an `undo` that was killed is finished by the next, and reversed whole by the third", async () => {
   const names = ["a", "b", "c"];
   for (
     const [done, isHalfMoved] of [[0, true], [1, false], [1, true], [2, false], [2, true]] as const
@@ -149,7 +150,7 @@ Deno.test("an `undo` that was killed is finished by the next, and reversed whole
   }
 });
 
-Deno.test("data that an earlier release has set aside is listed, and `undo` passes over it", () => {
+ifAllowed.test("data that an earlier release has set aside is listed, and `undo` passes over it", () => {
   using root = temporaryFolder();
   const folder = join(root.path, "_shared/aside/shop-db-20260114T093012");
   mkdirSync(join(folder, "data"), { recursive: true });
@@ -160,7 +161,7 @@ Deno.test("data that an earlier release has set aside is listed, and `undo` pass
   assertEquals(findUndoable(root.path, "shop"), []);
 });
 
-Deno.test("`undo` exchanges only a service's own files in a folder that has others", async () => {
+ifAllowed.test("`undo` exchanges only a service's own files in a folder that has others", async () => {
   using root = temporaryFolder();
   const dataDir = join(root.path, "data");
   const folder = join(dataDir, "sql");

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { checkoutAt, isRelated } from "./checkout.ts";
@@ -12,7 +13,7 @@ function configWith(url: string): string {
   return `[core]\n\tbare = false\n[remote "origin"]\n\turl = ${url}\n[submodule "lib"]\n\turl = https://example.com/lib\n`;
 }
 
-Deno.test("`isRelated()` knows clones by their remote, however that is spelled", () => {
+ifAllowed.test("`isRelated()` knows clones by their remote, however that is spelled", () => {
   const urls = {
     https: "https://ada:secret@Example.com/acme/shop.git",
     scp: "git@example.com:acme/shop",
@@ -31,7 +32,7 @@ Deno.test("`isRelated()` knows clones by their remote, however that is spelled",
   assert(!isRelated({ ...own!, isNamed: true, project: "q" }, others[2]!));
 });
 
-Deno.test("`isRelated()` tells apart products that have only their `upstream` in common", () => {
+ifAllowed.test("`isRelated()` tells apart products that have only their `upstream` in common", () => {
   const upstream = '[remote "upstream"]\n\turl = https://example.com/kit\n';
   using root = folderWith({
     "one/.git/config": configWith("https://example.com/one") + upstream,
@@ -53,7 +54,7 @@ Deno.test("`isRelated()` tells apart products that have only their `upstream` in
   assert(isRelated(others[0]!, { ...one!, repository: cloned }));
 });
 
-Deno.test("`isRelated()` follows a folder that moves, and tells the parts of a monorepo apart", () => {
+ifAllowed.test("`isRelated()` follows a folder that moves, and tells the parts of a monorepo apart", () => {
   using root = folderWith({
     "a/x": "",
     "b/x": "",

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { listenHttp } from "./listen.ts";
 import { reachableAddress } from "./reachable_address.ts";
 import { RequestMetrics } from "./metrics.ts";
 import type { ServiceContext } from "./service.ts";
 
-Deno.test("`listenHttp()` moves a default port that is taken, says so, and remembers it", async () => {
+ifAllowed.test("`listenHttp()` moves a default port that is taken, says so, and remembers it", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr as Deno.NetAddr;
   const dataDir = await Deno.makeTempDir();
@@ -41,7 +42,7 @@ Deno.test("`listenHttp()` moves a default port that is taken, says so, and remem
   await Deno.remove(dataDir, { recursive: true });
 });
 
-Deno.test("`reachableAddress()` gives an address that the machine has", () => {
+ifAllowed.test("`reachableAddress()` gives an address that the machine has", () => {
   assertEquals(reachableAddress("127.0.0.1"), "127.0.0.1");
   assertEquals(reachableAddress("::1"), "::1");
   const own = Deno.networkInterfaces().map(({ address }) => address);

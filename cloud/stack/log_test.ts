@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { formatLogEntry, Log } from "./log.ts";
 import { LineSink } from "./log_sink.ts";
 
@@ -18,7 +19,7 @@ Deno.test("`formatLogEntry()` makes one line of what holds line breaks and termi
   assertEquals(traced.split("\n").slice(1), ["    Error: x", "    at \\u0007a"]);
 });
 
-Deno.test("`Log` writes a file, begins a new one at its limit, and opens it again by its name", async () => {
+ifAllowed.test("`Log` writes a file, begins a new one at its limit, and opens it again by its name", async () => {
   const folder = await Deno.makeTempDir();
   const target = `${folder}/a.log`;
   const log = new Log({ target, format: "json", maxFileBytes: 200 });

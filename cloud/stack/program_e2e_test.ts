@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { dirname } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { denoArguments, shellWord } from "./program.ts";
 
 // Ignored on Windows, which has no `sh`.
-Deno.test("`denoArguments()` and `shellWord()` give a command that works in another folder", {
+ifAllowed.test("`denoArguments()` and `shellWord()` give a command that works in another folder", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const cwd = await Deno.makeTempDir();

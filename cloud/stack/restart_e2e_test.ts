@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { succeeds } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import type { ConsolePage, Service } from "./service.ts";
@@ -159,7 +160,7 @@ async function measure(make: (port: number, count: Count) => Restartable): Promi
   return { answered, lost, badGateways };
 }
 
-Deno.test(
+ifAllowed.test(
   `restarts behind nginx lose no request that had begun${
     nginx ? "" : " (ignored: there is no nginx in PATH)"
   }`,

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { resolve } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import type { Service, ServiceContext, ServiceState } from "./service.ts";
 import { Stack, StackError, type StackOptions } from "./stack.ts";
 
@@ -38,7 +39,7 @@ function fake(name: string, events: string[], behaviour: Behaviour = {}): Servic
   };
 }
 
-Deno.test("`Stack` starts services in order and stops them in reverse", async () => {
+ifAllowed.test("`Stack` starts services in order and stops them in reverse", async () => {
   const events: string[] = [];
   {
     await using stack = new Stack([fake("a", events), fake("b", events)], { hostname: "::1" });
@@ -49,7 +50,7 @@ Deno.test("`Stack` starts services in order and stops them in reverse", async ()
   assertEquals(events, ["start a of 2 on ::1", "start b of 2 on ::1", "stop b", "stop a"]);
 });
 
-Deno.test("`Stack.start()` undoes itself when a service fails", async () => {
+ifAllowed.test("`Stack.start()` undoes itself when a service fails", async () => {
   const events: string[] = [];
   const stack = new Stack([
     fake("a", events),
@@ -63,7 +64,7 @@ Deno.test("`Stack.start()` undoes itself when a service fails", async () => {
   await stack.stop();
 });
 
-Deno.test("`Stack.stop()` during the start stops what has started", async () => {
+ifAllowed.test("`Stack.stop()` during the start stops what has started", async () => {
   const events: string[] = [];
   const stack = new Stack([fake("a", events, { startMs: 20 }), fake("b", events)]);
   const starting = assertRejects(() => stack.start(), StackError, "Cannot start b");
@@ -72,7 +73,7 @@ Deno.test("`Stack.stop()` during the start stops what has started", async () => 
   assertEquals(events, ["start a of 2 on 127.0.0.1", "stop a"]);
 });
 
-Deno.test("`Stack.stop()` cuts off at the deadline and reports failures", async () => {
+ifAllowed.test("`Stack.stop()` cuts off at the deadline and reports failures", async () => {
   const events: string[] = [];
   const lines: string[] = [];
   const stack = new Stack([
@@ -88,7 +89,7 @@ Deno.test("`Stack.stop()` cuts off at the deadline and reports failures", async 
   assertEquals(lines, ["Cannot stop b: it is stuck"]);
 });
 
-Deno.test("`Stack.stop()` leaves behind what does not even stop after the deadline", async () => {
+ifAllowed.test("`Stack.stop()` leaves behind what does not even stop after the deadline", async () => {
   const lines: string[] = [];
   const stuck: Service = {
     ...fake("stuck", []),
@@ -101,11 +102,11 @@ Deno.test("`Stack.stop()` leaves behind what does not even stop after the deadli
   assertEquals(lines, ["Cannot stop stuck: it did not stop in time"]);
 });
 
-Deno.test("`Stack` refuses two services of one name", () => {
+ifAllowed.test("`Stack` refuses two services of one name", () => {
   assertThrows(() => new Stack([fake("a", []), fake("a", [])]), TypeError, 'two services are "a"');
 });
 
-Deno.test("`Stack` warns first when everybody may do everything", async () => {
+ifAllowed.test("`Stack` warns first when everybody may do everything", async () => {
   const linesOf = async (options: StackOptions): Promise<string[]> => {
     const lines: string[] = [];
     const stack = new Stack([fake("a", [])], { ...options, log: (line) => lines.push(line) });
@@ -121,11 +122,11 @@ Deno.test("`Stack` warns first when everybody may do everything", async () => {
   assertThrows(() => new Stack([], { password: "" }), TypeError, "Cannot use the password");
 });
 
-Deno.test("`Stack` refuses a misspelt password option", () => {
+ifAllowed.test("`Stack` refuses a misspelt password option", () => {
   assertThrows(() => new Stack([], { pasword: "secret" } as StackOptions), TypeError, '"pasword"');
 });
 
-Deno.test("`Stack` gives its services an absolute data folder", async () => {
+ifAllowed.test("`Stack` gives its services an absolute data folder", async () => {
   const folders: unknown[] = [];
   await using stack = new Stack([{
     name: "a",

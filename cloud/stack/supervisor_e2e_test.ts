@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Log } from "./log.ts";
 import { ManagedService } from "./managed_service.ts";
@@ -38,7 +39,7 @@ class Fragile extends ManagedService {
   }
 }
 
-Deno.test("`Stack` starts again what has ended by itself, and says so", async () => {
+ifAllowed.test("`Stack` starts again what has ended by itself, and says so", async () => {
   const lines: string[] = [];
   const fragile = new Fragile();
   const stack = new Stack([fragile], { log: (line) => lines.push(line) });
@@ -62,7 +63,7 @@ Deno.test("`Stack` starts again what has ended by itself, and says so", async ()
   assertEquals([fragile.state, fragile.starts], ["stopped", 3]);
 });
 
-Deno.test("`Stack.health()` tells what cannot do its work, and the log what a limit refuses", async () => {
+ifAllowed.test("`Stack.health()` tells what cannot do its work, and the log what a limit refuses", async () => {
   const lines: string[] = [];
   const fragile = new Fragile();
   fragile.problem = "the disk is full";
@@ -85,7 +86,7 @@ Deno.test("`Stack.health()` tells what cannot do its work, and the log what a li
   await stack.stop();
 });
 
-Deno.test("`Stack` writes changes of state into its journal, and errors to the operator too", async () => {
+ifAllowed.test("`Stack` writes changes of state into its journal, and errors to the operator too", async () => {
   const folder = await Deno.makeTempDir();
   const lines: string[] = [];
   const fragile = new Fragile();

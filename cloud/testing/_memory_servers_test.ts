@@ -1,6 +1,7 @@
 // Slow: its tests start threads.
 import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { ConnectClient } from "../../_internal/testing/kv_connect.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { LogClient } from "../../kv/logs/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
@@ -50,7 +51,7 @@ async function assertStopped(server: { reset(): Promise<void> }): Promise<void> 
   assertEquals((await assertRejects(() => server.reset(), TestServiceError)).code, "stopped");
 }
 
-Deno.test("Forks of PostgreSQL on further threads", async (t) => {
+ifAllowed.test("Forks of PostgreSQL on further threads", async (t) => {
   await using hosted = await startHosted("postgres", { password: "secret" });
   const { original } = hosted;
   const next = "INSERT INTO t DEFAULT VALUES RETURNING id";
@@ -202,7 +203,7 @@ const CONTENTS: Record<string, Contents> = {
 };
 
 for (const [service, { add, count }] of Object.entries(CONTENTS)) {
-  Deno.test(`A fork of ${service} takes its data to a further thread, and rolls back`, async () => {
+  ifAllowed.test(`A fork of ${service} takes its data to a further thread, and rolls back`, async () => {
     await using hosted = await startHosted(service);
     await add(hosted.original, "a");
     const [fork, sibling] = [await hosted.fork(1), await hosted.fork(1)];

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import process from "node:process";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { listenSockets } from "../../_internal/net/listen.ts";
 import { probePort } from "../host/probe_port.ts";
 import { enterFolder } from "../compose/_test_commands.ts";
@@ -42,7 +43,7 @@ async function assertStops(reason: string, ...args: Parameters<typeof check>): P
   assertStringIncludes((result as string).replaceAll("\\", "/"), reason);
 }
 
-Deno.test("a run stops for each place that names a port which a service has lost", async () => {
+ifAllowed.test("a run stops for each place that names a port which a service has lost", async () => {
   const url = "postgres://u:secret@localhost:5433/a";
   const cases: [string, Record<string, string>][] = [
     ["TEST_URL in .env.ci names port 5433, but db gets", {
@@ -74,7 +75,7 @@ Deno.test("a run stops for each place that names a port which a service has lost
   );
 });
 
-Deno.test("a run goes on if nothing leads from a service to another program", async () => {
+ifAllowed.test("a run goes on if nothing leads from a service to another program", async () => {
   const files = {
     "compose.yaml": COMPOSE,
     ".env": "APP=http://localhost:3000\nFAR=postgres://far:5433\nDB_HOST=far\nDB_PORT=5433",
@@ -85,7 +86,7 @@ Deno.test("a run goes on if nothing leads from a service to another program", as
   assertEquals(await check(files, { A: "localhost:5433", GROUNDWORK_ALLOW_PORTS: "1,5433" }), []);
 });
 
-Deno.test("a named service stands in for its usual port and for its protocol", async () => {
+ifAllowed.test("a named service stands in for its usual port and for its protocol", async () => {
   await assertStops("A in .env names port 5432", { ".env": "A=jdbc:postgresql://[::1]/a" });
   await assertStops("A in .env names port 6543", { ".env": "A=postgres://localhost:6543/a" });
   await assertStops("DB_HOST in .env implies port 5432", { ".env": "DB_HOST=localhost" });
@@ -98,7 +99,7 @@ Deno.test("a named service stands in for its usual port and for its protocol", a
   await assertStops("DATABASE_URL in .env names", { ...files, "package.json": manifest });
 });
 
-Deno.test("a job's port does not move if tests outside Node.js may have it in their code", async () => {
+ifAllowed.test("a job's port does not move if tests outside Node.js may have it in their code", async () => {
   const job = (env: string, more = "") => ({
     ".github/workflows/ci.yml": `jobs:
       test:
@@ -126,7 +127,7 @@ Deno.test("a job's port does not move if tests outside Node.js may have it in th
   });
 });
 
-Deno.test("`probePort()` finds a listener on either loopback address", async () => {
+ifAllowed.test("`probePort()` finds a listener on either loopback address", async () => {
   for (const hostname of ["127.0.0.1", "::1"]) {
     // A machine may lack IPv6.
     const listener = await listenSockets({ hostname }, () => {}).catch(() => undefined);
@@ -135,7 +136,7 @@ Deno.test("`probePort()` finds a listener on either loopback address", async () 
   }
 });
 
-Deno.test("`globalSetup()` fails before it starts a service", async () => {
+ifAllowed.test("`globalSetup()` fails before it starts a service", async () => {
   await using stack = new AsyncDisposableStack();
   const { port } = stack.adopt(await listenSockets({}, () => {}), (listener) => listener.close());
   stack.use(enterFolder({

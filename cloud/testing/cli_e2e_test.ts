@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { runProgram } from "./cli.ts";
 import { folderWith } from "./_test_folder.ts";
 import { startRedis } from "./start.ts";
@@ -12,7 +13,7 @@ function spawnDeno(...args: string[]): Deno.ChildProcess {
   return new Deno.Command(Deno.execPath(), { args: [...DENO, ...args], stdout: "piped" }).spawn();
 }
 
-Deno.test("groundwork run gives the command its services, and returns its exit code", async () => {
+ifAllowed.test("groundwork run gives the command its services, and returns its exit code", async () => {
   using folder = folderWith({
     "1_users.sql": "CREATE TABLE users AS SELECT 'Ada' AS name",
     "app.mjs": `
@@ -30,7 +31,7 @@ Deno.test("groundwork run gives the command its services, and returns its exit c
   assertStringIncludes(new TextDecoder().decode(stdout), "Ada redis://127.0.0.1:");
 });
 
-Deno.test({
+ifAllowed.test({
   name: "groundwork run passes a signal on",
   ignore: Deno.build.os === "windows",
   async fn() {
@@ -41,7 +42,7 @@ Deno.test({
   },
 });
 
-Deno.test("groundwork run listens on the port that is asked for, if it is free", async () => {
+ifAllowed.test("groundwork run listens on the port that is asked for, if it is free", async () => {
   await using holder = await startRedis();
   const port = String(holder.port);
   const command = [Deno.execPath(), "eval", 'console.log(Deno.env.get("REDIS_URL"))'];
@@ -53,7 +54,7 @@ Deno.test("groundwork run listens on the port that is asked for, if it is free",
   assertStringIncludes(new TextDecoder().decode((await child.output()).stdout), `:${port}`);
 });
 
-Deno.test("groundwork run refuses wrong arguments", async () => {
+ifAllowed.test("groundwork run refuses wrong arguments", async () => {
   const cases = ["redis", "mysql -- true", "redis --migrations x -- true", "-x -- true"];
   for (const options of ["--parallel=0", "--parallel=", "--parallel 2", "--isolate file"]) {
     cases.push(`redis ${options} -- true`);
@@ -62,7 +63,7 @@ Deno.test("groundwork run refuses wrong arguments", async () => {
   assertEquals(await runProgram(["redis", "--", "groundwork-missing-command"]), 127);
 });
 
-Deno.test("a service that is not stopped lets the process exit", async () => {
+ifAllowed.test("a service that is not stopped lets the process exit", async () => {
   using folder = folderWith({
     "app.mjs": `import { startRedis } from "@groundwork/std/testing";
       await (await startRedis()).fork();`,
@@ -70,7 +71,7 @@ Deno.test("a service that is not stopped lets the process exit", async () => {
   assertEquals((await spawnDeno(`${folder.path}/app.mjs`).output()).code, 0);
 });
 
-Deno.test("groundwork run starts its servers at a time, to which a reset returns", async () => {
+ifAllowed.test("groundwork run starts its servers at a time, to which a reset returns", async () => {
   using folder = folderWith({
     "app.mjs": `
       import { RedisClient } from "@groundwork/std/cache/redis_client";

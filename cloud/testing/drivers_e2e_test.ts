@@ -1,4 +1,5 @@
 // deno-lint-ignore-file no-import-prefix
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { Redis } from "npm:ioredis@5.4.2";

@@ -1,6 +1,7 @@
 /** The state beside the data that a fork takes over, wherever its server keeps the data. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { EtcdClient } from "../../raft/etcd/client.ts";
@@ -41,7 +42,7 @@ async function ask(url: string, ...commands: [string, ...string[]][]): Promise<u
 }
 
 for (const [place, isInMemory] of [["in memory", true], ["in a folder", false]] as const) {
-  Deno.test(`A fork of Redis ${place} has its settings, users, scripts and functions`, async () => {
+  ifAllowed.test(`A fork of Redis ${place} has its settings, users, scripts and functions`, async () => {
     let hash = "";
     const prepare = async (address: string) => {
       [hash] = await ask(
@@ -64,7 +65,7 @@ for (const [place, isInMemory] of [["in memory", true], ["in a folder", false]] 
     });
   });
 
-  Deno.test(`A fork of PostgreSQL ${place} has its replication slots`, async () => {
+  ifAllowed.test(`A fork of PostgreSQL ${place} has its replication slots`, async () => {
     const run = async (address: string, ...statements: string[]) => {
       await using client = await PostgresConnection.connect(`postgres://postgres:p@${address}/`);
       let rows: unknown;
@@ -93,7 +94,7 @@ for (const [place, isInMemory] of [["in memory", true], ["in a folder", false]] 
   });
 }
 
-Deno.test("Redis forks and resets with a changed password, and a fork has no fault", async () => {
+ifAllowed.test("Redis forks and resets with a changed password, and a fork has no fault", async () => {
   await using server = await startRedis();
   await ask(server.url, ["SET", "k", "1"], ["CONFIG", "SET", "requirepass", "new"]);
   await server.refuseWrites();
@@ -106,7 +107,7 @@ Deno.test("Redis forks and resets with a changed password, and a fork has no fau
   await assertRejects(() => ask(fork.url, ["GET", "k"]), Error, "NOAUTH");
 });
 
-Deno.test("A fork of etcd has its revisions, history and users", async () => {
+ifAllowed.test("A fork of etcd has its revisions, history and users", async () => {
   await using server = await startEtcd();
   await using etcd = await EtcdClient.connect(server.url);
   for (const value of ["a", "b", "c"]) await etcd.put("k", value);
@@ -123,7 +124,7 @@ Deno.test("A fork of etcd has its revisions, history and users", async () => {
   assertEquals((await forked.call("Auth", "userList", {})).users, ["app"]);
 });
 
-Deno.test("A fork of Elasticsearch has the cluster's settings", async () => {
+ifAllowed.test("A fork of Elasticsearch has the cluster's settings", async () => {
   await using server = await startElasticsearch();
   const persistent = { "action.auto_create_index": "false" };
   const init = { method: "PUT", body: JSON.stringify({ persistent }) };

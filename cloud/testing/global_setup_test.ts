@@ -2,6 +2,7 @@
 // Slow: its tests start threads.
 import { assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { PROJECT_VARIABLE } from "../parallel/preload/variables.ts";
 import { claimForks } from "./shared.ts";
@@ -15,7 +16,7 @@ async function query(url: string, sql: string): Promise<unknown> {
   return (await client.query(sql)).rows;
 }
 
-Deno.test("globalSetup() migrates once, and gives each worker a fresh fork for each file", async () => {
+ifAllowed.test("globalSetup() migrates once, and gives each worker a fresh fork for each file", async () => {
   let runs = 0;
   const migrations = (url: string) => (runs++, query(url, "CREATE TABLE t (id serial)"));
   const urlBefore = process.env["DATABASE_URL"];
@@ -46,7 +47,7 @@ Deno.test("globalSetup() refuses an unknown service, and none", () => {
   assertThrows(() => globalSetup({ redis: false }), TypeError, "name a service");
 });
 
-Deno.test("globalSetup() gives each project of a run its own services", async () => {
+ifAllowed.test("globalSetup() gives each project of a run its own services", async () => {
   const setUp = () => globalSetup({ redis: true });
   const portIn = (env) => JSON.parse(env[PROJECT_VARIABLE]).redis.port;
   const jestProject = (id: string, setupFiles = ["/std/dist/cloud/testing/jest.js"]) => ({
@@ -93,7 +94,7 @@ function watchingProject() {
   };
 }
 
-Deno.test("globalSetup() takes up new, broken and mended migrations in watch mode", async () => {
+ifAllowed.test("globalSetup() takes up new, broken and mended migrations in watch mode", async () => {
   using folder = folderWith({ "1_users/migration.sql": "CREATE TABLE users AS SELECT 1 AS id" });
   const write = (sql) => Deno.writeTextFileSync(`${folder.path}/2_phone.sql`, sql);
   const users = () => query(sharedService("postgres").url, "TABLE users");
@@ -118,7 +119,7 @@ Deno.test("globalSetup() takes up new, broken and mended migrations in watch mod
   assertEquals(await users(), [{ id: 1, phone: null }]);
 });
 
-Deno.test("globalSetup() calls a migration function before each run in watch mode", async () => {
+ifAllowed.test("globalSetup() calls a migration function before each run in watch mode", async () => {
   let runs = 0;
   const migrations = (url) => query(url, `CREATE TABLE t AS SELECT ${++runs} AS run`);
   const project = watchingProject();

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
@@ -43,7 +44,7 @@ const FILES = { "compose.yaml": COMPOSE_FILE, "init.sql": "CREATE TABLE owners (
 
 function test(kinds, name, run) {
   const { ignore, ...test } = needing(kinds, name);
-  Deno.test({ ...test, ignore: ignore || Deno.build.os === "windows", fn: run });
+  ifAllowed.test({ ...test, ignore: ignore || Deno.build.os === "windows", fn: run });
 }
 
 function isAlive(pid) {

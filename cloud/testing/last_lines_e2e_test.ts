@@ -10,6 +10,7 @@ import {
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { runProject, twoFiles } from "../parallel/_test_project.ts";
@@ -22,7 +23,11 @@ const OTHER_CAUSES = /No worker used|cores|may depend|serially|--real|--docker\b
 
 function test(name, fn, programs = []) {
   const { ignore, ...test } = needing(programs, name);
-  Deno.test({ ...test, ignore: ignore || !isInstalled("node") || Deno.build.os !== "linux", fn });
+  ifAllowed.test({
+    ...test,
+    ignore: ignore || !isInstalled("node") || Deno.build.os !== "linux",
+    fn,
+  });
 }
 
 function nodeTests(body) {

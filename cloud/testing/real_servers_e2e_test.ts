@@ -3,6 +3,7 @@ import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { listenSockets } from "../../_internal/net/listen.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { run } from "../stack/_test_cli.ts";
 import { folderWith } from "./_test_folder.ts";
 
@@ -44,7 +45,7 @@ async function projectBesideServer(files: (port: number) => Record<string, strin
   };
 }
 
-Deno.test("a job's tests follow its service, and a failure names the earlier steps", {
+ifAllowed.test("a job's tests follow its service, and a failure names the earlier steps", {
   ignore,
 }, async () => {
   await using project = await projectBesideServer();
@@ -66,7 +67,7 @@ Deno.test("a job's tests follow its service, and a failure names the earlier ste
   assertEquals([passed.code, passed.stdout, project.visits()], [0, "mine PONG\n", 0]);
 });
 
-Deno.test("an env file that names the old port stops the run, unless the port is allowed", {
+ifAllowed.test("an env file that names the old port stops the run, unless the port is allowed", {
   ignore,
 }, async () => {
   await using project = await projectBesideServer((port) => ({ ".env": `QUEUE_PORT=${port}` }));
@@ -90,7 +91,7 @@ function composeWith(...ports: string[]): string {
   return `services: { cache: { image: redis, ports: ${JSON.stringify(ports)} } }`;
 }
 
-Deno.test("each published port of a service leads to it", { ignore }, async () => {
+ifAllowed.test("each published port of a service leads to it", { ignore }, async () => {
   await using project = await projectBesideServer((port) => ({
     "ping.cjs": PING,
     "compose.yaml": composeWith(`${port}:6379`),
@@ -102,7 +103,7 @@ Deno.test("each published port of a service leads to it", { ignore }, async () =
   assertStringIncludes(stderr, `Port ${project.port} belongs to another program`);
 });
 
-Deno.test("--docker refuses a taken port of the Compose file", { ignore }, async () => {
+ifAllowed.test("--docker refuses a taken port of the Compose file", { ignore }, async () => {
   await using project = await projectBesideServer((port) => ({
     "ping.cjs": PING,
     "compose.yaml": composeWith(`${port}:6379`),
@@ -114,7 +115,7 @@ Deno.test("--docker refuses a taken port of the Compose file", { ignore }, async
   assertMatch(stderr, /belongs to another program.* add --compose/);
 });
 
-Deno.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux" }, async (t) => {
+ifAllowed.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux" }, async (t) => {
   await using project = await projectBesideServer((port) => ({
     "ping.cjs": PING,
     // As Yarn 1 runs a script.
@@ -162,7 +163,7 @@ Deno.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux" }, 
   assertEquals(project.visits(), 0);
 });
 
-Deno.test("a project that uses Testcontainers is told of --docker", async () => {
+ifAllowed.test("a project that uses Testcontainers is told of --docker", async () => {
   const manifest = { devDependencies: { "@testcontainers/postgresql": "11" } };
   using folder = folderWith({ ".git": "", "package.json": JSON.stringify(manifest) });
   const { code, stderr } = await run(["run", "--", "npm", "test"], {}, ENTRY, folder.path);
@@ -171,7 +172,7 @@ Deno.test("a project that uses Testcontainers is told of --docker", async () => 
   assertMatch(stderr, /uses Testcontainers.* run --docker -- npm test/);
 });
 
-Deno.test("a version manager's `node` may fall back on the next one", { ignore }, async () => {
+ifAllowed.test("a version manager's `node` may fall back on the next one", { ignore }, async () => {
   await using project = await projectBesideServer(() => ({ "ping.cjs": PING }));
   using shims = folderWith({
     node: `#!/bin/sh

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { readTestPlan } from "../compose/for_tests.ts";
@@ -38,7 +39,7 @@ async function ask(port: number, text: string, options: object): Promise<string>
   }
 }
 
-Deno.test("A Compose file's servers speak TLS in memory", async (t) => {
+ifAllowed.test("A Compose file's servers speak TLS in memory", async (t) => {
   const { ca, cert, key } = makeCertificates();
   using _folder = enterFolder({
     "compose.yaml": COMPOSE,

@@ -1,5 +1,6 @@
 // Slow: its tests start threads.
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { readSetup } from "../services/redis/settings.ts";
@@ -16,7 +17,7 @@ async function ask(url: string, sql: string, login: Partial<URL> = {}): Promise<
   }
 }
 
-Deno.test("startPostgres() with the settings of a container", async (t) => {
+ifAllowed.test("startPostgres() with the settings of a container", async (t) => {
   using scripts = folderWith({
     "init.sql": "CREATE USER reader PASSWORD 'r'; CREATE TABLE t AS SELECT 'init' AS step;",
   });
@@ -74,14 +75,14 @@ Deno.test("startPostgres() with the settings of a container", async (t) => {
   });
 });
 
-Deno.test("startPostgres() with trust checks names and no password", async () => {
+ifAllowed.test("startPostgres() with trust checks names and no password", async () => {
   await using db = await startPostgres({ user: "app", trust: true });
   assertEquals(await ask(db.url, "SELECT current_user", { password: "any" }), ["app"]);
   assertEquals(await ask(db.url, "SELECT", { username: "ap" }), "28000");
   assertEquals(await ask(db.url, "SET transaction_timeout = 0"), "42704");
 });
 
-Deno.test("startPostgres() refuses bad settings and a failing init script", async () => {
+ifAllowed.test("startPostgres() refuses bad settings and a failing init script", async () => {
   using folder = folderWith({ "init.sql": "SELECT 1;\nTABLE missing;" });
   const start = () => startPostgres({ initScripts: folder.path });
   const { code } = await assertRejects(start, TestServiceError, "init.sql:2: relation");
@@ -94,7 +95,7 @@ Deno.test("startPostgres() refuses bad settings and a failing init script", asyn
   );
 });
 
-Deno.test("startRedis() takes a redis.conf and flags, and resets to the prepared state", async () => {
+ifAllowed.test("startRedis() takes a redis.conf and flags, and resets to the prepared state", async () => {
   using folder = folderWith({
     "redis.conf":
       '# mine\rport 1\rdir /missing\rmaxmemory 1mb\rdatabases 20\rrequirepass "pä ss"\r',
@@ -126,7 +127,7 @@ Deno.test("startRedis() takes a redis.conf and flags, and resets to the prepared
   );
 });
 
-Deno.test("startRedis() names the setting that it cannot use", async () => {
+ifAllowed.test("startRedis() names the setting that it cannot use", async () => {
   using folder = folderWith({ "redis.conf": "port 1\r\nmaxmemroy 1mb\r\n" });
   const config = `${folder.path}/redis.conf`;
   await assertRejects(() => startRedis({ config }), Error, "redis.conf:2: unknown parameter");

@@ -11,6 +11,7 @@ import { EtcdClient } from "../../raft/etcd/client.ts";
 import { Handle } from "./_handle.ts";
 import { folderWith } from "./_test_folder.ts";
 import { ConnectClient } from "../../_internal/testing/kv_connect.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { LogClient, LogsError } from "../../kv/logs/mod.ts";
 import {
   startDenoKv,
@@ -44,7 +45,7 @@ async function runAs(url: string, user: string, database: string, sql: string): 
   }
 }
 
-Deno.test("startPostgres() gives each unknown name the migrated database", async () => {
+ifAllowed.test("startPostgres() gives each unknown name the migrated database", async () => {
   const create = "CREATE TABLE t AS SELECT 1 AS n";
   await using db = await startPostgres({ migrations: (url) => runAs(url, "app", "main", create) });
   const add = (database: string, { url } = db) =>
@@ -63,7 +64,7 @@ Deno.test("startPostgres() gives each unknown name the migrated database", async
   assertEquals(await add("main"), "28000");
 });
 
-Deno.test("startPostgres() refuses unknown names once it was given its own", async () => {
+ifAllowed.test("startPostgres() refuses unknown names once it was given its own", async () => {
   await using db = await startPostgres({ user: "app", database: "shop" });
   assertEquals([db.env.PGUSER, new URL(db.url).pathname], ["app", "/shop"]);
   const outcomes = [];
@@ -74,7 +75,7 @@ Deno.test("startPostgres() refuses unknown names once it was given its own", asy
   assertEquals(outcomes, ["app", "app", "3D000", "28P01"]);
 });
 
-Deno.test("startPostgres() cancels by the long key of protocol 3.2 after a reset", async () => {
+ifAllowed.test("startPostgres() cancels by the long key of protocol 3.2 after a reset", async () => {
   await using db = await startPostgres({ version: 18 });
   const socket = () => connect(Number(new URL(db.url).port), "127.0.0.1");
   using peer = await Peer.start(socket(), 2);
@@ -87,7 +88,7 @@ Deno.test("startPostgres() cancels by the long key of protocol 3.2 after a reset
   assertEquals([key.length, (await peer.until("Z")).get("E")?.includes("C57014")], [4 + 32, true]);
 });
 
-Deno.test("startPostgres()", async (t) => {
+ifAllowed.test("startPostgres()", async (t) => {
   using folder = folderWith(USERS);
   await using db = await startPostgres({ migrations: folder.path });
   await using client = await PostgresConnection.connect(db.url);
@@ -171,7 +172,7 @@ Deno.test("startPostgres()", async (t) => {
   });
 });
 
-Deno.test("startPostgres() names the migration that fails", async () => {
+ifAllowed.test("startPostgres() names the migration that fails", async () => {
   using folder = folderWith({ "1_bad.sql": "SELECT 1;\nSELEC 2" });
   const start = () => startPostgres({ migrations: folder.path });
   const { code } = await assertRejects(start, TestServiceError, "1_bad.sql:2: syntax error");
@@ -186,7 +187,7 @@ Deno.test("the start functions refuse options that have no effect", async () => 
   await assertRejects(() => startRedis({ port: 65_536 }), RangeError, "port");
 });
 
-Deno.test("startRedis()", async (t) => {
+ifAllowed.test("startRedis()", async (t) => {
   await using server = await startRedis();
   await using redis = await RedisClient.connect(server.url);
   const step = (name: string, run: () => Promise<void>) =>
@@ -264,7 +265,7 @@ Deno.test("startRedis()", async (t) => {
   });
 });
 
-Deno.test("startEtcd() forks, expires leases, refuses writes and resets", async () => {
+ifAllowed.test("startEtcd() forks, expires leases, refuses writes and resets", async () => {
   await using server = await startEtcd();
   await using etcd = await EtcdClient.connect(server.url);
   const { ID } = await etcd.call("Lease", "leaseGrant", { TTL: 3_600n });
@@ -285,7 +286,7 @@ Deno.test("startEtcd() forks, expires leases, refuses writes and resets", async 
   assertEquals(await keysOf(etcd), 1);
 });
 
-Deno.test("startPrometheus() forks, moves its clock, refuses writes, restarts and resets", async () => {
+ifAllowed.test("startPrometheus() forks, moves its clock, refuses writes, restarts and resets", async () => {
   await using server = await startPrometheus();
   assertEquals(server.env, { PROMETHEUS_URL: server.url });
   const write = async ({ url }: { url: string }, body: string) => {
@@ -317,7 +318,7 @@ Deno.test("startPrometheus() forks, moves its clock, refuses writes, restarts an
   assertEquals(await ask(server, 'last_over_time({__name__!=""}[2d])'), ["1"]);
 });
 
-Deno.test("startLogs() forks, moves its clock, refuses writes, restarts and resets", async () => {
+ifAllowed.test("startLogs() forks, moves its clock, refuses writes, restarts and resets", async () => {
   await using server = await startLogs();
   assertEquals(server.env, { GROUNDWORK_LOGS_URL: server.url, LOKI_URL: server.url });
   const count = async ({ url }: { url: string }, filter = {}) => {
@@ -347,7 +348,7 @@ Deno.test("startLogs() forks, moves its clock, refuses writes, restarts and rese
   await write(server);
 });
 
-Deno.test("startElasticsearch() forks with its aliases and templates, refuses writes and resets", async () => {
+ifAllowed.test("startElasticsearch() forks with its aliases and templates, refuses writes and resets", async () => {
   await using server = await startElasticsearch();
   assertEquals(server.env, { ELASTICSEARCH_URL: server.url });
   const put = async ({ url }: { url: string }, path: string, body: object) => {
@@ -375,7 +376,7 @@ Deno.test("startElasticsearch() forks with its aliases and templates, refuses wr
   assertEquals(await count(server), undefined);
 });
 
-Deno.test("startElasticsearch() forks its version, its data streams and its policies", async () => {
+ifAllowed.test("startElasticsearch() forks its version, its data streams and its policies", async () => {
   await using server = await startElasticsearch({ version: 9 });
   const send = async ({ url }: { url: string }, method: string, path: string, body?: object) =>
     await (await fetch(`${url}/${path}`, { method, body: JSON.stringify(body) })).json();
@@ -391,7 +392,7 @@ Deno.test("startElasticsearch() forks its version, its data streams and its poli
   assertEquals((await send(fork, "GET", "")).version.number, "9.5.0");
 });
 
-Deno.test("startDenoKv() forks, moves its clock, refuses writes and resets", async () => {
+ifAllowed.test("startDenoKv() forks, moves its clock, refuses writes and resets", async () => {
   await using server = await startDenoKv();
   assertEquals(server.env, { DENO_KV_URL: server.url, DENO_KV_ACCESS_TOKEN: "test-token" });
   await using kv = new ConnectClient(server.url);

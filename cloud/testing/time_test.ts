@@ -1,5 +1,6 @@
 // Slow: its tests start threads.
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { EtcdClient } from "../../raft/etcd/client.ts";
@@ -30,7 +31,7 @@ Deno.test("readTime() refuses a time that a clock would not show exactly", () =>
   for (const time of [undefined, null, {}]) assertThrows(() => readTime(time), TypeError);
 });
 
-Deno.test("PostgreSQL's clock is frozen and set in the past after a first query", async () => {
+ifAllowed.test("PostgreSQL's clock is frozen and set in the past after a first query", async () => {
   await using server = await startPostgres({ version: 18 });
   await using client = await PostgresConnection.connect(`${server.url}?connect_timeout=0`);
   const timeOf = async (expression: string, through = client) => {
@@ -66,7 +67,7 @@ Deno.test("PostgreSQL's clock is frozen and set in the past after a first query"
   );
 });
 
-Deno.test("Redis keeps its TTLs when its clock goes back, also through the URL of a run", async () => {
+ifAllowed.test("Redis keeps its TTLs when its clock goes back, also through the URL of a run", async () => {
   await using server = await startRedis({ version: "8" });
   await using redis = await RedisClient.connect(server.url);
   await using clock = serveClock([Handle.descriptorOf(server as Handle)]);
@@ -103,7 +104,7 @@ Deno.test("Redis keeps its TTLs when its clock goes back, also through the URL o
   assertEquals(await post(new URL("/set", clock.url).href, PAST), 404);
 });
 
-Deno.test("etcd's leases stand still with a frozen clock", async () => {
+ifAllowed.test("etcd's leases stand still with a frozen clock", async () => {
   await using server = await startEtcd();
   await using etcd = await EtcdClient.connect(server.url);
   await server.freezeTime();
@@ -117,7 +118,7 @@ Deno.test("etcd's leases stand still with a frozen clock", async () => {
   assertEquals(await left(), -1n);
 });
 
-Deno.test("Prometheus refuses a time before its newest sample", async () => {
+ifAllowed.test("Prometheus refuses a time before its newest sample", async () => {
   await using server = await startPrometheus();
   await server.freezeTime(PAST);
   const init = { method: "POST", body: "up 1\n" };
@@ -129,7 +130,7 @@ Deno.test("Prometheus refuses a time before its newest sample", async () => {
   assertEquals(data.result[0].value, [PAST_MS / 1_000, String(PAST_MS / 1_000)]);
 });
 
-Deno.test("a time that one server of a run refuses moves no other server", async () => {
+ifAllowed.test("a time that one server of a run refuses moves no other server", async () => {
   await using cache = await startRedis();
   await using metrics = await startPrometheus();
   const servers = [cache, metrics];

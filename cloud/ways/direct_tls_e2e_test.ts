@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { once } from "node:events";
 import { connect } from "node:tls";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { NodeStream } from "../../_internal/net/byte_stream.ts";
 import { Engine, EngineServer } from "../../orm/engine/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
@@ -62,20 +63,20 @@ async function check({ port }, version) {
 }
 
 for (const version of [16, 17]) {
-  Deno.test(`EngineServer treats direct TLS as PostgreSQL ${version} does`, async () => {
+  ifAllowed.test(`EngineServer treats direct TLS as PostgreSQL ${version} does`, async () => {
     await using engine = await Engine.open(undefined, { version });
     await using server = await EngineServer.start({ engine, port: 0, ...SETTINGS });
     await check(server, version);
   });
 
-  Deno.test(`A server for tests treats direct TLS as PostgreSQL ${version} does`, async () => {
+  ifAllowed.test(`A server for tests treats direct TLS as PostgreSQL ${version} does`, async () => {
     await using server = await startSecure({ version });
     await check(await server.fork(), version);
   });
 }
 
 const version = parseInt(PROGRAMS.postgres?.version);
-Deno.test({
+ifAllowed.test({
   name:
     "The relay passes direct TLS on (needs an installed PostgreSQL, which accepts it from 17 on)",
   ignore: PROGRAMS.postgres === undefined,

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Tests that have a service's port in their code, beside the developer's own servers. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

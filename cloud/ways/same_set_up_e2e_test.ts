@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { PROGRAMS } from "../real/_test_programs.ts";
 import { DIFFERENCES, MISSING } from "./_test_differences.ts";
@@ -76,7 +77,7 @@ function compare(ours, installed, known) {
   return { unexplained, gone: [...gone] };
 }
 
-Deno.test(
+ifAllowed.test(
   `run and run --real differ only as the table says${REASON}`,
   { ignore: !IS_POSSIBLE },
   async (t) => {

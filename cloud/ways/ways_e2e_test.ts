@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { startDecoys } from "../real/_test_decoys.ts";

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Git } from "../git.ts";
 import { env, save, scene, write } from "../methods/_test_repositories.ts";
 
@@ -14,7 +15,7 @@ const SEARCHES = [
   [["-E", "Gö?r|😀+."], "Gr\n😀!\n"],
 ];
 
-Deno.test("patterns match characters in a UTF-8 locale, and bytes in others", async () => {
+ifAllowed.test("patterns match characters in a UTF-8 locale, and bytes in others", async () => {
   using place = await scene();
   const open = (LC_ALL) => Git.open(place.git.directory, { env: { ...env, LC_ALL } });
   const git = await open("C.UTF-8");

@@ -76,7 +76,7 @@ ifAllowed.test("every command is named in a test", () => {
   );
 });
 
-Deno.test("every command has a usage and an example, also outside a repository", async () => {
+ifAllowed.test("every command has a usage and an example, also outside a repository", async () => {
   using directory = temporaryDirectory();
   assertEquals(Object.keys(gitCommands(main).commands).sort(), Object.keys(COMMANDS).sort());
   for (const name of Object.keys(COMMANDS)) {
@@ -86,7 +86,7 @@ Deno.test("every command has a usage and an example, also outside a repository",
   }
 });
 
-Deno.test("what is not there says so", async () => {
+ifAllowed.test("what is not there says so", async () => {
   using directory = temporaryDirectory();
   const git = (...args: string[]) => ourGitHere(directory.path, ...args);
   await git("init");
@@ -129,7 +129,7 @@ ifAllowed.test("no function of a command or verb has more than 150 lines", () =>
   assertEquals(long, []);
 });
 
-Deno.test("-h in place of a subcommand gives the usage, not an unknown subcommand", async () => {
+ifAllowed.test("-h in place of a subcommand gives the usage, not an unknown subcommand", async () => {
   using directory = temporaryDirectory();
   await ourGitHere(directory.path, "init");
   for (const name of ["commit-graph", "maintenance", "multi-pack-index"]) {
@@ -139,7 +139,7 @@ Deno.test("-h in place of a subcommand gives the usage, not an unknown subcomman
   }
 });
 
-Deno.test("the usage of lfs is ours, also where the settings name git-lfs", async () => {
+ifAllowed.test("the usage of lfs is ours, also where the settings name git-lfs", async () => {
   using directory = temporaryDirectory();
   await ourGitHere(directory.path, "init");
   await ourGitHere(directory.path, "config", "filter.lfs.process", "git-lfs filter-process");

@@ -1,8 +1,9 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { env, save, scene, write } from "../methods/_test_repositories.ts";
 import { runCommand } from "./main.ts";
 
-Deno.test("`blame` reads a file as `add` would store it", async () => {
+ifAllowed.test("`blame` reads a file as `add` would store it", async () => {
   using place = await scene();
   const { git } = place;
   const id = await save(git, "a", "old\n");
@@ -14,7 +15,7 @@ Deno.test("`blame` reads a file as `add` would store it", async () => {
   assertEquals(await git.run(["blame", "-s", "--contents", "a", "a"]), expected);
 });
 
-Deno.test("`blame` takes every spelling of an option", async () => {
+ifAllowed.test("`blame` takes every spelling of an option", async () => {
   using place = await scene();
   const id = await place.git.resolve("HEAD");
   const blame = (...args) => place.git.run(["blame", ...args, "a"], "other");
@@ -24,7 +25,7 @@ Deno.test("`blame` takes every spelling of an option", async () => {
   assertEquals(await blame("-s", "--contents=-"), "00000000 1) other\n");
 });
 
-Deno.test("`blame` warns of each option and setting that it ignores", async () => {
+ifAllowed.test("`blame` warns of each option and setting that it ignores", async () => {
   using place = await scene();
   const args = ["-c", "blame.ignoreRevsFile=x", "blame", "--after", "2020", "--nonsense", "a"];
   const { code, err } = await runCommand(args, { cwd: place.git.directory, env });
@@ -34,7 +35,7 @@ Deno.test("`blame` warns of each option and setting that it ignores", async () =
   assertEquals(err.match(/ignoreRevsFile/gi)?.length, 1);
 });
 
-Deno.test("`blame --porcelain` quotes file names", async () => {
+ifAllowed.test("`blame --porcelain` quotes file names", async () => {
   using place = await scene();
   const { git } = place;
   await save(git, "ü", "old");

@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { compare, FORKED } from "../_test_compare.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
 
 const skipped = HAVE_GIT ? "" : " (skipped: git is not installed)";
 
-Deno.test({
+ifAllowed.test({
   name: `\`git cherry-pick\` of several commits stops at a conflict and goes on${skipped}`,
   ignore: !HAVE_GIT,
   fn: async () => {

@@ -3,6 +3,7 @@
  * changes Git's output, exit code or files, and changes nothing of ours.
  */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
@@ -139,7 +140,7 @@ async function judge(programs: Programs, { command, spellings }: ManualOption): 
   return open.includes(undefined) ? "unseen" : "fails as in Git";
 }
 
-Deno.test({
+ifAllowed.test({
   name: `each option in Git's manual takes effect, or is refused or warned of${NEEDS}`,
   ignore: !IS_POSSIBLE,
   async fn() {
@@ -164,7 +165,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ifAllowed.test({
   name: `the test of options finds one that is dropped${NEEDS}`,
   ignore: !IS_POSSIBLE,
   async fn() {
@@ -178,7 +179,7 @@ Deno.test({
   },
 });
 
-Deno.test("each line gives one answer, so that only an option can change it (soak)", async () => {
+ifAllowed.test("each line gives one answer, so that only an option can change it (soak)", async () => {
   const ours = new Program(ourCall, IN_MEMORY);
   const places = Object.keys(COMMANDS).flatMap(placesOf);
   for (const [scene, line] of places) await ours.plainRun(scene, line);

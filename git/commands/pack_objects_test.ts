@@ -1,8 +1,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";
 
-Deno.test("`pack-objects` reuses no stored delta or object when it is told not to", async () => {
+ifAllowed.test("`pack-objects` reuses no stored delta or object when it is told not to", async () => {
   using directory = temporaryDirectory();
   const git = async (...args: string[]): Promise<string> => {
     const { code, err } = await ourGitHere(directory.path, ...args);

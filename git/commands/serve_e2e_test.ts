@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { fromFileUrl, join } from "@std/path";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -27,7 +28,7 @@ async function hasGit(): Promise<boolean> {
 
 const ignore = !await hasGit();
 
-Deno.test({
+ifAllowed.test({
   name: "`git serve` is pushed to and cloned from by plain git" +
     (ignore ? " (ignored: git is not installed)" : ""),
   ignore,

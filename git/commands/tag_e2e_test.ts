@@ -1,9 +1,10 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 
-Deno.test({
+ifAllowed.test({
   name: `\`git tag\` and \`git for-each-ref\` list, order and filter as real git does${suffix}`,
   ignore: !HAVE_GIT,
   async fn() {

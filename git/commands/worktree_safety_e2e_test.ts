@@ -1,6 +1,7 @@
 /** Commands that write a worktree, beside real Git: what is lost, kept and refused is the same. */
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { maskErrors } from "../_test_prose.ts";
 import { HAVE_GIT, ourGit, type Ran, realGit } from "../_test_support.ts";
 
@@ -58,7 +59,7 @@ function check(
   prepare: (folder: string, git: Git) => Promise<void>,
   ...commands: string[][]
 ): void {
-  Deno.test({
+  ifAllowed.test({
     name: HAVE_GIT ? name : `${name} (ignored: git is not installed)`,
     ignore: !HAVE_GIT,
     fn: () => compare(prepare, commands),

@@ -8,6 +8,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { type ByteString, fromByteString, joinLines, toByteString } from "../_bytes.ts";
 import { HAVE_GIT } from "../_test_support.ts";
@@ -202,7 +203,7 @@ async function mergeWithGit(
 }
 
 function test(name: string, check: () => Promise<object>): void {
-  Deno.test(
+  ifAllowed.test(
     name + (HAVE_GIT ? "" : " (ignored: git is not in PATH)"),
     { ignore: !HAVE_GIT },
     async () => {

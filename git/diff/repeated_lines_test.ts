@@ -2,6 +2,7 @@
 /** Diffs and merges of files with few distinct lines, in which a line is hard to find again. */
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { fromByteString, toByteString } from "../_bytes.ts";
@@ -177,7 +178,7 @@ const WAYS_TO_MERGE = [
 ];
 
 for (const way of WAYS_TO_MERGE) {
-  Deno.test(`\`${way}\` puts an edit on its own line among repeated lines`, async () => {
+  ifAllowed.test(`\`${way}\` puts an edit on its own line among repeated lines`, async () => {
     using folder = temporaryFolder();
     const git = await forkSwitches(folder.path);
     for (const line of way.split("; ")) await git(line);
@@ -188,7 +189,7 @@ for (const way of WAYS_TO_MERGE) {
   });
 }
 
-Deno.test("`blame` follows repeated lines across a removed block", async () => {
+ifAllowed.test("`blame` follows repeated lines across a removed block", async () => {
   using folder = temporaryFolder();
   const git = await forkSwitches(folder.path);
   for (const [line, origin] of [[200, 1700], [1500, 3000]]) {

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { toByteString } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
@@ -50,7 +51,7 @@ async function hosted(root: string) {
   return { git, url, env, call, [Symbol.asyncDispose]: () => server.shutdown() };
 }
 
-Deno.test("LFS files and locks go from our client through our host to our client", async () => {
+ifAllowed.test("LFS files and locks go from our client through our host to our client", async () => {
   using root = temporaryDirectory();
   await using host = await hosted(root.path);
   const { git: ann, url, env } = host;
@@ -86,7 +87,7 @@ Deno.test("LFS files and locks go from our client through our host to our client
   assertEquals(readTextIfAny(`${root.path}/local/a.bin`), LARGE);
 });
 
-Deno.test("access rules hold for fetches, pushes, LFS and the list", async () => {
+ifAllowed.test("access rules hold for fetches, pushes, LFS and the list", async () => {
   using root = temporaryDirectory();
   await using host = await hosted(root.path);
   Repository.init(`${root.path}/host/public/open.git`, { bare: true, fsync: false }).close();
@@ -191,7 +192,7 @@ Deno.test({
   },
 });
 
-Deno.test("`git lfs prune` deletes only old versions that are pushed", async () => {
+ifAllowed.test("`git lfs prune` deletes only old versions that are pushed", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(`${root.path}/a`, { env: ENV, initialBranch: "main" });
   await git.run(["init", "--bare", "../remote.git"]);

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { scene, write } from "./_test_repositories.ts";
@@ -122,7 +123,7 @@ const CAUSES = {
   },
 };
 
-Deno.test("a missing upstream or object is `not_found` beside its code", async () => {
+ifAllowed.test("a missing upstream or object is `not_found` beside its code", async () => {
   using place = await scene();
   const { git } = place;
   for (const call of [() => git.resolve("@{u}"), () => git.tag("x", { target: "1".repeat(40) })]) {
@@ -132,7 +133,7 @@ Deno.test("a missing upstream or object is `not_found` beside its code", async (
 });
 
 for (const [name, { cause, prepare, exact, refused = [] }] of Object.entries(CAUSES)) {
-  Deno.test(`${name} is "${cause}" in every method of \`Git\``, async () => {
+  ifAllowed.test(`${name} is "${cause}" in every method of \`Git\``, async () => {
     using place = await scene();
     await prepare?.(place.git);
 
@@ -146,7 +147,7 @@ for (const [name, { cause, prepare, exact, refused = [] }] of Object.entries(CAU
   });
 }
 
-Deno.test("`continue()` in a rebase with open conflicts is `conflict` beside its code", async () => {
+ifAllowed.test("`continue()` in a rebase with open conflicts is `conflict` beside its code", async () => {
   using place = await scene();
   await place.git.rebase("rival");
 
@@ -154,7 +155,7 @@ Deno.test("`continue()` in a rebase with open conflicts is `conflict` beside its
   assertEquals([error.code, error.is("conflict")], ["refused", true]);
 });
 
-Deno.test("of concurrent clones into one folder, one succeeds and keeps its files", async () => {
+ifAllowed.test("of concurrent clones into one folder, one succeeds and keeps its files", async () => {
   using place = await scene();
   for (const branches of [["main", "no"], ["no", "main"], ["main", "main"]]) {
     const folder = `${place.root}/${branches.join("-")}`;

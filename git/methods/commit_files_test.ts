@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { temporaryDirectory } from "../_files.ts";
@@ -17,7 +18,7 @@ async function contents(git: Git): Promise<Record<string, string>> {
   return files;
 }
 
-Deno.test("`Git.commitFiles()` agrees with a map of files", async () => {
+ifAllowed.test("`Git.commitFiles()` agrees with a map of files", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, OPTIONS);
   const seed = chooseSeed();
@@ -55,7 +56,7 @@ Deno.test("`Git.commitFiles()` agrees with a map of files", async () => {
   await git.run(["fsck", "--strict"]);
 });
 
-Deno.test("`Git.commitFiles()` refuses an edit of a file that has changed since `base`", async () => {
+ifAllowed.test("`Git.commitFiles()` refuses an edit of a file that has changed since `base`", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, OPTIONS);
   const base = await git.commitFiles("Start", { a: "1", b: "1", c: "1" });
@@ -69,7 +70,7 @@ Deno.test("`Git.commitFiles()` refuses an edit of a file that has changed since 
   assertEquals(await contents(git), { a: "theirs", b: "mine", d: "theirs" });
 });
 
-Deno.test("`Git.commitFiles()` keeps modes, folders and working trees intact", async () => {
+ifAllowed.test("`Git.commitFiles()` keeps modes, folders and working trees intact", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, { env, initialBranch: "main" });
   await git.run(
@@ -105,7 +106,7 @@ Deno.test("`Git.commitFiles()` keeps modes, folders and working trees intact", a
   }
 });
 
-Deno.test("`Git.commitFiles()` takes the full name of a branch", async () => {
+ifAllowed.test("`Git.commitFiles()` takes the full name of a branch", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, OPTIONS);
   await git.commitFiles("Start", { a: "1" });
@@ -113,7 +114,7 @@ Deno.test("`Git.commitFiles()` takes the full name of a branch", async () => {
   assertEquals(await contents(git), { a: "1", b: "2" });
 });
 
-Deno.test("`Git.commitFiles()` names the value that it cannot use", async () => {
+ifAllowed.test("`Git.commitFiles()` names the value that it cannot use", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, OPTIONS);
   await assertRejects(
@@ -128,7 +129,7 @@ Deno.test("`Git.commitFiles()` names the value that it cannot use", async () => 
   );
 });
 
-Deno.test("`Git.commitFiles()` waits for a lock, and builds on its holder's commit", async () => {
+ifAllowed.test("`Git.commitFiles()` waits for a lock, and builds on its holder's commit", async () => {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, OPTIONS);
   const base = await git.commitFiles("Start", { a: "1" });
@@ -160,7 +161,7 @@ const WRITER = `
   }`;
 
 for (const format of ["files", "reftable"]) {
-  Deno.test(`\`Git.commitFiles()\` loses nothing beside other processes, with ${format} (e2e) (Deno)`, async () => {
+  ifAllowed.test(`\`Git.commitFiles()\` loses nothing beside other processes, with ${format} (e2e) (Deno)`, async () => {
     using root = temporaryDirectory();
     await ourGitHere(root.path, "init", "--bare", `--ref-format=${format}`);
     const git = await Git.open(root.path, { env });

@@ -1,5 +1,6 @@
 // Slow: each case makes a repository of its own.
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { exists } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
@@ -413,7 +414,7 @@ const CASES = {
   },
 };
 
-Deno.test("every method and option of `Git` has its effect", async (t) => {
+ifAllowed.test("every method and option of `Git` has its effect", async (t) => {
   const seen = Object.keys(CASES).map((name) => name.split(" "));
   for (const [method, { options = {} }] of Object.entries(SIGNATURES)) {
     const covered = seen.filter(([name]) => name === method).flat();
@@ -428,7 +429,7 @@ Deno.test("every method and option of `Git` has its effect", async (t) => {
   }
 });
 
-Deno.test("`Git` stores a program's text in the encoding of `i18n.commitEncoding`", async () => {
+ifAllowed.test("`Git` stores a program's text in the encoding of `i18n.commitEncoding`", async () => {
   using world = await scene();
   const { git } = world;
   await git.setConfig("i18n.commitEncoding", "ISO-8859-1");

@@ -1,14 +1,15 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { save, scene } from "./_test_repositories.ts";
 
-Deno.test("`Git.tag()` keeps lines that begin with #", async () => {
+ifAllowed.test("`Git.tag()` keeps lines that begin with #", async () => {
   using place = await scene();
   const message = "# Release\n\n#12 is fixed\n";
   await place.git.tag("v2", { message });
   assertEquals(await place.git.run(["tag", "-l", "--format=%(contents)", "v2"]), `${message}\n`);
 });
 
-Deno.test("`Git.continue()` keeps a merge's subject that begins with #", async () => {
+ifAllowed.test("`Git.continue()` keeps a merge's subject that begins with #", async () => {
   using place = await scene();
   const { git } = place;
   await git.merge("rival", { message: "#12 Merge" });
@@ -19,7 +20,7 @@ Deno.test("`Git.continue()` keeps a merge's subject that begins with #", async (
   assertEquals([message, parents.length], ["#12 Merge\n", 2]);
 });
 
-Deno.test("the sign-off of a copied commit follows a last line that begins with #", async () => {
+ifAllowed.test("the sign-off of a copied commit follows a last line that begins with #", async () => {
   using place = await scene();
   const { git } = place;
   const id = await save(git, "d", "Fix\n\n#12");

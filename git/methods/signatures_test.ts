@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { scene } from "./_test_repositories.ts";
@@ -32,7 +33,7 @@ const WRONG = [
   () => {},
 ];
 
-Deno.test("`Git` rejects any wrong type with a GitError", async () => {
+ifAllowed.test("`Git` rejects any wrong type with a GitError", async () => {
   using place = await scene();
   await place.publish();
   let folders = 0;
@@ -73,7 +74,7 @@ Deno.test("`Git` rejects any wrong type with a GitError", async () => {
   assertEquals(raw, []);
 });
 
-Deno.test("`Git` says what to write", async () => {
+ifAllowed.test("`Git` says what to write", async () => {
   using place = await scene();
   const { git, root } = place;
   const cases = [
@@ -94,13 +95,13 @@ Deno.test("`Git` says what to write", async () => {
   }
 });
 
-Deno.test("`Git.run()` takes a Buffer as its input, byte for byte", async () => {
+ifAllowed.test("`Git.run()` takes a Buffer as its input, byte for byte", async () => {
   using place = await scene();
   const id = await place.git.run(["hash-object", "-w", "--stdin"], Buffer.of(0xe9));
   assertEquals(await place.git.runBytes(["cat-file", "blob", id.trim()]), Uint8Array.of(0xe9));
 });
 
-Deno.test("`Git` names a path as the caller wrote it", async () => {
+ifAllowed.test("`Git` names a path as the caller wrote it", async () => {
   using place = await scene();
   await assertRejects(() => place.git.stage(["no"]), GitError, "'no'");
 });

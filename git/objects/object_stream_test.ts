@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { zlib } from "../_builtins.ts";
@@ -43,7 +44,7 @@ async function inStore(test: (store: FileObjectStore) => Promise<void>): Promise
   }
 }
 
-Deno.test("`FileObjectStore.writeStream()` and `openStream()` keep a loose blob in pieces", async () => {
+ifAllowed.test("`FileObjectStore.writeStream()` and `openStream()` keep a loose blob in pieces", async () => {
   await inStore(async (store) => {
     const whole = concatBytes([...made(1_000_003)]);
     const id = await store.writeStream("blob", whole.length, made(1_000_003));
@@ -72,7 +73,7 @@ Deno.test("`FileObjectStore.writeStream()` and `openStream()` keep a loose blob 
   });
 });
 
-Deno.test("`FileObjectStore.openStream()` reads a packed blob in pieces, deltas too", async () => {
+ifAllowed.test("`FileObjectStore.openStream()` reads a packed blob in pieces, deltas too", async () => {
   await inStore(async (store) => {
     const first = concatBytes([...made(400_000)]);
     const second = concatBytes([first.subarray(0, 300_000), fromByteString("changed"), first]);
@@ -93,7 +94,7 @@ Deno.test("`FileObjectStore.openStream()` reads a packed blob in pieces, deltas 
   });
 });
 
-Deno.test("`FileObjectStore.openStream()` throws for damaged, short, long and wrong objects", async () => {
+ifAllowed.test("`FileObjectStore.openStream()` throws for damaged, short, long and wrong objects", async () => {
   await inStore(async (store) => {
     const whole = concatBytes([...made(300_000)]);
     const id = hashObject(SHA1, "blob", whole);

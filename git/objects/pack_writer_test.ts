@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { concatBytes } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { FileObjectStore } from "./file_object_store.ts";
@@ -46,7 +47,7 @@ function collect(chunks: Iterable<Uint8Array>): Uint8Array {
   return concatBytes([...chunks]);
 }
 
-Deno.test("`packChunks()` copies stored deltas as they are", () => {
+ifAllowed.test("`packChunks()` copies stored deltas as they are", () => {
   const memory = new MemoryObjectStore();
   const ids = versions(memory, 60);
   using from = packed(memory, ids);
@@ -66,7 +67,7 @@ Deno.test("`packChunks()` copies stored deltas as they are", () => {
   assertEquals(fresh.deltas, 0);
 });
 
-Deno.test("`packChunks()` cuts stored chains that are longer than asked for", () => {
+ifAllowed.test("`packChunks()` cuts stored chains that are longer than asked for", () => {
   const memory = new MemoryObjectStore();
   const ids = versions(memory, 60);
   using from = packed(memory, ids);
@@ -81,7 +82,7 @@ Deno.test("`packChunks()` cuts stored chains that are longer than asked for", ()
   assertEquals(Math.max(...depths.values()), 3);
 });
 
-Deno.test("`packChunks()` breaks circles of deltas from several packs", () => {
+ifAllowed.test("`packChunks()` breaks circles of deltas from several packs", () => {
   const memory = new MemoryObjectStore();
   const [x, y] = ["a", "b"].map((letter) =>
     memory.write("blob", encode("some text that is in both\n".repeat(20) + letter))
@@ -100,7 +101,7 @@ Deno.test("`packChunks()` breaks circles of deltas from several packs", () => {
   mixed.close();
 });
 
-Deno.test("`packChunks()` makes thin packs against what the receiver has", () => {
+ifAllowed.test("`packChunks()` makes thin packs against what the receiver has", () => {
   const memory = new MemoryObjectStore();
   const [old, young] = versions(memory, 2) as [string, string];
   const tree = (id: string): Uint8Array =>
@@ -129,7 +130,7 @@ Deno.test("`packChunks()` makes thin packs against what the receiver has", () =>
   assertEquals([copiedHeader.type, copiedHeader.baseId], [REF_DELTA, base]);
 });
 
-Deno.test("`packChunks()` does not copy an entry whose bytes are damaged", () => {
+ifAllowed.test("`packChunks()` does not copy an entry whose bytes are damaged", () => {
   const memory = new MemoryObjectStore();
   const id = memory.write("blob", crypto.getRandomValues(new Uint8Array(500)));
   using from = packed(memory, [id]);
@@ -168,7 +169,7 @@ Deno.test("`packChunks()` stops when its signal is aborted", () => {
   );
 });
 
-Deno.test("`writePackFiles()` begins another pack at a limit of size", () => {
+ifAllowed.test("`writePackFiles()` begins another pack at a limit of size", () => {
   const memory = new MemoryObjectStore();
   const ids = Array.from(
     { length: 7 },

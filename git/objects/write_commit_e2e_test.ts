@@ -3,6 +3,7 @@
  * refuse, but Git's `fsck --strict` must accept all that was stored.
  */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodeText } from "../_bytes.ts";
@@ -146,7 +147,7 @@ const SETUP = "git init -qb main; echo a >a; git add a; git commit -qm a; git sw
   "echo b >b; git add b; git commit -qm b; git switch -q main; echo c >c; git add c; " +
   "git commit -qm c; git tag start; git config core.logAllRefUpdates false; rm -r .git/logs";
 
-Deno.test({
+ifAllowed.test({
   name: `no input makes a commit that fsck refuses${HAVE_GIT ? "" : " (needs git)"}`,
   ignore: !HAVE_GIT,
   async fn() {
@@ -201,7 +202,7 @@ const COPIERS = [
   "commit --allow-empty -C odd",
 ];
 
-Deno.test({
+ifAllowed.test({
   name: `the copy of a commit has its author repaired${HAVE_GIT ? "" : " (needs git)"}`,
   ignore: !HAVE_GIT,
   async fn() {

@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { encodeText, fromByteString, fromHex, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
@@ -22,7 +23,7 @@ function inStore(run: (refs: FileRefStore, root: string) => void): void {
   }
 }
 
-Deno.test("`FileRefStore` changes a ref only from the value it is said to have", () => {
+ifAllowed.test("`FileRefStore` changes a ref only from the value it is said to have", () => {
   inStore((refs) => {
     const name = "refs/heads/main";
     const refused = (oldId: string, newId: string): string => {
@@ -39,7 +40,7 @@ Deno.test("`FileRefStore` changes a ref only from the value it is said to have",
   });
 });
 
-Deno.test("`FileRefStore.transaction()` is all or nothing", () => {
+ifAllowed.test("`FileRefStore.transaction()` is all or nothing", () => {
   inStore((refs, root) => {
     refs.update({ name: "refs/heads/a", newId: A });
     assertThrows(() =>
@@ -52,7 +53,7 @@ Deno.test("`FileRefStore.transaction()` is all or nothing", () => {
   });
 });
 
-Deno.test("`FileRefStore` deletes a ref from packed-refs too", () => {
+ifAllowed.test("`FileRefStore` deletes a ref from packed-refs too", () => {
   inStore((refs, root) => {
     refs.update({ name: "refs/heads/a", newId: A });
     refs.update({ name: "refs/heads/b", newId: B });
@@ -66,7 +67,7 @@ Deno.test("`FileRefStore` deletes a ref from packed-refs too", () => {
   });
 });
 
-Deno.test("`FileRefStore` refuses a ref where a directory of refs is, loose and packed", () => {
+ifAllowed.test("`FileRefStore` refuses a ref where a directory of refs is, loose and packed", () => {
   inStore((refs) => {
     refs.update({ name: "refs/heads/a/b", newId: A });
     for (const packed of [false, true]) {
@@ -82,7 +83,7 @@ Deno.test("`FileRefStore` refuses a ref where a directory of refs is, loose and 
   });
 });
 
-Deno.test("`LockFile` is held by one, and gives up what it wrote unless committed", () => {
+ifAllowed.test("`LockFile` is held by one, and gives up what it wrote unless committed", () => {
   const root = Deno.makeTempDirSync();
   try {
     const path = encodeText(`${root}/x`);
@@ -136,7 +137,7 @@ Deno.test("`parseTree()` refuses entries that end early", () => {
   }
 });
 
-Deno.test("`FileRefStore.rename()` keeps the ref and its log if the new name is locked", () => {
+ifAllowed.test("`FileRefStore.rename()` keeps the ref and its log if the new name is locked", () => {
   inStore((refs) => {
     refs.update({ name: "refs/heads/a", newId: A, message: "first" });
     using _held = refs.lockRef("refs/heads/b");
@@ -151,7 +152,7 @@ Deno.test("`FileRefStore.rename()` keeps the ref and its log if the new name is 
   });
 });
 
-Deno.test("`FileRefStore.update()` gives up its lock if the reflog cannot be written", () => {
+ifAllowed.test("`FileRefStore.update()` gives up its lock if the reflog cannot be written", () => {
   inStore((refs, root) => {
     refs.createLog("refs/heads/a/b");
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
+import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { toByteString } from "../_bytes.ts";
 import { exists, temporaryDirectory } from "../_files.ts";
@@ -62,7 +62,7 @@ async function outcome(format: string, ...writers: Runner[]): Promise<unknown[]>
   );
 }
 
-Deno.test("refs in reftables behave as refs in files", async () => {
+ifAllowed.test("refs in reftables behave as refs in files", async () => {
   assertEquals(await outcome("reftable", ourGitHere), await outcome("files", ourGitHere));
 });
 

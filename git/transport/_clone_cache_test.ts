@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { HAVE_GIT, shell } from "../_test_support.ts";
 import { Repository } from "../repository.ts";
@@ -47,7 +48,7 @@ Deno.test({
   },
 });
 
-Deno.test("clones at the same time share one enumeration, and go on when its client leaves", () => {
+ifAllowed.test("clones at the same time share one enumeration, and go on when its client leaves", () => {
   using root = temporaryDirectory(), repository = Repository.init(root.path, { fsync: false });
   const blobs = Array.from(
     { length: 200 },

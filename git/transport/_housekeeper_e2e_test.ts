@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createGitHost } from "./host.ts";
 import { HAVE_GIT, realGit } from "../_test_support.ts";
 
-Deno.test({
+ifAllowed.test({
   name: `a host packs what is pushed and removes what killed pushes left${
     HAVE_GIT ? "" : " (ignored: git is not installed)"
   }`,

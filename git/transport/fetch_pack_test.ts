@@ -13,6 +13,7 @@ import { DELIMITER, FLUSH, packet, sideBand } from "./pkt_line.ts";
 import { PushSession } from "./send_pack.ts";
 import { LocalTransport } from "./transport.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -67,7 +68,7 @@ async function refusal(
   }
 }
 
-Deno.test("a client refuses packs, bands and sections that are not what was agreed", async () => {
+ifAllowed.test("a client refuses packs, bands and sections that are not what was agreed", async () => {
   const refs = bytes(`${ID} HEAD symref-target:refs/heads/a\n`, `${ID} refs/heads/a\n`, FLUSH);
   const pack: Uint8Array[] = [];
   {
@@ -107,7 +108,7 @@ Deno.test("a client refuses packs, bands and sections that are not what was agre
   }
 });
 
-Deno.test("a client refuses advertisements that lie, and takes no ref with a bad name", async () => {
+ifAllowed.test("a client refuses advertisements that lie, and takes no ref with a bad name", async () => {
   for (
     const [refs, said] of [
       [bytes("nonsense refs/heads/a\n", FLUSH), "malformed line"],
@@ -154,7 +155,7 @@ Deno.test("a client refuses advertisements that lie, and takes no ref with a bad
   }
 });
 
-Deno.test("`HttpTransport` ends redirect loops and keeps to HTTP", async () => {
+ifAllowed.test("`HttpTransport` ends redirect loops and keeps to HTTP", async () => {
   let hops = 0;
   await using server = listen((request) => {
     const url = new URL(request.url);
@@ -184,7 +185,7 @@ Deno.test("`HttpTransport` ends redirect loops and keeps to HTTP", async () => {
   await assertRejects(() => session.listRefs(), GitError, "status 307");
 });
 
-Deno.test("`HttpTransport` gives up on servers that stall or drip", async () => {
+ifAllowed.test("`HttpTransport` gives up on servers that stall or drip", async () => {
   const lowSpeed = { bytesPerSecond: 1000, seconds: 0.1 };
   const open = (url: string) => FetchSession.open(new HttpTransport(url, { lowSpeed }));
   const headers = { "content-type": "application/x-git-upload-pack-advertisement" };
@@ -215,7 +216,7 @@ Deno.test("`HttpTransport` gives up on servers that stall or drip", async () => 
   for (const timer of timers) clearInterval(timer);
 });
 
-Deno.test("`Negotiator` finds what both sides have, in strides if told to", async () => {
+ifAllowed.test("`Negotiator` finds what both sides have, in strides if told to", async () => {
   const root = await Deno.makeTempDir();
   try {
     const commits = makeRepository(`${root}/r`, { commits: 200, files: 1, fileSize: 20 });
@@ -242,7 +243,7 @@ Deno.test("`Negotiator` finds what both sides have, in strides if told to", asyn
   }
 });
 
-Deno.test("`FetchSession.negotiate()` and thin packs spare what the other side has", async () => {
+ifAllowed.test("`FetchSession.negotiate()` and thin packs spare what the other side has", async () => {
   const root = await Deno.makeTempDir();
   try {
     const commits = makeRepository(`${root}/a.git`, { commits: 30, files: 3, fileSize: 20_000 });

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
 import { concatBytes } from "../_bytes.ts";
 import { temporaryDirectory } from "../_files.ts";
@@ -36,7 +37,7 @@ async function hosted(root: string, by: "callback" | "setting") {
 }
 
 for (const by of ["callback", "setting"] as const) {
-  Deno.test(`a ref that a ${by} hides stays hidden behind symbolic refs`, async () => {
+  ifAllowed.test(`a ref that a ${by} hides stays hidden behind symbolic refs`, async () => {
     using root = temporaryDirectory();
     const { git, shown, secret, host } = await hosted(root.path, by);
     await using server = serve({ hostname: "127.0.0.1", port: 0 }, host);
@@ -64,7 +65,7 @@ for (const by of ["callback", "setting"] as const) {
     }
   });
 
-  Deno.test(`a client cannot ask for a ref that a ${by} hides by a symbolic name`, async () => {
+  ifAllowed.test(`a client cannot ask for a ref that a ${by} hides by a symbolic name`, async () => {
     using root = temporaryDirectory();
     const { git, secret, host } = await hosted(root.path, by);
     const post = async (service: string, lines: Uint8Array[]) => {

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
 import iso, { type HttpClient } from "npm:isomorphic-git@1.44.11";

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
 import { concatBytes } from "../_bytes.ts";
 import { removeTree, temporaryDirectory, writeFile } from "../_files.ts";
@@ -18,7 +19,7 @@ async function ask(options: GitHostOptions, path: string): Promise<number> {
   return response.status;
 }
 
-Deno.test("`createGitHost()` lets in for a clear yes alone", async () => {
+ifAllowed.test("`createGitHost()` lets in for a clear yes alone", async () => {
   const root = await Deno.makeTempDir();
   Repository.init(`${root}/a.git`, { bare: true }).close();
   const verdicts: [verdict: unknown, status: number][] = [
@@ -41,7 +42,7 @@ Deno.test("`createGitHost()` lets in for a clear yes alone", async () => {
   await Deno.remove(root, { recursive: true });
 });
 
-Deno.test({
+ifAllowed.test({
   name: "`createGitHost()` tells rules the one name of a repository",
   ignore: Deno.build.os === "windows", // links need a privilege there
   async fn() {
@@ -90,13 +91,13 @@ Deno.test({
   },
 });
 
-Deno.test("`git serve` refuses an option that it does not know", async () => {
+ifAllowed.test("`git serve` refuses an option that it does not know", async () => {
   for (const option of ["--readonly", "--password=x", "--port=x"]) {
     assertEquals((await ourGitHere(Deno.cwd(), "serve", "--root", ".", option)).code, 2);
   }
 });
 
-Deno.test("a host keeps its root after a change of directory, and says when it cannot store a push", async () => {
+ifAllowed.test("a host keeps its root after a change of directory, and says when it cannot store a push", async () => {
   using root = temporaryDirectory();
   const host = withProcess({ cwd: root.path, env: {} }, () => createGitHost({ root: "." }));
   Repository.init(`${root.path}/full`, { bare: true, fsync: false }).close();
@@ -142,7 +143,7 @@ Deno.test({
   },
 });
 
-Deno.test("`createGitHost()` takes no `want` after the wants have been checked", async () => {
+ifAllowed.test("`createGitHost()` takes no `want` after the wants have been checked", async () => {
   const root = await Deno.makeTempDir();
   const repository = Repository.init(`${root}/a.git`, { bare: true });
   const [shown, hidden] = ["shown", "hidden"].map((name) => {

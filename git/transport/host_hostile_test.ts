@@ -8,6 +8,7 @@ import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
 import { Repository } from "../repository.ts";
 import { listen, makeHistory, makeRepository } from "../_test_history.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -77,7 +78,7 @@ function openFiles(): number {
   }
 }
 
-Deno.test("`createGitHost()` answers garbage with an error packet", async () => {
+ifAllowed.test("`createGitHost()` answers garbage with an error packet", async () => {
   using host = hosted();
   const { handler, commits } = host;
   const id = commits[0]!;
@@ -145,7 +146,7 @@ Deno.test("`createGitHost()` answers garbage with an error packet", async () => 
   );
 });
 
-Deno.test("`createGitHost()` keeps to its limits on wants, haves, bodies, packs, and refs", async () => {
+ifAllowed.test("`createGitHost()` keeps to its limits on wants, haves, bodies, packs, and refs", async () => {
   using host = hosted({
     maxWants: 3,
     maxRequestSize: 4096,
@@ -195,7 +196,7 @@ Deno.test("`createGitHost()` keeps to its limits on wants, haves, bodies, packs,
   }
 });
 
-Deno.test("`createGitHost()` gives nothing away that only hidden refs reach", async () => {
+ifAllowed.test("`createGitHost()` gives nothing away that only hidden refs reach", async () => {
   using host = hosted();
   const { handler, secret, commits } = host;
   using repository = Repository.open(`${host.root}/one.git`);
@@ -215,7 +216,7 @@ Deno.test("`createGitHost()` gives nothing away that only hidden refs reach", as
   assertEquals((await answer(handler, post("upload-pack", refs, V2))).text, "0000");
 });
 
-Deno.test("`createGitHost()` gives up on clients that are silent, slow or gone", async () => {
+ifAllowed.test("`createGitHost()` gives up on clients that are silent, slow or gone", async () => {
   using host = hosted({ idleTimeoutMs: 60, timeoutMs: 2000 });
   const { root, commits } = host;
   const before = openFiles();
@@ -290,7 +291,7 @@ Deno.test("`createGitHost()` gives up on clients that are silent, slow or gone",
   assert(openFiles() <= before + 1);
 });
 
-Deno.test("`createGitHost()` makes a pack as it is read, and turns too many away", async () => {
+ifAllowed.test("`createGitHost()` makes a pack as it is read, and turns too many away", async () => {
   using host = hosted({ maxConcurrent: 1 });
   makeRepository(`${host.root}/big.git`, { commits: 20, files: 300, fileSize: 4000 });
   using repository = Repository.open(`${host.root}/big.git`);

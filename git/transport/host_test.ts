@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createGitHost } from "./host.ts";
 import { HAVE_GIT, realGit } from "../_test_support.ts";
 
@@ -75,7 +76,7 @@ Deno.test({
   },
 });
 
-Deno.test("`createGitHost()` refuses paths outside its root and unknown services", async () => {
+ifAllowed.test("`createGitHost()` refuses paths outside its root and unknown services", async () => {
   const handler = createGitHost({ root: "/nonexistent" });
   for (
     const [path, status] of [

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
@@ -10,7 +11,7 @@ import { createGitHost } from "./host.ts";
 
 const ignore = !isInstalled("openssl") || !isInstalled("git");
 
-Deno.test({
+ifAllowed.test({
   name: `certificates and \`.netrc\` count as in git${
     ignore ? " (ignored: git or openssl is not installed)" : ""
   }`,

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { encodeText, fromByteString, toByteString } from "../_bytes.ts";
 import { parseConfig } from "../config.ts";
 import { GitError } from "../errors.ts";
@@ -42,7 +43,7 @@ Deno.test("`parseConfig()` refuses a quote that does not end", () => {
   }
 });
 
-Deno.test("`readShallow()` takes ids only", () => {
+ifAllowed.test("`readShallow()` takes ids only", () => {
   const root = Deno.makeTempDirSync();
   try {
     const id = "1".repeat(40);

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { listen, makeHistory, makeRepository } from "../_test_history.ts";
@@ -83,7 +84,7 @@ async function timed(child: Deno.ChildProcess): Promise<number> {
   return performance.now() - started;
 }
 
-Deno.test("a client that is killed while it fetches or pushes leaves both sides sound", async () => {
+ifAllowed.test("a client that is killed while it fetches or pushes leaves both sides sound", async () => {
   const seed = chooseSeed(7);
   const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
@@ -137,7 +138,7 @@ Deno.test("a client that is killed while it fetches or pushes leaves both sides 
   }
 });
 
-Deno.test("a host that is killed during a push is sound, and gc removes what was left", async () => {
+ifAllowed.test("a host that is killed during a push is sound, and gc removes what was left", async () => {
   const seed = chooseSeed(11);
   const next = randomFractions(seed);
   const root = await Deno.makeTempDir();

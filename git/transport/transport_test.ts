@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { GitError } from "../errors.ts";
 import { FetchSession } from "./fetch_pack.ts";
 import { createGitHost } from "./host.ts";
@@ -324,7 +325,7 @@ Deno.test({
   },
 });
 
-Deno.test("`FetchSession` refuses servers that break the protocol", async () => {
+ifAllowed.test("`FetchSession` refuses servers that break the protocol", async () => {
   const answers = [
     "zzzz",
     "0009done\n",

@@ -5,6 +5,7 @@ import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { recordedCases } from "../../_internal/testing/recorded_cases.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Quota } from "../../web/api/internal.ts";
@@ -67,7 +68,7 @@ recordedCases("Notifier does as Alertmanager", {
   startIncumbent: () => sessionOf(startAlertmanager),
 });
 
-Deno.test("A receiver that hangs, fails or refuses delays no other, and later hears everything", async () => {
+ifAllowed.test("A receiver that hangs, fails or refuses delays no other, and later hears everything", async () => {
   await using hook = webhookServer();
   const paths = ["/hangs", "/503", "/404", "/well"], mended = Promise.withResolvers();
   await using it = start(
@@ -96,7 +97,7 @@ Deno.test("A receiver that hangs, fails or refuses delays no other, and later he
   assertEquals(heardAt(hook, "/503"), ["firing A", "resolved A"]);
 });
 
-Deno.test("A message that is refused while others are taken is dropped, and holds none back", async () => {
+ifAllowed.test("A message that is refused while others are taken is dropped, and holds none back", async () => {
   await using hook = webhookServer();
   await using it = start(withReceiver({ webhook_configs: [{ url: `${hook.url}/a` }] }));
   hook.statusOf = (_, body) => body.groupLabels.alertname === "Bad" ? 400 : 200;
@@ -109,7 +110,7 @@ Deno.test("A message that is refused while others are taken is dropped, and hold
   assertEquals(heardAt(hook, "/a"), ["firing Good"]);
 });
 
-Deno.test("A reload tells nothing twice, and moves alerts whose route has changed", async () => {
+ifAllowed.test("A reload tells nothing twice, and moves alerts whose route has changed", async () => {
   await using hook = webhookServer();
   const receivers = ["a", "b"].map((name) => ({
     name,
@@ -127,7 +128,7 @@ Deno.test("A reload tells nothing twice, and moves alerts whose route has change
   assertEquals(heardAt(hook, "/b"), ["firing Moves", "resolved Moves"]);
 });
 
-Deno.test("Labels stay text in a webhook's payload, in Slack and in mail", async () => {
+ifAllowed.test("Labels stay text in a webhook's payload, in Slack and in mail", async () => {
   await using hook = webhookServer();
   await using smtp = await mailServer();
   const line = '<!here> "a" & {"b":1}\r\nBcc: x@y\r\n.\r\né';
@@ -177,7 +178,7 @@ Deno.test("Labels stay text in a webhook's payload, in Slack and in mail", async
   ]);
 });
 
-Deno.test("Templates compute with values as they are, and escape them when they print", async () => {
+ifAllowed.test("Templates compute with values as they are, and escape them when they print", async () => {
   const expected = {
     '{{ if eq .Labels.team "R&D" }}ours{{ end }}': "ours",
     "{{ .Annotations.cmp | urlquery }}": "a+%3E+b",
@@ -211,7 +212,7 @@ Deno.test("Templates compute with values as they are, and escape them when they 
   assertMatch(it.logs[0], /mention .* was sent as text/);
 });
 
-Deno.test("Each failed attempt counts its alerts in `prometheus_notifications_errors_total`", async () => {
+ifAllowed.test("Each failed attempt counts its alerts in `prometheus_notifications_errors_total`", async () => {
   await using hook = webhookServer();
   await using it = start(withReceiver({ webhook_configs: [{ url: hook.url }] }));
   hook.statusOf = () => hook.bodies.length === 0 && it.logs.length === 0 ? 503 : 200;
@@ -225,7 +226,7 @@ Deno.test("Each failed attempt counts its alerts in `prometheus_notifications_er
   assertEquals([valueOf("errors_total"), valueOf("sent_total")], [2, 2]);
 });
 
-Deno.test("Mail goes by STARTTLS or TLS with a login, and not to a server that is not trusted", async () => {
+ifAllowed.test("Mail goes by STARTTLS or TLS with a login, and not to a server that is not trusted", async () => {
   const { ca, ...certificate } = makeCertificates();
   const login = ["tls AUTH LOGIN", "tls YWRh", "tls aHVzaA=="];
   const cases = [
@@ -263,7 +264,7 @@ Deno.test("Mail goes by STARTTLS or TLS with a login, and not to a server that i
   }
 });
 
-Deno.test("Silences open from version 1 of their file, can be changed, and outlive a restart", async () => {
+ifAllowed.test("Silences open from version 1 of their file, can be changed, and outlive a restart", async () => {
   using folder = temporaryFolder();
   const file = new StateFile(new RealFileSystem(), folder.path, "silences.json");
   const matchers = [{ name: "a", value: "b", isRegex: false, isEqual: true }];
@@ -298,7 +299,7 @@ Deno.test("Silences open from version 1 of their file, can be changed, and outli
 const stateIn = ({ path }, name = "notifications.json") =>
   new StateFile(new RealFileSystem(), path, name);
 
-Deno.test("A damaged file of silences or notifications is set aside, and alerts go on", async () => {
+ifAllowed.test("A damaged file of silences or notifications is set aside, and alerts go on", async () => {
   for (const text of ["{", '{"version":1,"state":[{}]}', '{"version":1}', ""]) {
     using folder = temporaryFolder();
     await using hook = webhookServer();
@@ -319,7 +320,7 @@ Deno.test("A damaged file of silences or notifications is set aside, and alerts 
   }
 });
 
-Deno.test("After a crash, what was told is not repeated, and what was not is told", async () => {
+ifAllowed.test("After a crash, what was told is not repeated, and what was not is told", async () => {
   using before = temporaryFolder();
   using after = temporaryFolder();
   await using hook = webhookServer();
@@ -365,7 +366,7 @@ Deno.test("After a crash, what was told is not repeated, and what was not is tol
   ]);
 });
 
-Deno.test("The API has the groups, the receivers, and the configuration without its secrets", async () => {
+ifAllowed.test("The API has the groups, the receivers, and the configuration without its secrets", async () => {
   await using hook = webhookServer();
   await using it = start({
     global: { smtp_auth_password: "hush", pagerduty_url: `${hook.url}/hush` },
@@ -393,7 +394,7 @@ Deno.test("The API has the groups, the receivers, and the configuration without 
   assertEquals(original.includes("hush"), false);
 });
 
-Deno.test("A `service_key` goes to version 1 of PagerDuty's API", async () => {
+ifAllowed.test("A `service_key` goes to version 1 of PagerDuty's API", async () => {
   await using hook = webhookServer();
   const pagerduty_configs = [{
     service_key: "k{{ .GroupLabels.alertname }}",

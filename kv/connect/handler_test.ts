@@ -10,6 +10,7 @@ import {
   TOKEN,
 } from "../../_internal/testing/kv_connect.ts";
 import { CONNECT_CASES } from "../../_internal/testing/kv_connect_cases.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database } from "../mod.ts";
 import { ResponseBudget } from "./_response_budget.ts";
@@ -36,13 +37,13 @@ async function answer(
   return `${response.status} ${await response.text()}`;
 }
 
-Deno.test("`KvConnectServer` passes the cases of every backend", async (t) => {
+ifAllowed.test("`KvConnectServer` passes the cases of every backend", async (t) => {
   await using server = await KvConnectServer.start({ port: 0, token: TOKEN });
   await using client = new ConnectClient(server.url);
   for (const [name, run] of Object.entries(CONNECT_CASES)) await t.step(name, () => run(client));
 });
 
-Deno.test("`KvConnectServer` shares an existing folder, and its versionstamps grow over a restart", async () => {
+ifAllowed.test("`KvConnectServer` shares an existing folder, and its versionstamps grow over a restart", async () => {
   using folder = temporaryFolder();
   await (await Database.open(folder.path)).close();
   const stamps: number[] = [];
@@ -56,7 +57,7 @@ Deno.test("`KvConnectServer` shares an existing folder, and its versionstamps gr
   assertEquals(stamps, [1, 3]);
 });
 
-Deno.test("`KvConnectServer.close()` ends open watches", async () => {
+ifAllowed.test("`KvConnectServer.close()` ends open watches", async () => {
   await using server = await KvConnectServer.start({ port: 0, token: TOKEN });
   await using client = new ConnectClient(server.url);
   const watch = client.watch("a");

@@ -2,6 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { webhookServer } from "../alerts/_test_receivers.ts";
 import { Alerts } from "./_alerts.ts";
@@ -10,7 +11,7 @@ import { NOW, openStore, surroundings } from "./_test_helpers.ts";
 import { LogsError } from "./errors.ts";
 import { LogStore } from "./mod.ts";
 
-Deno.test("Alerts runs a rule file of Loki, and logs a rule's failure once", async () => {
+ifAllowed.test("Alerts runs a rule file of Loki, and logs a rule's failure once", async () => {
   using folder = temporaryFolder();
   const world = surroundings(), path = `${folder.path}/rules.yaml`;
   await using logs = await openStore(world);
@@ -45,7 +46,7 @@ Deno.test("Alerts runs a rule file of Loki, and logs a rule's failure once", asy
   ]]);
 });
 
-Deno.test("A firing alert goes on after a restart, and is resolved by its rule", async () => {
+ifAllowed.test("A firing alert goes on after a restart, and is resolved by its rule", async () => {
   using folder = temporaryFolder();
   await using hook = webhookServer();
   const clock = new ManualClock(NOW);

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type ExportOptions, exportTo } from "./_export.ts";
 import { LogsError } from "./errors.ts";
 import type { LogLine, SearchOptions } from "./protocol.ts";
@@ -11,7 +12,7 @@ function lineOf(id: string, line: string): LogLine {
   return { type: "line", id, timeMs: 0, source: "a", labels: {}, line };
 }
 
-Deno.test("exportTo() goes on only with the same request and a whole partial file", async () => {
+ifAllowed.test("exportTo() goes on only with the same request and a whole partial file", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/out.txt`, asked: SearchOptions[] = [];
   const run = (options: ExportOptions, ...steps: (string | Error)[]) =>

@@ -2,11 +2,12 @@ import { assertEquals, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Child } from "./_test_processes.ts";
 import { LogClient } from "./client.ts";
 
-Deno.test("three agents, a server, search, tail and export print what the manual shows", async () => {
+ifAllowed.test("three agents, a server, search, tail and export print what the manual shows", async () => {
   using folder = temporaryFolder();
   await using children = new AsyncDisposableStack();
   const start = (...args: string[]) => children.use(Child.logs(...args));

@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { formatSize } from "./_cli_context.ts";
 import { main } from "./cli.ts";
@@ -20,7 +21,7 @@ function start(args: string[], env: Record<string, string> = {}) {
   return { printed, ended, stop: () => (stopping.abort(), ended) };
 }
 
-Deno.test("the reading commands print counts, context, JSON, patterns and metrics", async () => {
+ifAllowed.test("the reading commands print counts, context, JSON, patterns and metrics", async () => {
   await using server = await LogServer.start({
     port: 0,
     limits: { maxPastMs: Infinity, maxFutureMs: Infinity },
@@ -70,7 +71,7 @@ Deno.test("the reading commands print counts, context, JSON, patterns and metric
   assertStringIncludes(refused.err, "--password-file");
 });
 
-Deno.test("`server` reads tokens and alerts from files, and `agent --once` sends with one", async () => {
+ifAllowed.test("`server` reads tokens and alerts from files, and `agent --once` sends with one", async () => {
   using folder = temporaryFolder();
   const file = (name: string, text: string) => {
     fs.writeFileSync(`${folder.path}/${name}`, text);
@@ -100,7 +101,7 @@ Deno.test("`server` reads tokens and alerts from files, and `agent --once` sends
   assertEquals((await server.stop()).code, 0);
 });
 
-Deno.test("wrong arguments exit with 2 before anything is started", async () => {
+ifAllowed.test("wrong arguments exit with 2 before anything is started", async () => {
   const cases = {
     "": "A command is missing",
     serch: 'Did you mean "search"?',
@@ -130,7 +131,7 @@ Deno.test("formatSize() keeps three digits at most", () => {
   assertEquals(sizes.map(formatSize), ["0 B", "999 B", "1 MB", "45 MB", "12.4 GB"]);
 });
 
-Deno.test("the commands refuse flags that contradict each other or lack a value", async () => {
+ifAllowed.test("the commands refuse flags that contradict each other or lack a value", async () => {
   const cases: [args: string, message: string, env?: Record<string, string>][] = [
     ["search --json --raw", "--json and --raw exclude each other"],
     ["search --url ftp://a", "--url needs HOST:PORT"],
@@ -149,7 +150,7 @@ Deno.test("the commands refuse flags that contradict each other or lack a value"
   }
 });
 
-Deno.test("`export --date` writes exactly one day, and `tail` ends quietly when it is stopped", async () => {
+ifAllowed.test("`export --date` writes exactly one day, and `tail` ends quietly when it is stopped", async () => {
   using folder = temporaryFolder();
   const limits = { maxPastMs: Infinity, maxFutureMs: Infinity };
   await using server = await LogServer.start({ port: 0, limits });
@@ -170,7 +171,7 @@ Deno.test("`export --date` writes exactly one day, and `tail` ends quietly when 
   assertEquals(await tail.stop(), { code: 0, out: "11T00:00:00\n", err: "" });
 });
 
-Deno.test("`server` tells on standard error how it can be reached", async () => {
+ifAllowed.test("`server` tells on standard error how it can be reached", async () => {
   const notesOf = async (...flags: string[]) => {
     const server = start(["server", "--port", "0", ...flags]);
     await until(() => server.printed.out.includes("Storage used"));

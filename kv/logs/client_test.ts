@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/server/mod.ts";
 import { NOW, texts } from "./_test_helpers.ts";
 import { main } from "./cli.ts";
@@ -46,7 +47,7 @@ const line = (id: string, rest = {}) => ({
 const eventsOf = (...events: object[]) =>
   new Response(events.map((it) => `${JSON.stringify(it)}\n\n`).join(""));
 
-Deno.test("`LogClient` turns each kind of response into a typed error", async () => {
+ifAllowed.test("`LogClient` turns each kind of response into a typed error", async () => {
   await using rig = setUp();
   await using client = await LogClient.connect(rig.url);
   const cases: [Response, RegExp][] = [
@@ -89,7 +90,7 @@ Deno.test("`LogClient` turns each kind of response into a typed error", async ()
   assertEquals((await assertRejects(() => client.stats(), LogsError)).code, "closed");
 });
 
-Deno.test("`LogClient` asks again only after a broken response that brought it further", async () => {
+ifAllowed.test("`LogClient` asks again only after a broken response that brought it further", async () => {
   await using rig = setUp();
   await using client = await LogClient.connect(rig.url);
   const failure = (code: string) => ({ type: "error", code, message: code });
@@ -113,7 +114,7 @@ Deno.test("`LogClient` asks again only after a broken response that brought it f
   assertEquals(rig.asked.length, 7);
 });
 
-Deno.test("the commands pass their flags on, and exit with 1 if lines are missing", async () => {
+ifAllowed.test("the commands pass their flags on, and exit with 1 if lines are missing", async () => {
   await using rig = setUp();
   using folder = temporaryFolder();
   const { run } = rig, series = [{ labels: { a: "b" }, timesMs: [NOW], values: [2] }];
@@ -164,7 +165,7 @@ Deno.test("the commands pass their flags on, and exit with 1 if lines are missin
   assertEquals(exported, "0 \r\x1b[K1 line so far\r\x1b[KExported 1 line (2 B)\n");
 });
 
-Deno.test("`status` notes only the figures that need attention", async () => {
+ifAllowed.test("`status` notes only the figures that need attention", async () => {
   await using rig = setUp();
   const status = (isFull: boolean, count: number) => {
     const counts = { linesEvicted: count, linesRefused: 2 * count, damagedChunks: 3 * count };

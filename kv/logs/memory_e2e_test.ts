@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { EFFORT } from "./_test_helpers.ts";
 
 /** Each has 2 MB. The soak test writes more than the heap holds. */
@@ -7,7 +8,7 @@ const BATCHES = EFFORT > 1 ? 80 : 14;
 const SET_UP = `import { createHandler, LogStore } from "${import.meta.resolve("./mod.ts")}";
   await using logs = await LogStore.open(undefined, { limits: { maxSourceBytesPerSecond: Infinity } });`;
 
-Deno.test("with a heap of 128 MB, lines are written and searched beside a reader that has stopped (soak)", async () => {
+ifAllowed.test("with a heap of 128 MB, lines are written and searched beside a reader that has stopped (soak)", async () => {
   const output = await runWithHeap(
     128,
     `${SET_UP}
@@ -25,7 +26,7 @@ Deno.test("with a heap of 128 MB, lines are written and searched beside a reader
   assertEquals(output.trim(), `${5_000 * BATCHES} ${2 * BATCHES} true`);
 });
 
-Deno.test("the few lines that a search finds do not keep their chunks in memory", async () => {
+ifAllowed.test("the few lines that a search finds do not keep their chunks in memory", async () => {
   const output = await runWithHeap(
     128,
     `${SET_UP}
@@ -47,7 +48,7 @@ Deno.test("the few lines that a search finds do not keep their chunks in memory"
   assertEquals(output.trim(), "40 true\n80 true\n80 true");
 });
 
-Deno.test("with a heap of 128 MB, small bodies that would fill it are refused", async () => {
+ifAllowed.test("with a heap of 128 MB, small bodies that would fill it are refused", async () => {
   const output = await runWithHeap(
     128,
     `${SET_UP}
@@ -67,7 +68,7 @@ Deno.test("with a heap of 128 MB, small bodies that would fill it are refused", 
   assertEquals(output.trim(), "413 413 413 413 1");
 });
 
-Deno.test("with a heap of 128 MB, a batch that is too long for it is told so", async () => {
+ifAllowed.test("with a heap of 128 MB, a batch that is too long for it is told so", async () => {
   const output = await runWithHeap(
     128,
     `${SET_UP}
@@ -77,7 +78,7 @@ Deno.test("with a heap of 128 MB, a batch that is too long for it is told so", a
   assertMatch(output, /more than 65536 lines; the server's heap .* --max-old-space-size/);
 });
 
-Deno.test("with a heap of 64 MB, chunks that all overlap are read in order, or refused (soak)", async () => {
+ifAllowed.test("with a heap of 64 MB, chunks that all overlap are read in order, or refused (soak)", async () => {
   const output = await runWithHeap(
     64,
     `${SET_UP}

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertObjectMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Database } from "../mod.ts";
 import { PIECE_LENGTH } from "./_long_text.ts";
 import { RICH_MESSAGE, sendMail, storeInFormat1 } from "./_test_client.ts";
@@ -20,7 +21,7 @@ async function kindsOfKeys(folder) {
   return [...database.keys()].map((key) => Buffer.from(key).toString().split("/")[1]);
 }
 
-Deno.test("a folder without summaries opens whole, and gets them from the first list", async () => {
+ifAllowed.test("a folder without summaries opens whole, and gets them from the first list", async () => {
   using folder = temporaryFolder();
   await storeInFormat1(folder.path, [RICH_MESSAGE, "Subject: Second\n\nplain  words"]);
 
@@ -38,7 +39,7 @@ Deno.test("a folder without summaries opens whole, and gets them from the first 
   assertEquals(new Set(await kindsOfKeys(folder.path)).size, 4);
 });
 
-Deno.test("a summary of revision 1 is made anew", async () => {
+ifAllowed.test("a summary of revision 1 is made anew", async () => {
   using folder = temporaryFolder();
   const source = "Content-Type: multipart/mixed; boundary=m\n\n--m\n\none\n--m\n\ntwo\n--m--";
   await storeInFormat1(folder.path, [source]);
@@ -54,7 +55,7 @@ Deno.test("a summary of revision 1 is made anew", async () => {
   assertEquals(await found(server, "two -has:attachment"), 1);
 });
 
-Deno.test("lists and searches do not read messages, and a summary goes with its message", async () => {
+ifAllowed.test("lists and searches do not read messages, and a summary goes with its message", async () => {
   using folder = temporaryFolder();
   const start = () => MailServer.start({ port: 0, dataDir: folder.path });
   const remove = async (key) => {
@@ -82,7 +83,7 @@ Deno.test("lists and searches do not read messages, and a summary goes with its 
   assertEquals(await kindsOfKeys(folder.path), []);
 });
 
-Deno.test("a text is the same wherever its pieces end", async () => {
+ifAllowed.test("a text is the same wherever its pieces end", async () => {
   await using server = await MailServer.start({ port: 0 });
   const tail = 'Ünï😀 "two"\nwords https://a.test/x <b>end</b>';
 

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertObjectMatch, assertStringIncludes } from "@std/assert";
 import { once } from "node:events";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { connectWebSocket } from "../../web/websocket/mod.ts";
 import { RICH_MESSAGE, sendMail, SmtpClient } from "./_test_client.ts";
 import { MailServer } from "./mod.ts";
@@ -24,7 +25,7 @@ async function startFilled(options = {}) {
   return { server, plain, rich, call, text, json, [Symbol.asyncDispose]: () => server.close() };
 }
 
-Deno.test("Mailpit's API lists, reads, marks and deletes", async () => {
+ifAllowed.test("Mailpit's API lists, reads, marks and deletes", async () => {
   await using it = await startFilled();
   const { plain, rich, json, text } = it;
 
@@ -68,7 +69,7 @@ Deno.test("Mailpit's API lists, reads, marks and deletes", async () => {
   assertEquals([await text("DELETE /api/v1/messages"), it.server.stats().messages], ["ok", 0]);
 });
 
-Deno.test("Mailpit's search has its prefixes, phrases and negations", async () => {
+ifAllowed.test("Mailpit's search has its prefixes, phrases and negations", async () => {
   await using it = await startFilled();
   const { plain, rich } = it;
   const cases = {
@@ -95,7 +96,7 @@ Deno.test("Mailpit's search has its prefixes, phrases and negations", async () =
   }
 });
 
-Deno.test("Mailpit's WebSocket announces a new message", async () => {
+ifAllowed.test("Mailpit's WebSocket announces a new message", async () => {
   await using server = await MailServer.start({ port: 0 });
   await using socket = await connectWebSocket(`ws${server.inboxUrl.slice(4)}/api/events`);
   await socket.ping();
@@ -103,7 +104,7 @@ Deno.test("Mailpit's WebSocket announces a new message", async () => {
   assertObjectMatch(JSON.parse(await socket.receive()), { Type: "new", Data: { ID: id } });
 });
 
-Deno.test("MailHog's API gives messages as they were sent", async () => {
+ifAllowed.test("MailHog's API gives messages as they were sent", async () => {
   await using it = await startFilled({ api: "mailhog" });
   const { plain, rich, json } = it;
 
@@ -127,7 +128,7 @@ Deno.test("MailHog's API gives messages as they were sent", async () => {
   assertEquals((await json("/api/v2/messages")).items, [newest]);
 });
 
-Deno.test("MailDev's API has the forms of versions 2 and 3", async () => {
+ifAllowed.test("MailDev's API has the forms of versions 2 and 3", async () => {
   await using it = await startFilled();
   const { plain, rich, json } = it;
 
@@ -153,7 +154,7 @@ Deno.test("MailDev's API has the forms of versions 2 and 3", async () => {
   assertEquals([await json("DELETE /email/all"), await json("/api/email")], [true, []]);
 });
 
-Deno.test("MailCatcher's API numbers messages, from 1 again once all are gone", async () => {
+ifAllowed.test("MailCatcher's API numbers messages, from 1 again once all are gone", async () => {
   await using it = await startFilled();
   const { json, text } = it;
 
@@ -171,13 +172,13 @@ Deno.test("MailCatcher's API numbers messages, from 1 again once all are gone", 
   assertEquals(await text("/messages/1.plain"), "again\n");
 });
 
-Deno.test("in MailHog's place, emptying the inbox has no response body", async () => {
+ifAllowed.test("in MailHog's place, emptying the inbox has no response body", async () => {
   await using it = await startFilled({ api: "mailhog" });
   assertObjectMatch(await it.call("DELETE /api/v1/messages"), { status: 200, text: "" });
   assertEquals(await it.json("/api/v1/messages"), []);
 });
 
-Deno.test("Mailpit's send keeps to the logins and the limits", async () => {
+ifAllowed.test("Mailpit's send keeps to the logins and the limits", async () => {
   const body = (length) =>
     JSON.stringify({ From: { Email: "a@a.test" }, Bcc: ["b@b.test"], Text: "x".repeat(length) });
   await using it = await startFilled({ limits: { maxMessageBytes: 2_000_000 } });
@@ -189,7 +190,7 @@ Deno.test("Mailpit's send keeps to the logins and the limits", async () => {
   assertEquals((await closed.call("POST /api/v1/send", body(1))).status, 401);
 });
 
-Deno.test("Inbucket's API gives each recipient a mailbox", async () => {
+ifAllowed.test("Inbucket's API gives each recipient a mailbox", async () => {
   await using it = await startFilled({ api: "inbucket" });
   const { json, text, call } = it;
   const subjectsOf = async (name) =>
@@ -213,7 +214,7 @@ Deno.test("Inbucket's API gives each recipient a mailbox", async () => {
   assertMatch(await text("/api/v2/monitor/messages"), /monitor\/messages is not supported/);
 });
 
-Deno.test("smtp4dev's API lists, reads, marks and deletes", async () => {
+ifAllowed.test("smtp4dev's API lists, reads, marks and deletes", async () => {
   await using it = await startFilled({ api: "smtp4dev" });
   const { json, text, call } = it;
   const page = await json("/api/Messages?page=2&pageSize=1");
@@ -245,7 +246,7 @@ Deno.test("smtp4dev's API lists, reads, marks and deletes", async () => {
   assertObjectMatch(await json("/api/messages"), { rowCount: 0, pageCount: 0 });
 });
 
-Deno.test("no API sends mail on, or lets a message run in its origin", async () => {
+ifAllowed.test("no API sends mail on, or lets a message run in its origin", async () => {
   await using it = await startFilled();
   const { rich } = it;
 
@@ -263,7 +264,7 @@ Deno.test("no API sends mail on, or lets a message run in its origin", async () 
   }
 });
 
-Deno.test("`inboxUsers` guards every route but the health checks", async () => {
+ifAllowed.test("`inboxUsers` guards every route but the health checks", async () => {
   await using it = await startFilled({ inboxUsers: { ada: "hush" } });
   for (
     const path of ["/api/v1/messages", "/email", "/messages", "/inbox/v1/messages", "/api/events"]
@@ -280,7 +281,7 @@ Deno.test("`inboxUsers` guards every route but the health checks", async () => {
   }
 });
 
-Deno.test("a page of another site neither reads nor deletes mail", async () => {
+ifAllowed.test("a page of another site neither reads nor deletes mail", async () => {
   await using it = await startFilled();
   const cases = [["127.0.0.1", "Origin: http://page.example\r\n", 403], ["page.example", "", 421]];
 

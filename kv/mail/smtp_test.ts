@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database } from "../mod.ts";
 import { sendMail, SmtpClient } from "./_test_client.ts";
@@ -23,7 +24,7 @@ async function sourcesOf({ inboxUrl }: MailServer): Promise<string[]> {
 
 const plain = (user: string, password: string) => `AUTH PLAIN ${btoa(`\0${user}\0${password}`)}`;
 
-Deno.test("SMTP insists on the order and the form of commands", async () => {
+ifAllowed.test("SMTP insists on the order and the form of commands", async () => {
   await using server = await MailServer.start({
     port: 0,
     api: "mailhog",
@@ -55,7 +56,7 @@ Deno.test("SMTP insists on the order and the form of commands", async () => {
   assertEquals([await client.read(), server.stats().messages], ["closed", 0]);
 });
 
-Deno.test("SMTP keeps a message's bytes, wherever its packets end", async () => {
+ifAllowed.test("SMTP keeps a message's bytes, wherever its packets end", async () => {
   await using server = await MailServer.start({ port: 0 });
   await using client = await SmtpClient.connect(server.url);
   const data = "..a\r\n\r\n..\r\né\n.\nb\r.\r\n.\r\n";
@@ -71,7 +72,7 @@ Deno.test("SMTP keeps a message's bytes, wherever its packets end", async () => 
   assertEquals(await sourcesOf(server), Array(data.length).fill(".a\r\n\r\n.\r\né\n\nb\r.\r\n"));
 });
 
-Deno.test("SMTP takes a whole session with bare line feeds, and drops an unfinished message", async () => {
+ifAllowed.test("SMTP takes a whole session with bare line feeds, and drops an unfinished message", async () => {
   await using server = await MailServer.start({ port: 0 });
   await using client = await SmtpClient.dial(server.url);
   const start = "MAIL FROM:<a@a.test>\nRCPT TO:<b@b.test>\nDATA\n";
@@ -81,7 +82,7 @@ Deno.test("SMTP takes a whole session with bare line feeds, and drops an unfinis
   assertEquals(await sourcesOf(server), ["whole\n"]);
 });
 
-Deno.test("SMTP refuses what is beyond its limits, and goes on", async () => {
+ifAllowed.test("SMTP refuses what is beyond its limits, and goes on", async () => {
   const limits = { maxMessageBytes: 100, maxPendingBytes: 50, maxConnections: 1 };
   await using server = await MailServer.start({ port: 0, limits });
   await using client = await SmtpClient.connect(server.url);
@@ -99,7 +100,7 @@ Deno.test("SMTP refuses what is beyond its limits, and goes on", async () => {
   assertMatch(await client.read(), /^500 .* too long/);
 });
 
-Deno.test("AUTH takes any login by default, and only the users' if there are some", async () => {
+ifAllowed.test("AUTH takes any login by default, and only the users' if there are some", async () => {
   await using open = await MailServer.start({ port: 0 });
   await using anybody = await SmtpClient.connect(open.url);
   await assertDialogue(anybody, [[plain("x", "y"), 235], [plain("x", "y"), 503]]);
@@ -126,7 +127,7 @@ Deno.test("AUTH takes any login by default, and only the users' if there are som
   await assertDialogue(refused, [[plain("x", "y"), 502]]);
 });
 
-Deno.test("STARTTLS can be required, and forgets all that came before it", async () => {
+ifAllowed.test("STARTTLS can be required, and forgets all that came before it", async () => {
   const { ca, cert, key } = await makeCertificates();
   await using server = await MailServer.start({
     port: 0,
@@ -146,14 +147,14 @@ Deno.test("STARTTLS can be required, and forgets all that came before it", async
   assertEquals(server.stats().storedBytes, 100_002);
 });
 
-Deno.test("implicit TLS works with a certificate that the server makes", async () => {
+ifAllowed.test("implicit TLS works with a certificate that the server makes", async () => {
   await using server = await MailServer.start({ port: 0, encryption: "implicit" });
   await using client = await SmtpClient.dial(server.url);
   await client.secure();
   assertMatch(`${server.url} ${await client.read()}`, /^smtps:\S+ 220 /);
 });
 
-Deno.test("the oldest messages go when there are too many, too large or too old ones", async () => {
+ifAllowed.test("the oldest messages go when there are too many, too large or too old ones", async () => {
   const clock = new ManualClock();
   const limits = { maxMessages: 2, maxStoredBytes: 20, maxAgeMs: 90_000 };
   await using server = await MailServer.start({ port: 0, limits, clock });
@@ -167,7 +168,7 @@ Deno.test("the oldest messages go when there are too many, too large or too old 
   await until("the expiry", () => server.stats().messages === 0);
 });
 
-Deno.test("a folder with other data, or with a later format, is refused and left alone", async () => {
+ifAllowed.test("a folder with other data, or with a later format, is refused and left alone", async () => {
   for (const name of ["a", "mail2/entry/1"]) {
     using folder = temporaryFolder();
     const key = new TextEncoder().encode(name);
@@ -183,7 +184,7 @@ Deno.test("a folder with other data, or with a later format, is refused and left
   }
 });
 
-Deno.test("in MailCatcher's place, SMTP offers AUTH only if it needs a login", async () => {
+ifAllowed.test("in MailCatcher's place, SMTP offers AUTH only if it needs a login", async () => {
   for (const options of [{}, { users: { ada: "secret" } }]) {
     await using server = await MailServer.start({ port: 0, api: "mailcatcher", ...options });
     await using client = await SmtpClient.connect(server.url);
@@ -192,7 +193,7 @@ Deno.test("in MailCatcher's place, SMTP offers AUTH only if it needs a login", a
   }
 });
 
-Deno.test("MailCatcher's plain text keeps the CRLF of SMTP only if it is not ASCII", async () => {
+ifAllowed.test("MailCatcher's plain text keeps the CRLF of SMTP only if it is not ASCII", async () => {
   await using server = await MailServer.start({ port: 0, api: "mailcatcher" });
   const header = "Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding:";
   await sendMail(server.url, `${header} 7bit\n\none\ntwo`);

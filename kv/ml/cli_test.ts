@@ -1,10 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { csvOf, customers } from "./_test_data.ts";
 import { main } from "./cli.ts";
 
-Deno.test("`ml train` and `ml predict` work together, and name columns that changed", async () => {
+ifAllowed.test("`ml train` and `ml predict` work together, and name columns that changed", async () => {
   using folder = temporaryFolder();
   const model = `${folder.path}/my model.safetensors`, table = `${folder.path}/table.csv`;
   const run = async (rows, ...args) => {

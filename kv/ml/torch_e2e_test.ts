@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Values, gradients, training and weights files beside PyTorch's. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { createHmac } from "node:crypto";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { CREDENTIALS, TestS3 } from "./_test_client.ts";
 import { presignedUrl } from "./presigned_url.ts";
 
@@ -60,7 +61,7 @@ Deno.test("anonymous clients, web pages and malformed requests create no user", 
   assertEquals(await download(s3), "InvalidAccessKeyId");
 });
 
-Deno.test("users and lifecycle rules survive a copy, a backup and a power cut", async () => {
+ifAllowed.test("users and lifecycle rules survive a copy, a backup and a power cut", async () => {
   const check = async (opened: Promise<TestS3>) => {
     await using s3 = await opened;
     assertEquals([await download(s3), await s3.read("/box?lifecycle")], [200, RULES]);

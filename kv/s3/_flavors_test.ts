@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { CREDENTIALS, TestS3 } from "./_test_client.ts";
 import { FLAVOR_NAMES } from "./options.ts";
@@ -85,7 +86,7 @@ Deno.test("each flavor follows its own rules", async () => {
   }
 });
 
-Deno.test("as LocalStack, a bucket of an earlier run can be created once more", async () => {
+ifAllowed.test("as LocalStack, a bucket of an earlier run can be created once more", async () => {
   using folder = temporaryFolder();
   const options = { flavor: "localstack", region: "eu-west-1" } as const;
   for (const run of ["first", "second"]) {

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodePath } from "./_signing.ts";
 import { exchange, TestS3, textsIn } from "./_test_client.ts";
@@ -73,7 +74,7 @@ Deno.test("of conditional writes that race, one wins", async () => {
   await race({ "if-match": (await s3.send("HEAD /box/lock")).headers.get("etag")! }, "2");
 });
 
-Deno.test("a key is data, whatever it looks like", async () => {
+ifAllowed.test("a key is data, whatever it looks like", async () => {
   using folder = temporaryFolder();
   await using server = await S3Server.start({ port: 0, dataDir: `${folder.path}/data` });
   await exchange(server.url, "PUT /box");
@@ -256,7 +257,7 @@ Deno.test("a bucket is also reached by its host name", async () => {
   }
 });
 
-Deno.test("pages of other sites get in by CORS rules, even if they know the credentials", async () => {
+ifAllowed.test("pages of other sites get in by CORS rules, even if they know the credentials", async () => {
   await using server = await S3Server.start({ port: 0 });
   const from = (origin: string, line: string, more = {}) =>
     exchange(server.url, line, { headers: { origin, ...more } });
@@ -283,7 +284,7 @@ Deno.test("pages of other sites get in by CORS rules, even if they know the cred
   );
 });
 
-Deno.test("a default password keeps no page out, so the guard does", async () => {
+ifAllowed.test("a default password keeps no page out, so the guard does", async () => {
   for (
     const [secretKey, status] of [["minioadmin", 403], ["miniosecret", 403], ["own", 200]] as const
   ) {

@@ -3,6 +3,7 @@ import { join } from "@std/path";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database } from "../mod.ts";
 import { repairFolder } from "./_folder.ts";
@@ -30,7 +31,7 @@ function beginUpload(s3: TestS3, target: string) {
   return { body, outcome };
 }
 
-Deno.test("an interrupted upload leaves the old object, and no file", async () => {
+ifAllowed.test("an interrupted upload leaves the old object, and no file", async () => {
   using folder = temporaryFolder();
   await using s3 = await TestS3.open({}, folder.path);
   await s3.send("PUT /box/a", "old");
@@ -63,7 +64,7 @@ Deno.test("a power cut keeps each acknowledged upload, and nothing of a running 
   }
 });
 
-Deno.test("a download and a backup outlast the deletion of their object", async () => {
+ifAllowed.test("a download and a backup outlast the deletion of their object", async () => {
   using folder = temporaryFolder();
   const [data, copy] = [join(folder.path, "data"), join(folder.path, "copy")];
   await using s3 = await TestS3.open({}, data);
@@ -81,7 +82,7 @@ Deno.test("a download and a backup outlast the deletion of their object", async 
   assertEquals(await restored.store.verify(), []);
 });
 
-Deno.test("a changed byte is found by verifying, and a repair sets only its object aside", async () => {
+ifAllowed.test("a changed byte is found by verifying, and a repair sets only its object aside", async () => {
   using folder = temporaryFolder();
   {
     await using s3 = await TestS3.open({}, folder.path);
@@ -103,7 +104,7 @@ Deno.test("a changed byte is found by verifying, and a repair sets only its obje
   assertEquals([...Deno.readDirSync(join(folder.path, "lost"))].length, 2);
 });
 
-Deno.test("a folder of a later format, one without its index, and MinIO's are refused", async () => {
+ifAllowed.test("a folder of a later format, one without its index, and MinIO's are refused", async () => {
   using folder = temporaryFolder();
   const index = join(folder.path, "index");
   {
@@ -131,7 +132,7 @@ Deno.test("a store in memory refuses what is over its limit, and has the room ag
   }
 });
 
-Deno.test("a folder of format 1 opens whole, with a policy that is no longer accepted", async () => {
+ifAllowed.test("a folder of format 1 opens whole, with a policy that is no longer accepted", async () => {
   using folder = temporaryFolder();
   const statement = {
     Effect: "Allow",

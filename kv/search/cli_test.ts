@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { main } from "./cli.ts";
 
 const TEAS =
@@ -42,7 +43,7 @@ async function workspace() {
   };
 }
 
-Deno.test("index, search and inspect work on one folder", async () => {
+ifAllowed.test("index, search and inspect work on one folder", async () => {
   await using space = await workspace();
   const { run, index } = space;
   assertEquals(await index(TEAS, "--analyzer", "english"), {
@@ -69,7 +70,7 @@ Deno.test("index, search and inspect work on one folder", async () => {
   assertEquals((await run("search", "tea", "--sort", "cost")).code, 2);
 });
 
-Deno.test("index reads a file as people save it, and names the lines that it refuses", async () => {
+ifAllowed.test("index reads a file as people save it, and names the lines that it refuses", async () => {
   await using space = await workspace();
   const text =
     `\ufeff{"id":1,"n":1,"a":"é"}\r\n\r\n[{}]\r\n{"id":2,"n":"x"}\r\n{"id":1e30}\r\n{"id":\r{"id":3}`;
@@ -84,7 +85,7 @@ Deno.test("index reads a file as people save it, and names the lines that it ref
   assertStringIncludes((await space.index(Uint8Array.of(0x22, 0xe9, 0x22))).error, "not UTF-8");
 });
 
-Deno.test("a command on a folder without an index fails, and makes none", async () => {
+ifAllowed.test("a command on a folder without an index fails, and makes none", async () => {
   await using space = await workspace();
   for (const args of [["search", "a"], ["inspect"], ["check"]]) {
     const { code, error } = await space.run(...args);
@@ -94,7 +95,7 @@ Deno.test("a command on a folder without an index fails, and makes none", async 
   assertEquals([...Deno.readDirSync(space.folder)], []);
 });
 
-Deno.test("check names a damaged segment, and repairs it", async () => {
+ifAllowed.test("check names a damaged segment, and repairs it", async () => {
   await using space = await workspace();
   await space.index(TEAS);
   assertEquals((await space.run("check")).out, "No damage in 3 documents and 1 segment");
@@ -110,7 +111,7 @@ Deno.test("check names a damaged segment, and repairs it", async () => {
   assertEquals((await space.run("check")).code, 0);
 });
 
-Deno.test("serve serves the indexes in its folder, behind the password", async () => {
+ifAllowed.test("serve serves the indexes in its folder, behind the password", async () => {
   await using space = await workspace();
   await space.index(TEAS);
   await Deno.remove(`${space.folder}/a b.jsonl`);
@@ -137,7 +138,7 @@ Deno.test("serve serves the indexes in its folder, behind the password", async (
   assertEquals(await finished, 0);
 });
 
-Deno.test("index and search keep the digits of numbers", async () => {
+ifAllowed.test("index and search keep the digits of numbers", async () => {
   await using space = await workspace();
   const lines = ["1234567890123456789", "1234567890123456788"].map((id) =>
     `{"id":${id},"price":10.0}`
@@ -148,7 +149,7 @@ Deno.test("index and search keep the digits of numbers", async () => {
   assertStringIncludes(out, lines[1]);
 });
 
-Deno.test("the commands take a schema, fields and an id's name, and refuse what lacks its partner", async () => {
+ifAllowed.test("the commands take a schema, fields and an id's name, and refuse what lacks its partner", async () => {
   await using space = await workspace();
   const { folder, run, index } = space;
   await Deno.writeTextFile(`${folder}/schema.json`, '{"fields":{"code":"keyword"}}');

@@ -4,6 +4,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { FIELDS, makeDocument, randomFrom } from "./_test_corpus.ts";
@@ -173,7 +174,7 @@ Deno.test("damage in front of acknowledged writes in the log is refused, unless 
   assertEquals(await contents(repaired), [["first", { id: "first" }]]);
 });
 
-Deno.test("a real folder is private, has one owner, and keeps a snapshot's files through a merge", async () => {
+ifAllowed.test("a real folder is private, has one owner, and keeps a snapshot's files through a merge", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/index`;
   const random = randomFrom(2);

@@ -1,9 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../../_internal/testing/heap_growth.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
-Deno.test("updates and searches leave the heap level (soak)", async () => {
+ifAllowed.test("updates and searches leave the heap level (soak)", async () => {
   const steps = IS_SOAK ? 1_000_000 : 6_000;
   const growth = await heapGrowthPerStep(
     `import { SearchIndex } from "${import.meta.resolve("./mod.ts")}";
@@ -15,7 +16,7 @@ Deno.test("updates and searches leave the heap level (soak)", async () => {
   assert(growth < 2_000_000 / steps, `${growth} bytes a step`);
 });
 
-Deno.test("a small heap takes endless new words, and refuses a document that has too many (soak)", async () => {
+ifAllowed.test("a small heap takes endless new words, and refuses a document that has too many (soak)", async () => {
   const lines = IS_SOAK ? 5_000 : 400;
   const program = `import { SearchIndex } from "${import.meta.resolve("./mod.ts")}";
     const index = await SearchIndex.open();

@@ -9,6 +9,7 @@ import {
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { DEEP } from "../../_internal/testing/depth.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { SearchError, SearchIndex } from "./mod.ts";
 
 async function refuses(promise, code, text) {
@@ -316,7 +317,7 @@ Deno.test("`putAll()` takes ids from the documents, and names the one that it re
   assertEquals([await index.count(), (await index.get("7")).document], [4, { sku: 7 }]);
 });
 
-Deno.test("a folder of format 1 opens whole, with its deletes and its log", async () => {
+ifAllowed.test("a folder of format 1 opens whole, with its deletes and its log", async () => {
   const fileSystem = new MemoryFileSystem();
   fileSystem.makeDirectory("/i");
   const files = JSON.parse(
@@ -378,7 +379,7 @@ Deno.test("putAll() reads the id of JSON text, and refuses one that may have bee
   assertEquals(await ids(index), ["7"]);
 });
 
-Deno.test("arguments that would have no effect are refused", async () => {
+ifAllowed.test("arguments that would have no effect are refused", async () => {
   await using index = await SearchIndex.open();
   await index.put("1", { title: "tea" });
   const ifSequence = (await index.get("missing"))?.sequence;

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { gzipSync } from "node:zlib";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { tempFolder } from "./_test_monitor.ts";
 import { main } from "./cli.ts";
@@ -19,7 +20,7 @@ function start(...args) {
 
 const run = (...args) => start(...args).ended;
 
-Deno.test("tsdb imports text, queries it, and exports blocks", async () => {
+ifAllowed.test("tsdb imports text, queries it, and exports blocks", async () => {
   using folder = tempFolder();
   const storage = ["--storage", `${folder.path}/data`], copy = `${folder.path}/copy`;
   const first = folder.write(
@@ -45,7 +46,7 @@ Deno.test("tsdb imports text, queries it, and exports blocks", async () => {
   ]);
 });
 
-Deno.test("tsdb serve takes its flags, reloads, and responds to query and stats", async () => {
+ifAllowed.test("tsdb serve takes its flags, reloads, and responds to query and stats", async () => {
   using folder = tempFolder();
   const config = folder.write("p.yml", "global: {}"), data = `${folder.path}/data`;
   const secret = ["--password-file", folder.write("password", "hush\n")];
@@ -86,7 +87,7 @@ Deno.test("tsdb serve takes its flags, reloads, and responds to query and stats"
   }
 });
 
-Deno.test("tsdb checks configurations and tests rules", async () => {
+ifAllowed.test("tsdb checks configurations and tests rules", async () => {
   using folder = tempFolder();
   const tests = writeCase(folder.path, "value: 300", "value: 301");
   const { code, out, err } = await run("test", tests);
@@ -96,7 +97,7 @@ Deno.test("tsdb checks configurations and tests rules", async () => {
   assertEquals((await run("check", config)).out, `${config} is valid: 0 jobs, 5 rules`);
 });
 
-Deno.test("tsdb refuses wrong arguments and wrong folders", async () => {
+ifAllowed.test("tsdb refuses wrong arguments and wrong folders", async () => {
   using folder = tempFolder();
   const cases = [
     [["sevre"], 2, 'Did you mean "serve"?'],

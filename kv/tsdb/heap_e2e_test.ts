@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 /** Runs code with a database on a small heap, which fills sooner than a usual one. */
 async function run(source: string, heapMib = 48): Promise<string> {
@@ -23,7 +24,7 @@ async function run(source: string, heapMib = 48): Promise<string> {
   );
 }
 
-Deno.test("Series that fill the heap can be queried and written to blocks (soak)", async () => {
+ifAllowed.test("Series that fill the heap can be queried and written to blocks (soak)", async () => {
   const output = await run(`
     for (const timeMs of [0, 2 * HOUR]) {
       let count = 0;
@@ -44,7 +45,7 @@ Deno.test("Series that fill the heap can be queried and written to blocks (soak)
   assertEquals(output, "too_many_series true\ntoo_many_series true\n1 2");
 });
 
-Deno.test("Queries that outgrow the heap fail, and the next one works", async () => {
+ifAllowed.test("Queries that outgrow the heap fail, and the next one works", async () => {
   const output = await run(`
     for (let id = 0; id < 1000; id++) db.append({ __name__: "m", id: String(id) }, 0, id + 0.5);
     db.append({ __name__: "h" }, 0, histogram);
@@ -57,7 +58,7 @@ Deno.test("Queries that outgrow the heap fail, and the next one works", async ()
   assertEquals(output, "execution\n".repeat(4) + "ok");
 });
 
-Deno.test("More histograms than fit the heap are imported, and read in parts (soak)", async () => {
+ifAllowed.test("More histograms than fit the heap are imported, and read in parts (soak)", async () => {
   const output = await run(`
     console.log(await db.import((function* () {
       for (let timeMs = 1; timeMs <= 20_000; timeMs++) yield { labels: { __name__: "h" }, timeMs, value: histogram };
@@ -68,7 +69,7 @@ Deno.test("More histograms than fit the heap are imported, and read in parts (so
   assertEquals(output, "20000\nfull\nok");
 });
 
-Deno.test("A read of histograms stops in time in the pause after a slow collection", async () => {
+ifAllowed.test("A read of histograms stops in time in the pause after a slow collection", async () => {
   const output = await run(
     `
     const memory = await import("${import.meta.resolve("../../_internal/memory.ts")}");
@@ -91,7 +92,7 @@ Deno.test("A read of histograms stops in time in the pause after a slow collecti
   assertEquals(output, "full\nok");
 });
 
-Deno.test("Reads of long labels that outgrow the heap fail, in the head and in blocks (soak)", async () => {
+ifAllowed.test("Reads of long labels that outgrow the heap fail, in the head and in blocks (soak)", async () => {
   const output = await run(`
     const labels = (id) => ({ __name__: "m", id: id + "€".repeat(8000) });
     for (let block = 1; block <= 20; block++) {

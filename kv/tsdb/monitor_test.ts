@@ -1,11 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { TimeSeriesError } from "../series/internal.ts";
 import { startMonitor } from "./_test_monitor.ts";
 import { Monitor } from "./monitor.ts";
 import { TimeSeries } from "./time_series.ts";
 
-Deno.test("Monitor.start() refuses a wrong configuration, and names the place", async () => {
+ifAllowed.test("Monitor.start() refuses a wrong configuration, and names the place", async () => {
   await using db = await TimeSeries.open();
   const job = (keys) => `scrape_configs: [{ job_name: a, ${keys} }]`;
   const rule = (keys) => `groups: [{ name: a, rules: [{ ${keys} }] }]`;

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { mailServer, webhookServer } from "../alerts/_test_receivers.ts";
 import { mockServer, START_MS, startMonitor, tempFolder } from "./_test_monitor.ts";
@@ -16,7 +17,7 @@ const WATCHED = `config_last_reload_successful notifications_alertmanagers_disco
   tsdb_wal_truncations_failed_total`.split(/\s+/).map((name) => `prometheus_${name}`);
 const log = () => {};
 
-Deno.test("A server that scrapes itself reports a broken configuration by mail and webhook", async () => {
+ifAllowed.test("A server that scrapes itself reports a broken configuration by mail and webhook", async () => {
   using folder = tempFolder();
   await using smtp = await mailServer();
   await using hook = webhookServer();
@@ -54,7 +55,7 @@ Deno.test("A server that scrapes itself reports a broken configuration by mail a
   assertEquals(data.reloadConfigSuccess, false);
 });
 
-Deno.test("remote_write keeps the log through a long outage and a restart, and then lets it go", async () => {
+ifAllowed.test("remote_write keeps the log through a long outage and a restart, and then lets it go", async () => {
   using folder = tempFolder();
   const clock = new ManualClock(START_MS + 6 * 3_600_000);
   await using receiver = await TimeSeriesServer.start({ port: 0, clock, log, token: "right" });
@@ -95,7 +96,7 @@ Deno.test("remote_write keeps the log through a long outage and a restart, and t
   );
 });
 
-Deno.test("HTTP and Docker discovery find targets, and keep them while a source fails", async () => {
+ifAllowed.test("HTTP and Docker discovery find targets, and keep them while a source fails", async () => {
   const container = {
     Id: "c1",
     Names: ["/web"],
@@ -132,7 +133,7 @@ Deno.test("HTTP and Docker discovery find targets, and keep them while a source 
   ]);
 });
 
-Deno.test("OpenTelemetry's metrics get Prometheus' names, and deltas are refused", async () => {
+ifAllowed.test("OpenTelemetry's metrics get Prometheus' names, and deltas are refused", async () => {
   await using server = await TimeSeriesServer.start({ port: 0, log });
   const point = { timeUnixNano: `${Date.now() - 1000}000000` },
     cumulative = { aggregationTemporality: 2 };

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Metrics } from "../../web/telemetry/mod.ts";
 import { TimeSeriesError } from "../series/internal.ts";
@@ -7,7 +8,7 @@ import { mockServer, startMonitor } from "./_test_monitor.ts";
 import { recordMetrics } from "./record_metrics.ts";
 import { TimeSeries } from "./time_series.ts";
 
-Deno.test("recordMetrics() stores the series that a scrape of the same metrics gives", async () => {
+ifAllowed.test("recordMetrics() stores the series that a scrape of the same metrics gives", async () => {
   const metrics = new Metrics();
   metrics.counter("jobs_total", { help: "Jobs.", labels: ["job"] }).labels({ job: "mail" }).inc();
   metrics.histogram("wait_seconds", { help: "Waits.", buckets: [0.5, 1] }).observe(0.7);

@@ -5,10 +5,11 @@ import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { ask, missing, startProgram, writeConfig } from "./http/_test_programs.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const MISSING = missing("prometheus"), SERIES = 500;
 
-Deno.test(`Prometheus gets every sample through a kill of either side${MISSING}`, {
+ifAllowed.test(`Prometheus gets every sample through a kill of either side${MISSING}`, {
   ignore: MISSING !== "",
 }, async () => {
   using folder = temporaryFolder();

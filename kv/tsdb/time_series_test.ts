@@ -4,6 +4,7 @@ import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Samples } from "../series/internal.ts";
 import { internalsOf } from "./_internals.ts";
 import { TimeSeries, TimeSeriesError } from "./mod.ts";
@@ -65,7 +66,7 @@ Deno.test("`append()` takes late and repeated samples, and names what it refuses
   );
 });
 
-Deno.test("a folder is private, has one owner, and is not taken over from something else", async () => {
+ifAllowed.test("a folder is private, has one owner, and is not taken over from something else", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/my data`, db = await TimeSeries.open(path);
   fill(db, UP, 4 * HOUR);
@@ -83,7 +84,7 @@ Deno.test("a folder is private, has one owner, and is not taken over from someth
   await assertRejects(() => TimeSeries.open(path), TimeSeriesError, "version 2");
 });
 
-Deno.test("a torn end of the log is accepted, and damage inside it is named", async () => {
+ifAllowed.test("a torn end of the log is accepted, and damage inside it is named", async () => {
   using folder = temporaryFolder();
   const segment = `${folder.path}/wal/00000000`;
   {
@@ -107,7 +108,7 @@ Deno.test("a torn end of the log is accepted, and damage inside it is named", as
   assertEquals(await count(), [1]);
 });
 
-Deno.test("a damaged chunk fails the queries that read it, by name", async () => {
+ifAllowed.test("a damaged chunk fails the queries that read it, by name", async () => {
   using folder = temporaryFolder();
   await using db = await TimeSeries.open(folder.path);
   await db.import(["a", "b"].map((__name__) => ({ labels: { __name__ }, timeMs: 1, value: 1 })));
@@ -149,7 +150,7 @@ Deno.test("on a full disk writes are refused, reads go on, and nothing acknowled
   await Promise.all([store.close(), reopened.close()]);
 });
 
-Deno.test("retention follows the first matching rule, in queries at once and on disk after compaction", async () => {
+ifAllowed.test("retention follows the first matching rule, in queries at once and on disk after compaction", async () => {
   using folder = temporaryFolder();
   const retentionRules = [{ match: '{job="debug"}', ttlMs: 3 * HOUR }, {
     match: '{job="bill"}',
@@ -167,7 +168,7 @@ Deno.test("retention follows the first matching rule, in queries at once and on 
   assertEquals(await counts(db), [11, 31, 5]);
 });
 
-Deno.test("retention by size removes the oldest blocks", async () => {
+ifAllowed.test("retention by size removes the oldest blocks", async () => {
   using folder = temporaryFolder();
   await using db = await TimeSeries.open(folder.path, { retentionBytes: 3000 });
   for (let hour = 0; hour < 30; hour++) {
@@ -179,7 +180,7 @@ Deno.test("retention by size removes the oldest blocks", async () => {
   assertEquals(values, Array.from({ length: 30 - values[0] }, (_, i) => values[0] + i));
 });
 
-Deno.test("summaries outlive the samples, and the coarsest that fits is read", async () => {
+ifAllowed.test("summaries outlive the samples, and the coarsest that fits is read", async () => {
   using folder = temporaryFolder();
   const downsampling = { fiveMinutesTtlMs: 9 * DAY, oneHourTtlMs: 90 * DAY };
   await using db = await TimeSeries.open(folder.path, { retentionMs: 30 * HOUR, downsampling });
@@ -202,7 +203,7 @@ Deno.test("summaries outlive the samples, and the coarsest that fits is read", a
   assertEquals(db.stats().blocks, 0);
 });
 
-Deno.test("a snapshot and an export hold every sample, and a query outlasts a compaction", async () => {
+ifAllowed.test("a snapshot and an export hold every sample, and a query outlasts a compaction", async () => {
   using folder = temporaryFolder();
   await using db = await TimeSeries.open(`${folder.path}/db`, { packAfterMs: DAY });
   for (let i = 0; i < 20; i++) fill(db, { ...UP, i: `${i}` }, 2 * DAY);
@@ -229,7 +230,7 @@ Deno.test("a snapshot and an export hold every sample, and a query outlasts a co
   }
 });
 
-Deno.test("A head that refuses every sample for lack of room empties as time passes", async () => {
+ifAllowed.test("A head that refuses every sample for lack of room empties as time passes", async () => {
   for (const limits of [{ maxSeries: 4 }, { maxHeadBytes: 1000 }]) {
     for (const hasFolder of [true, false]) {
       using folder = temporaryFolder();
@@ -259,7 +260,7 @@ Deno.test("A retention rule without a matcher and an import of one object are re
   await assertRejects(() => db.import({ labels: UP, timeMs: 1, value: 1 }), TypeError, "an array");
 });
 
-Deno.test("A file in place of a folder is refused as bad data", async () => {
+ifAllowed.test("A file in place of a folder is refused as bad data", async () => {
   const path = import.meta.filename;
   await using db = await TimeSeries.open();
   for (const use of [() => TimeSeries.open(path), () => db.snapshot(path), () => db.export(path)]) {

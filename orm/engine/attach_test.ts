@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { assertFails, valuesOf } from "./_test_helpers.ts";
 import { Engine, SqlError, type TableScan } from "./mod.ts";
@@ -114,7 +115,7 @@ Deno.test("Engine.createFunction() takes scalar, asynchronous and table function
   );
 });
 
-Deno.test("views of attached tables and indexes on functions survive reopening", async () => {
+ifAllowed.test("views of attached tables and indexes on functions survive reopening", async () => {
   const path = await Deno.makeTempDir();
   const functions = { "twice(int) returns int immutable": (n: number) => n * 2 };
   {

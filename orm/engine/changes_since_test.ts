@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { changesSince } from "./changes_since.ts";
 import { Engine } from "./engine.ts";
 
@@ -12,7 +13,7 @@ async function linesOf(earlier: Engine, engine: Engine): Promise<string[]> {
   return (await changesSince(earlier, engine)).map((change) => Object.values(change).join(" "));
 }
 
-Deno.test("changesSince() counts the rows that differ from a backup", async () => {
+ifAllowed.test("changesSince() counts the rows that differ from a backup", async () => {
   using folder = temporaryFolder();
   await using engine = await Engine.open(join(folder.path, "live"));
   await run(

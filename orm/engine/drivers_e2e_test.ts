@@ -1,4 +1,5 @@
 // Programs on other languages' drivers must print the same on the engine as on PostgreSQL.
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";

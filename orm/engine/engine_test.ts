@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { integer, introspect, open, table, text } from "../mod.ts";
 import { assertFails, engineWith, frame, valuesOf } from "./_test_helpers.ts";
 import { Engine } from "./mod.ts";
@@ -83,7 +84,7 @@ Deno.test("limits and missing features have PostgreSQL's codes, and the session 
   assertEquals(await valuesOf(db, "select 1"), [1]);
 });
 
-Deno.test("COPY reads files only within readableFolders", async () => {
+ifAllowed.test("COPY reads files only within readableFolders", async () => {
   const root = await Deno.makeTempDir();
   try {
     await Deno.mkdir(`${root}/in`);
@@ -110,7 +111,7 @@ Deno.test("Engine.stream() leaves the engine's own session free, and ends its se
   assertEquals(await sessions(), [1]);
 });
 
-Deno.test("open() takes engine: URLs", async () => {
+ifAllowed.test("open() takes engine: URLs", async () => {
   const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
   const path = await Deno.makeTempDir();
   try {
@@ -195,7 +196,7 @@ Deno.test("Engine.socket() refuses an unknown user once a role has been created"
   assertEquals([await answer("ap"), await answer("app")], ["28000", "ready"]);
 });
 
-Deno.test("the manual's query finds the columns that may hold misread jsonb numbers (e2e)", async () => {
+ifAllowed.test("the manual's query finds the columns that may hold misread jsonb numbers (e2e)", async () => {
   const page = await Deno.readTextFile(
     new URL("../../docs/guides/upgrading.md", import.meta.url),
   );
@@ -207,7 +208,7 @@ Deno.test("the manual's query finds the columns that may hold misread jsonb numb
   assertEquals((await db.query(query as string)).rows.map(({ copy }) => copy), [1999, null]);
 });
 
-Deno.test("a folder does not open under a name that would double a role or a database", async () => {
+ifAllowed.test("a folder does not open under a name that would double a role or a database", async () => {
   const path = await Deno.makeTempDir();
   try {
     {

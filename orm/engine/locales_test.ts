@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Engine } from "./mod.ts";
 
 const LETTERS = `SELECT upper('é'), 'É' ILIKE 'é', 'é' ~ '\\w', 'a' < 'B', datctype
@@ -23,7 +24,7 @@ Deno.test("the option ctype says what letters are, apart from the order", async 
   }
 });
 
-Deno.test("a database keeps the LC_CTYPE that it was created with, and hands it to its copies", async () => {
+ifAllowed.test("a database keeps the LC_CTYPE that it was created with, and hands it to its copies", async () => {
   const path = await Deno.makeTempDir();
   try {
     {
@@ -53,7 +54,7 @@ for (
     "high",
   ]] as const
 ) {
-  Deno.test(`partitions that were created under ${created} keep their bounds under ${opened}`, async () => {
+  ifAllowed.test(`partitions that were created under ${created} keep their bounds under ${opened}`, async () => {
     const path = await Deno.makeTempDir();
     try {
       {

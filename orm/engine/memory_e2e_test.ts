@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 /** Runs a program that has an engine `db`, and returns the value that it gives to `report()`. */
@@ -28,7 +29,7 @@ async function run(
 
 const UNLIMITED = "{ maxQueryBytes: Infinity, maxDatabaseBytes: Infinity }";
 
-Deno.test("Engine fails with 53200 at the end of the heap, and its sessions live on (soak)", async () => {
+ifAllowed.test("Engine fails with 53200 at the end of the heap, and its sessions live on (soak)", async () => {
   const outcome = await run(
     128,
     "{}",
@@ -50,7 +51,7 @@ Deno.test("Engine fails with 53200 at the end of the heap, and its sessions live
   assertEquals(outcome, { code: "53200", isWhole: true, refill: "ok" });
 });
 
-Deno.test("Engine guards the heap in single statements, whatever its limits (soak)", async () => {
+ifAllowed.test("Engine guards the heap in single statements, whatever its limits (soak)", async () => {
   const outcome = await run(
     128,
     UNLIMITED,
@@ -67,7 +68,7 @@ Deno.test("Engine guards the heap in single statements, whatever its limits (soa
   assertEquals(outcome, ["53200", "53200", "53200", "ok"]);
 });
 
-Deno.test("Engine keeps no text alive through a piece of it", async () => {
+ifAllowed.test("Engine keeps no text alive through a piece of it", async () => {
   const outcome = await run(
     128,
     "{}",
@@ -90,7 +91,7 @@ Deno.test("Engine keeps no text alive through a piece of it", async () => {
   assertEquals(outcome, { rowCount: 200, rows: [{ n: 320, j: 80 }], isSmall: true });
 });
 
-Deno.test("Engine derives its default limits from the heap", async () => {
+ifAllowed.test("Engine derives its default limits from the heap", async () => {
   const outcome = await run(
     128,
     "{}",
@@ -104,7 +105,7 @@ Deno.test("Engine derives its default limits from the heap", async () => {
   ]);
 });
 
-Deno.test("A full engine refuses what it has no room for, and rows can be deleted", async () => {
+ifAllowed.test("A full engine refuses what it has no room for, and rows can be deleted", async () => {
   const outcome = await run(
     64,
     "{}",
@@ -124,7 +125,7 @@ Deno.test("A full engine refuses what it has no room for, and rows can be delete
   assertEquals(outcome, ["53200", "53200", "ok", "ok", "ok"]);
 });
 
-Deno.test("DELETE of a whole table makes room on a full heap (soak)", async () => {
+ifAllowed.test("DELETE of a whole table makes room on a full heap (soak)", async () => {
   const isFull = IS_SOAK;
   const outcome = await run(
     isFull ? 256 : 64,
@@ -144,7 +145,7 @@ Deno.test("DELETE of a whole table makes room on a full heap (soak)", async () =
   assertEquals(outcome, ["53200", 0, 0, 0, 15_000]);
 });
 
-Deno.test("A heap that fills in the pause after a slow collection can still be emptied", async () => {
+ifAllowed.test("A heap that fills in the pause after a slow collection can still be emptied", async () => {
   const outcome = await run(
     512,
     "{}",
@@ -165,7 +166,7 @@ Deno.test("A heap that fills in the pause after a slow collection can still be e
   assertEquals(outcome, ["53200", true, "ok"]);
 });
 
-Deno.test("DELETE with a condition makes room on a full heap (soak)", async () => {
+ifAllowed.test("DELETE with a condition makes room on a full heap (soak)", async () => {
   const outcome = await run(
     64,
     "{}",
@@ -181,7 +182,7 @@ Deno.test("DELETE with a condition makes room on a full heap (soak)", async () =
   assertEquals(outcome, ["53200", true, "ok", [{ u: 200 }]]);
 });
 
-Deno.test("A folder holds more than the heap, and single statements change all of it (soak)", async () => {
+ifAllowed.test("A folder holds more than the heap, and single statements change all of it (soak)", async () => {
   using folder = temporaryFolder();
   const counts = await run(
     64,
@@ -211,7 +212,7 @@ Deno.test("A folder holds more than the heap, and single statements change all o
   assertEquals(sums, [{ characters: 2_500 * 32_768, u: 201 }]);
 });
 
-Deno.test("A full engine refuses large aggregates and values, and can still be streamed (soak)", async () => {
+ifAllowed.test("A full engine refuses large aggregates and values, and can still be streamed (soak)", async () => {
   const outcome = await run(
     64,
     "{}",

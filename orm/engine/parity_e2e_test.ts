@@ -1,4 +1,5 @@
 // The scripts in testdata/ must print the same through psql as they do on PostgreSQL.
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { withMaskedSentences } from "./conformance/sentences.ts";

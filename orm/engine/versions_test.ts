@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { assertFails, valuesOf } from "./_test_helpers.ts";
 import { Engine } from "./mod.ts";
@@ -22,7 +23,7 @@ async function withFolder(run: (path: string) => Promise<void>): Promise<void> {
   }
 }
 
-Deno.test("definitions of version 18 work after a restart, also under version 15", () =>
+ifAllowed.test("definitions of version 18 work after a restart, also under version 15", () =>
   withFolder(async (path) => {
     {
       await using engine = await Engine.open(path, { version: 18 });
@@ -54,7 +55,7 @@ Deno.test("definitions of version 18 work after a restart, also under version 15
     }
   }));
 
-Deno.test("definitions of version 15 keep their own functions where version 18 has the names", () =>
+ifAllowed.test("definitions of version 15 keep their own functions where version 18 has the names", () =>
   withFolder(async (path) => {
     {
       await using engine = await Engine.open(path);
@@ -120,7 +121,7 @@ Deno.test("since version 16, CREATEROLE reaches only the roles that one has crea
   await session.query("grant own to ada with set true; set role own; reset role; drop role own");
 });
 
-Deno.test("a foreign key with PERIOD needs parents that together cover the period", () =>
+ifAllowed.test("a foreign key with PERIOD needs parents that together cover the period", () =>
   withFolder(async (path) => {
     {
       await using engine = await Engine.open(path, { version: 18 });

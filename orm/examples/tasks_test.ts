@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { JsonTaskStore, openTaskStore, runTask, TaskError, type TaskStore } from "./tasks.ts";
 
 const TABLE_OF_TWO = `
@@ -38,7 +39,7 @@ async function transcript(store: TaskStore): Promise<void> {
 }
 
 for (const name of ["tasks.json", "tasks.db"]) {
-  Deno.test(`The transcript, with the tasks in ${name}`, async () => {
+  ifAllowed.test(`The transcript, with the tasks in ${name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
       const path = `${folder}/${name}`;
@@ -60,7 +61,7 @@ for (const name of ["tasks.json", "tasks.db"]) {
   });
 }
 
-Deno.test("The JSON file is as the transcript shows it", async () => {
+ifAllowed.test("The JSON file is as the transcript shows it", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const path = `${folder}/tasks.json`;
@@ -86,7 +87,7 @@ Deno.test("The JSON file is as the transcript shows it", async () => {
   }
 });
 
-Deno.test("A damaged file is reported and kept", async () => {
+ifAllowed.test("A damaged file is reported and kept", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const path = `${folder}/tasks.json`;
@@ -104,7 +105,7 @@ Deno.test("A damaged file is reported and kept", async () => {
   }
 });
 
-Deno.test("A file with a byte order mark is read; one in Windows-1252 is refused and kept", async () => {
+ifAllowed.test("A file with a byte order mark is read; one in Windows-1252 is refused and kept", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/tasks.json`;
   await runTask(new JsonTaskStore(path), ["add", "café au lait"]);
@@ -122,7 +123,7 @@ Deno.test("A file with a byte order mark is read; one in Windows-1252 is refused
   assertEquals(await Deno.readFile(path), legacy);
 });
 
-Deno.test("Twenty commands at once lose no task", async () => {
+ifAllowed.test("Twenty commands at once lose no task", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const store = new JsonTaskStore(`${folder}/tasks.json`);

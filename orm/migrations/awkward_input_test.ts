@@ -3,6 +3,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { EngineServer } from "../engine/mod.ts";
 import {
   adoptDatabase,
@@ -29,7 +30,7 @@ import { running } from "./_test_untouched.ts";
 
 const IMPORT = `import { table, text } from "${import.meta.resolve("../mod.ts")}";\n`;
 
-Deno.test("`migrate check` fails on a file that looks like a migration and is skipped", async () => {
+ifAllowed.test("`migrate check` fails on a file that looks like a migration and is skipped", async () => {
   using folder = temporaryFolder();
   const dir = `${folder.path}/migrations`;
   const migrate = (command: string) =>
@@ -52,7 +53,7 @@ Deno.test("`migrate check` fails on a file that looks like a migration and is sk
   }
 });
 
-Deno.test("`migrate generate` refuses models with conflict markers or in Latin-1 (Deno)", async () => {
+ifAllowed.test("`migrate generate` refuses models with conflict markers or in Latin-1 (Deno)", async () => {
   const marker = (character: string) => character.repeat(7);
   const conflict = [
     `${IMPORT}export const t = table("t", {`,
@@ -104,7 +105,7 @@ serverTest("A unique constraint with options that models cannot declare stays", 
   assertEquals((await checkSchema(db, [seats])).statements, []);
 });
 
-Deno.test("A SQLite database with strings in double quotes is adopted and rebuilt (Deno)", async () => {
+ifAllowed.test("A SQLite database with strings in double quotes is adopted and rebuilt (Deno)", async () => {
   using folder = temporaryFolder();
   const old = new DatabaseSync(`${folder.path}/a.db`, { enableDoubleQuotedStringLiterals: true });
   old.exec(`CREATE TABLE "jobs" (n INTEGER, s TEXT CHECK ("s" IN ("new","it's done")), "next" TEXT);
@@ -126,7 +127,7 @@ Deno.test("A SQLite database with strings in double quotes is adopted and rebuil
   }
 });
 
-Deno.test("A trial of SQLite's migrations writes to no file that they name", async () => {
+ifAllowed.test("A trial of SQLite's migrations writes to no file that they name", async () => {
   using folder = temporaryFolder();
   await using archive = open(`sqlite:${folder.path}/archive.db`);
   await archive.script("CREATE TABLE log (n INTEGER); INSERT INTO log VALUES (1)");
@@ -141,7 +142,7 @@ Deno.test("A trial of SQLite's migrations writes to no file that they name", asy
   assertEquals(existsSync(`${folder.path}/backup.db`), false);
 });
 
-Deno.test("`introspect` names the views and tables for which it writes no model", async () => {
+ifAllowed.test("`introspect` names the views and tables for which it writes no model", async () => {
   using folder = temporaryFolder();
   const url = `sqlite:${folder.path}/a.db`;
   await using db = open(url);
@@ -154,7 +155,7 @@ Deno.test("`introspect` names the views and tables for which it writes no model"
   ]);
 });
 
-Deno.test("`introspect` names the schemas whose tables it leaves out", async () => {
+ifAllowed.test("`introspect` names the schemas whose tables it leaves out", async () => {
   await using server = await EngineServer.start({ port: 0, password: "secret" });
   const url = `postgres://postgres:secret@127.0.0.1:${server.port}/postgres`;
   await using db = open(url);

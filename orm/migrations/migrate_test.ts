@@ -29,6 +29,7 @@ import {
   writeMigration,
 } from "../mod.ts";
 import { migrateAndDie } from "../testdata/migrate_victim.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });
 const posts1 = table("posts", {
@@ -208,7 +209,7 @@ Deno.test("`generateMigration()` refuses columns that rows have no value for", a
   await assertRejects(() => generateMigration([first!], [users1], "../x"), DatabaseError);
 });
 
-Deno.test("Migrations are kept in files", async () => {
+ifAllowed.test("Migrations are kept in files", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const migrations = await steps();
@@ -271,7 +272,7 @@ Deno.test("Random pairs of schemas: apply the difference, and the schema is the 
   }
 });
 
-Deno.test("A process that is killed at any statement of a migration leaves it done or not begun (e2e)", async () => {
+ifAllowed.test("A process that is killed at any statement of a migration leaves it done or not begun (e2e)", async () => {
   const pairs = IS_SOAK ? 50 : 1;
   const folder = await Deno.makeTempDir();
   const [start, path] = ["start.db", "a.db"].map((name) => `${folder}/${name}`);
@@ -312,7 +313,7 @@ Deno.test("A process that is killed at any statement of a migration leaves it do
   }
 });
 
-Deno.test("A migration without a transaction that stops is dirty until it is resumed", async () => {
+ifAllowed.test("A migration without a transaction that stops is dirty until it is resumed", async () => {
   await using db = memory();
   const up = "-- no transaction\nCREATE TABLE t (a);\nINSERT INTO later VALUES (1);\nVACUUM;\n";
   const migration = { name: "0001_open", up, down: "DROP TABLE t" };
@@ -326,7 +327,7 @@ Deno.test("A migration without a transaction that stops is dirty until it is res
   assertEquals(await migrateDown(db, [migration]), ["0001_open"]);
 });
 
-Deno.test("`modelSource()` writes models that make the schema they were read from", async () => {
+ifAllowed.test("`modelSource()` writes models that make the schema they were read from", async () => {
   const folder = await Deno.makeTempDir();
   const module = new URL("../mod.ts", import.meta.url).href;
   try {

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   generateMigration,
   integer,
@@ -11,7 +12,7 @@ import {
 } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
-Deno.test("`readMigrations()` reads byte order marks and UTF-16, and refuses other encodings", async () => {
+ifAllowed.test("`readMigrations()` reads byte order marks and UTF-16, and refuses other encodings", async () => {
   const folder = await Deno.makeTempDir();
   await Deno.writeTextFile(`${folder}/1.up.sql`, "\ufeffSELECT 1");
   await Deno.writeFile(`${folder}/1.down.sql`, Uint8Array.of(0xff, 0xfe, 0x3b, 0));
@@ -43,7 +44,7 @@ const filesFor = (...names: string[]) =>
 
 const namesOf = (list: readonly { name: string }[]) => list.map(({ name }) => name);
 
-Deno.test("`readMigrations()` sorts numbers by value and dates digit by digit", async () => {
+ifAllowed.test("`readMigrations()` sorts numbers by value and dates digit by digit", async () => {
   const names = ["1_a", "0002_b", "10_c", "20240131120000_d", "20240201_e"];
   await using folder = await folderOf(filesFor(...names));
   assertEquals(namesOf(await readMigrations(folder.path)), names);
@@ -73,7 +74,7 @@ Deno.test("`generateMigration()` numbers a migration after the last one", async 
   assertEquals(made?.name, "0011_next");
 });
 
-Deno.test("a migration without a down file is applied but not reverted", async () => {
+ifAllowed.test("a migration without a down file is applied but not reverted", async () => {
   await using folder = await folderOf({
     "001_a.up.sql": "CREATE TABLE a (id);",
     "._001_a.up.sql": "\0\x05\x16\x07",
@@ -85,12 +86,12 @@ Deno.test("a migration without a down file is applied but not reverted", async (
   assertEquals(await migrationStatus(db, migrations), [{ name: "001_a", state: "applied" }]);
 });
 
-Deno.test("`readMigrations()` refuses a folder that has only misnamed migrations", async () => {
+ifAllowed.test("`readMigrations()` refuses a folder that has only misnamed migrations", async () => {
   await using folder = await folderOf({ "001_init.sql": "SELECT 1" });
   await assertRejects(() => readMigrations(folder.path), Error, "001_init.sql");
 });
 
-Deno.test("`readMigrations()` refuses a folder without migrations if they are `required`", async () => {
+ifAllowed.test("`readMigrations()` refuses a folder without migrations if they are `required`", async () => {
   await using folder = await folderOf({});
   const read = (path: string) => readMigrations(path, { required: true });
   await assertRejects(() => read(`${folder.path}/typo`), Error, "the folder does not exist");

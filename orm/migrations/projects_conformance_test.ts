@@ -1,4 +1,5 @@
 /** The migration folders of public projects, which `deno task suites migration_folders` fetches. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { findSuite } from "../../_internal/testing/suites.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { postgresTest } from "../postgres/_test_cluster.ts";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   checkSchema,
@@ -112,7 +113,7 @@ Deno.test("What a model says no more goes, what it cannot say stays", async () =
   assertEquals([...schema.tables.get("users")!.indexes.keys()], ["users_age", "users_lower"]);
 });
 
-Deno.test("A table in a file that is built anew, and `checkSchema()` on it", async () => {
+ifAllowed.test("A table in a file that is built anew, and `checkSchema()` on it", async () => {
   const folder = await Deno.makeTempDir();
   {
     await using db = sqlite(`${folder}/a.db`);
@@ -143,7 +144,7 @@ Deno.test("A migration's file may have been checked out with other line ends", a
   assertEquals(await migrationStatus(db, [windows]), [{ name: "0001_start", state: "applied" }]);
 });
 
-Deno.test("A rebuild that is killed at any statement keeps everything (e2e)", async () => {
+ifAllowed.test("A rebuild that is killed at any statement keeps everything (e2e)", async () => {
   const migrations = [FIRST, (await generateMigration([FIRST], [teams, users("11")], "price"))!];
   const folder = await Deno.makeTempDir();
   const path = `${folder}/a.db`;

@@ -19,6 +19,7 @@ import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
 import { identityOf } from "./_test_process.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 export { freePort, identityOf };
 
@@ -406,7 +407,7 @@ export function engineTest(
   run: (test: Deno.TestContext) => Promise<void>,
   { needsPrivate = false } = {},
 ): void {
-  Deno.test(`${name} (engine)`, async (test) => {
+  ifAllowed.test(`${name} (engine)`, async (test) => {
     const { Engine, EngineServer } = await import("../engine/mod.ts");
     using folder = needsPrivate ? temporaryFolder() : undefined;
     await using engine = await Engine.open(undefined, {

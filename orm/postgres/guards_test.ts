@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { DatabaseError } from "../errors.ts";
 import { findPassword } from "./_password_file.ts";
 import { cluster, serverTest } from "./_test_cluster.ts";
@@ -160,7 +161,7 @@ serverTest("a session whose text would be garbled is refused", async () => {
   );
 });
 
-Deno.test("a pooler that does not know IntervalStyle is asked without it", async () => {
+ifAllowed.test("a pooler that does not know IntervalStyle is asked without it", async () => {
   const started: string[] = [];
   await using stack = new AsyncDisposableStack();
   const server = fakeServer(async (client) => {

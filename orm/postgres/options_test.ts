@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { DatabaseError } from "../errors.ts";
 import {
   type ConnectionOptions,
@@ -104,7 +105,7 @@ Deno.test("`parseConnectionUrl()` refuses what it cannot read, and does not show
   }
 });
 
-Deno.test("`environmentOptions()` reads libpq's variables, and only when it is asked", () => {
+ifAllowed.test("`environmentOptions()` reads libpq's variables, and only when it is asked", () => {
   const variables = {
     PGAPPNAME: "from the environment",
     PGHOST: "one,two",

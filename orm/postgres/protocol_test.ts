@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { rounds } from "../../_internal/testing/depth.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { DatabaseError } from "../errors.ts";
@@ -79,11 +80,11 @@ async function ask(answer: Uint8Array, options: ConnectionOptions = {}): Promise
   }
 }
 
-Deno.test("a login that is well-formed connects", async () => {
+ifAllowed.test("a login that is well-formed connects", async () => {
   assertEquals(await login([WELCOME]), "connected");
 });
 
-Deno.test("a login that breaks the protocol, or asks for too much, is refused", async () => {
+ifAllowed.test("a login that breaks the protocol, or asks for too much, is refused", async () => {
   const request = (kind: number, ...rest: (number[] | string)[]) =>
     message("R", [0, 0, 0, kind], ...rest);
   assert((await refusal([request(3)])).includes("in clear"));
@@ -110,13 +111,13 @@ Deno.test("a login that breaks the protocol, or asks for too much, is refused", 
   assert((await refusal([join(message("R", [0, 0, 0, 0]), noise)])).includes("does not end"));
 });
 
-Deno.test("a server's refusal during the login is a `PostgresError`", async () => {
+ifAllowed.test("a server's refusal during the login is a `PostgresError`", async () => {
   const error = await login([message("E", [0x53], "FATAL", [0x43], "28P01", [0x4d], "no", [0])]);
   assertInstanceOf(error, PostgresError);
   assertEquals([error.sqlState, error.severity, error.message], ["28P01", "FATAL", "no"]);
 });
 
-Deno.test("`connect()` gives up when its time is over or its signal says so", async () => {
+ifAllowed.test("`connect()` gives up when its time is over or its signal says so", async () => {
   const server = fakeServer(async (client) => {
     while (await client.receive() !== undefined);
   });
@@ -139,7 +140,7 @@ Deno.test("`connect()` gives up when its time is over or its signal says so", as
   );
 });
 
-Deno.test("TLS is not given up: a server without it, or data before the handshake, is refused", async () => {
+ifAllowed.test("TLS is not given up: a server without it, or data before the handshake, is refused", async () => {
   const answering = async (answer: Uint8Array, sslMode: "prefer" | "require" | "verify-full") => {
     const server = fakeServer(async (client) => {
       await client.receive();
@@ -170,7 +171,7 @@ Deno.test("TLS is not given up: a server without it, or data before the handshak
   assert((await answering(new TextEncoder().encode("X"), "prefer")).includes("does not answer"));
 });
 
-Deno.test("an answer that is well-formed is read, however it is cut", async () => {
+ifAllowed.test("an answer that is well-formed is read, however it is cut", async () => {
   assertEquals(await ask(ANSWER), [{ v: 7 }]);
   const server = fakeServer(async (client) => {
     client.connection instanceof Object;
@@ -190,7 +191,7 @@ Deno.test("an answer that is well-formed is read, however it is cut", async () =
   await server.close();
 });
 
-Deno.test("an answer that breaks the protocol ends the connection with a `DatabaseError`", async () => {
+ifAllowed.test("an answer that breaks the protocol ends the connection with a `DatabaseError`", async () => {
   const broken: [string, Uint8Array][] = [
     ["less than itself", Uint8Array.of(0x44, 0, 0, 0, 3)],
     ["longer than", Uint8Array.of(0x44, 0x7f, 255, 255, 255)],
@@ -219,7 +220,7 @@ Deno.test("an answer that breaks the protocol ends the connection with a `Databa
   }
 });
 
-Deno.test("a message beyond the limit is refused before it is stored", async () => {
+ifAllowed.test("a message beyond the limit is refused before it is stored", async () => {
   const long = join(DESCRIPTION, Uint8Array.of(0x44, 0, 1, 0, 1));
   const error = await ask(long, { maxMessageBytes: 65_536 });
   assertInstanceOf(error, ConnectionLostError);
@@ -227,7 +228,7 @@ Deno.test("a message beyond the limit is refused before it is stored", async () 
   assert(error.message.includes("65537 bytes is longer than 65536"));
 });
 
-Deno.test("answers that nobody asked for end the connection", async () => {
+ifAllowed.test("answers that nobody asked for end the connection", async () => {
   for (const bytes of [READY, ROW, message("C", "SELECT 1"), message("?", [])]) {
     const server = fakeServer(async (client) => {
       await client.receive();
@@ -243,7 +244,7 @@ Deno.test("answers that nobody asked for end the connection", async () => {
   }
 });
 
-Deno.test("a loss tells whether the statement was sent, was a commit, and may have happened", async () => {
+ifAllowed.test("a loss tells whether the statement was sent, was a commit, and may have happened", async () => {
   const lose = async (statements: string[], status: string) => {
     let answered = false;
     const server = fakeServer(async (client) => {
@@ -282,7 +283,7 @@ Deno.test("a loss tells whether the statement was sent, was a commit, and may ha
   assertEquals(await lose(["DELETE FROM t"], "T"), [harmless]);
 });
 
-Deno.test("random damage to a server's bytes gives errors of the database and nothing else", async () => {
+ifAllowed.test("random damage to a server's bytes gives errors of the database and nothing else", async () => {
   const seed = chooseSeed();
   const random = randomIntegers(seed);
   const rows = join(...Array.from({ length: 20 }, () => ROW));

@@ -1,6 +1,7 @@
 /** `subscribe()` against a server that follows "Streaming Replication Protocol" of PostgreSQL's manual. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { type FakeClient, fakeServer, join, message, WELCOME } from "./_test_server.ts";
 import { StoppedClock } from "./_test_waits.ts";
@@ -82,7 +83,7 @@ class Primary implements AsyncDisposable {
 const start = (slot: string, position: string) =>
   `START_REPLICATION SLOT "${slot}" LOGICAL ${position} (proto_version '1', publication_names '"p"')`;
 
-Deno.test("`subscribe()` reports its position when asked, at each heartbeat and at its end", async () => {
+ifAllowed.test("`subscribe()` reports its position when asked, at each heartbeat and at its end", async () => {
   using clock = new StoppedClock();
   await using primary = new Primary();
   const controller = new AbortController();
@@ -104,7 +105,7 @@ Deno.test("`subscribe()` reports its position when asked, at each heartbeat and 
   ]);
 });
 
-Deno.test("`subscribe()` resumes a durable slot after silence, once the slot is free", async () => {
+ifAllowed.test("`subscribe()` resumes a durable slot after silence, once the slot is free", async () => {
   using clock = new StoppedClock();
   await using primary = new Primary();
   let restored = 0;
@@ -133,7 +134,7 @@ Deno.test("`subscribe()` resumes a durable slot after silence, once the slot is 
   await changes.return!();
 });
 
-Deno.test("`subscribe()` fails where a new connection would lose changes or not help", async () => {
+ifAllowed.test("`subscribe()` fails where a new connection would lose changes or not help", async () => {
   await using primary = new Primary();
   await assertRejects(() => primary.subscribe({ publications: [] }), DatabaseError, "a list");
   await assertRejects(() => primary.subscribe({ publications: ["p", "q"] }), DatabaseError, "n q");

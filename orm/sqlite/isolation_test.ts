@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   blob,
   type Database,
@@ -46,7 +47,7 @@ async function checkWrites(db: Handle): Promise<void> {
 
 for (const [inFile, workers] of [[false, 0], [true, 0], [false, 1], [true, 2]] as const) {
   const where = `${inFile ? "a file" : "memory"}, ${workers} workers`;
-  Deno.test(`\`Select.stream()\` does not see the loop's writes (${where})`, async () => {
+  ifAllowed.test(`\`Select.stream()\` does not see the loop's writes (${where})`, async () => {
     const folder = await Deno.makeTempDir();
     try {
       await using db = sqlite(inFile ? join(folder, "app.db") : ":memory:", { workers });

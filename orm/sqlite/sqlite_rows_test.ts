@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   DatabaseError,
   desc,
@@ -29,7 +30,7 @@ Deno.test("A stream of SQLite's keeps its order, and does not end at an error as
   }
 });
 
-Deno.test("A change that returns rows is stored in full, or reports its failed commit (e2e)", async () => {
+ifAllowed.test("A change that returns rows is stored in full, or reports its failed commit (e2e)", async () => {
   const folder = await Deno.makeTempDir();
   const path = `${folder}/a.db`;
   {

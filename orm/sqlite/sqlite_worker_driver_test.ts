@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   count,
   DatabaseError,
@@ -14,7 +15,7 @@ import {
 
 const items = table("items", { id: integer().primaryKey(), name: text().notNull().unique() });
 
-Deno.test("`sqlite()` with workers does not block the event loop while a query runs", async () => {
+ifAllowed.test("`sqlite()` with workers does not block the event loop while a query runs", async () => {
   await using db = memory({ workers: 1 });
   await db.ping();
   let ticks = 0;
@@ -26,7 +27,7 @@ Deno.test("`sqlite()` with workers does not block the event loop while a query r
   assert(ticks > 3, `${ticks} ticks`);
 });
 
-Deno.test("`SqliteWorkerDriver` keeps the order of writes, and reads while a transaction is open", async () => {
+ifAllowed.test("`SqliteWorkerDriver` keeps the order of writes, and reads while a transaction is open", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await using db = sqlite(`${folder}/a.db`, { workers: 3 });
@@ -79,7 +80,7 @@ Deno.test("`SqliteWorkerDriver` keeps the order of writes, and reads while a tra
   }
 });
 
-Deno.test("`SqliteWorkerDriver` reports what cannot be opened, and is closed once", async () => {
+ifAllowed.test("`SqliteWorkerDriver` reports what cannot be opened, and is closed once", async () => {
   await using bad = sqlite("/nonexistent/x.db", { workers: 2 });
   assertEquals((await assertRejects(() => bad.ping(), DatabaseError)).code, "connection");
   const db = memory({ workers: 1 });
@@ -111,7 +112,7 @@ Deno.test("`SqliteWorkerDriver` works in this thread where there are no workers"
   }
 });
 
-Deno.test("With or without workers, a session sees its own state and can be backed up", async () => {
+ifAllowed.test("With or without workers, a session sees its own state and can be backed up", async () => {
   const folder = await Deno.makeTempDir();
   for (const workers of [0, 2]) {
     await using db = sqlite(`${folder}/${workers}.db`, { workers });

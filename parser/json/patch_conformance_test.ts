@@ -1,4 +1,5 @@
 /** json-patch/json-patch-tests: every case that the suite does not disable. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertThrows } from "@std/assert";
 import { existsSync } from "node:fs";
 import { SUITES } from "../../_internal/testing/suites.ts";

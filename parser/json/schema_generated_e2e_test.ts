@@ -4,6 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Ajv } from "npm:ajv@8.21.0";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Applicable, pathsOf } from "./_test_applicable.ts";
@@ -61,12 +62,12 @@ function dropBrokenDefaults(schema, judge, pointer = "#") {
   }
 }
 
-Deno.test("The generator draws every keyword of the meta-schemas that checks something", () => {
+ifAllowed.test("The generator draws every keyword of the meta-schemas that checks something", () => {
   const known = [...DRAWN_KEYWORDS, ...ANNOTATIONS, ...ANCHORS];
   assertEquals([...KEYWORDS_2020, ...KEYWORDS_07].filter((name) => !known.includes(name)), []);
 });
 
-Deno.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten for 2020-12", () => {
+ifAllowed.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten for 2020-12", () => {
   const ajv = new Ajv(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = { $schema: DRAFT_07, ...drawSchema(random, KEYWORDS_07) };
@@ -86,7 +87,7 @@ Deno.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten for 202
   assert(seen.valid > CASES && seen.invalid > CASES, JSON.stringify(seen));
 });
 
-Deno.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open", () => {
+ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open", () => {
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0 });
@@ -110,7 +111,7 @@ Deno.test("`JsonSchema.strict()` removes exactly what no applicable schema decla
   assert(seen.whole > CASES / 2 && seen.reduced > CASES / 2, JSON.stringify(seen));
 });
 
-Deno.test("`JsonSchema.strict()` returns a valid value, which a second pass does not change", () => {
+ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass does not change", () => {
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0.7 });

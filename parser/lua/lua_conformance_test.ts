@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
 import { SUITES } from "../../_internal/testing/suites.ts";

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { encodeText } from "../../_internal/text_file.ts";
 import { encodeLua, Lua, LuaError, LuaLimitError, LuaTable, raiseLuaError } from "./mod.ts";
 
@@ -184,7 +185,7 @@ Deno.test("the host and its programs call one another", () => {
   assertThrows(() => lua.run("x = 1"), LuaError);
 });
 
-Deno.test("a Lua program may begin with a byte order mark, in `load()` and in files", () => {
+ifAllowed.test("a Lua program may begin with a byte order mark, in `load()` and in files", () => {
   const program = "#!/usr/bin/lua\r\nreturn 'é'";
   const folder = Deno.makeTempDirSync();
   try {

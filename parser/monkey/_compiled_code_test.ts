@@ -1,13 +1,14 @@
 import { assertEquals, assertLess, assertThrows } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../../_internal/testing/heap_growth.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Monkey, MonkeyError } from "./mod.ts";
 
 const ENGINES = ["auto", "eval", "vm", "jit", "wasm"] as const;
 
 for (const engine of ENGINES) {
-  Deno.test(`finished runs hold no memory under the engine ${engine} (e2e)${engine === "auto" ? "" : " (soak)"}`, async () => {
+  ifAllowed.test(`finished runs hold no memory under the engine ${engine} (e2e)${engine === "auto" ? "" : " (soak)"}`, async () => {
     // The comment makes each program cost 40 KB if it is kept, so that few runs fill the heap.
     const output = await runWithHeap(
       24,
@@ -36,7 +37,7 @@ for (const engine of ENGINES) {
 }
 
 for (const engine of IS_SOAK ? ENGINES : ["auto"]) {
-  Deno.test(`calls of \`run()\` leave the heap level under the engine ${engine} (e2e)${engine === "auto" ? "" : " (soak)"}`, async () => {
+  ifAllowed.test(`calls of \`run()\` leave the heap level under the engine ${engine} (e2e)${engine === "auto" ? "" : " (soak)"}`, async () => {
     const bytes = await heapGrowthPerStep(
       `import { Monkey } from "${import.meta.resolve("./mod.ts")}";
       const monkey = new Monkey({ engine: "${engine}" });
@@ -48,7 +49,7 @@ for (const engine of IS_SOAK ? ENGINES : ["auto"]) {
   });
 }
 
-Deno.test("recompilation adds no call sites to a function that stays (e2e)", async () => {
+ifAllowed.test("recompilation adds no call sites to a function that stays (e2e)", async () => {
   const output = await runWithHeap(
     32,
     `

@@ -1,5 +1,6 @@
 // Slow: it reaches limits with large inputs.
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
@@ -714,7 +715,7 @@ Deno.test("base cases and combined instructions give what the plain ones give (q
   assertEquals(everywhere(`${step} g(3)`, { maxSteps: 3 }), "step-limit: ran more than 3 steps");
 });
 
-Deno.test("the VM's literal opcodes are those of the table (Deno)", async () => {
+ifAllowed.test("the VM's literal opcodes are those of the table (Deno)", async () => {
   const source = await Deno.readTextFile(new URL("./_vm.ts", import.meta.url));
   const cases = [...source.matchAll(/case (\d+): \{? ?\/\/ (\w+)/g)];
   const lookaheads = [...source.matchAll(/words\[ip\] [!=]== (\d+)\).* \/\/ (\w+)/g)];

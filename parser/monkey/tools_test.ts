@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { runProgram } from "../cli.ts";
 import { formatDuration } from "./_cli.ts";
 import {
@@ -231,7 +232,7 @@ Deno.test("Monkey.disassemble() folds constants and marks jumps, tail calls and 
   assert(new Monkey().disassemble("1 / 0").includes("OpDiv"));
 });
 
-Deno.test("the command line: exit codes, errors on stderr, durations", async () => {
+ifAllowed.test("the command line: exit codes, errors on stderr, durations", async () => {
   const out: string[] = [];
   const err: string[] = [];
   const { log, error } = console;

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
-Deno.test("A hot function stays in the VM where code generation is forbidden (Deno)", async () => {
+ifAllowed.test("A hot function stays in the VM where code generation is forbidden (Deno)", async () => {
   const code = `import { Monkey } from "${import.meta.resolve("./monkey.ts")}";
     const hot = 'let text = fn(n) { if (n == 0) { "" } else { text(n - 1) + "a" } }; len(text(2000))';
     console.log(String(new Monkey().run(hot)));`;

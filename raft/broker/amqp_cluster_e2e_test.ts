@@ -5,6 +5,7 @@ import { bytes, connect, text } from "../../rpc/broker/_test_helpers.ts";
 import { decodeProperties } from "../../rpc/broker/_test_internal.ts";
 import { AmqpError, Broker } from "../../rpc/broker/mod.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RaftReplication } from "./mod.ts";
 
 const IDS = [0, 1, 2];
@@ -42,7 +43,7 @@ async function startCluster() {
   return cluster;
 }
 
-Deno.test("A consumer and a publisher go on when their queue's leader stops", async () => {
+ifAllowed.test("A consumer and a publisher go on when their queue's leader stops", async () => {
   await using cluster = await startCluster();
   await cluster.broker(0).amqp.declareQueue("q");
   await cluster.broker(1).amqp.publish("q", "first");
@@ -71,7 +72,7 @@ Deno.test("A consumer and a publisher go on when their queue's leader stops", as
   await consumer.expect("basic.cancel");
 });
 
-Deno.test("A dead member's transient queues can be declared again at once, and policies hold on all", async () => {
+ifAllowed.test("A dead member's transient queues can be declared again at once, and policies hold on all", async () => {
   await using cluster = await startCluster();
   using owner = await connect(cluster.broker(0));
   using other = await connect(cluster.broker(1));
@@ -88,7 +89,7 @@ Deno.test("A dead member's transient queues can be declared again at once, and p
   assertEquals(await other.drain("t"), ["b"]);
 });
 
-Deno.test("Transient queues, direct replies and dead letters work across brokers", async () => {
+ifAllowed.test("Transient queues, direct replies and dead letters work across brokers", async () => {
   await using cluster = await startCluster();
   using owner = await connect(cluster.broker(0));
   using other = await connect(cluster.broker(1));

@@ -3,6 +3,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { spawnBroker } from "../../rpc/broker/_test_processes.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { surviveKills } from "../../rpc/broker/amqp/_test_kills.ts";
 
 const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
@@ -10,7 +11,7 @@ const IDS = [0, 1, 2];
 const [ROUNDS, KILLS] = IS_SOAK ? [20, 10] : [1, 1];
 
 for (let round = 0; round < ROUNDS; round++) {
-  Deno.test(`A cluster's queues keep what was confirmed through ${KILLS} kills (round ${round + 1})`, async () => {
+  ifAllowed.test(`A cluster's queues keep what was confirmed through ${KILLS} kills (round ${round + 1})`, async () => {
     using folder = temporaryFolder();
     const ports = IDS.map(() => freePort());
     const peers = IDS.map((id) => `${id}=127.0.0.1:${freePort()}`).join();

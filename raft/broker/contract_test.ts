@@ -9,6 +9,7 @@ import { Broker } from "../../rpc/broker/mod.ts";
 import { RaftError } from "../internal.ts";
 import { decode, encode } from "../testdata/group.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RaftReplication } from "./mod.ts";
 
 const SETTINGS = { secret: "s", tickMs: 20 };
@@ -51,7 +52,7 @@ storeContract({
   },
 });
 
-Deno.test("a cluster routes a delayed message when it is due, after a damaged member was replaced", async () => {
+ifAllowed.test("a cluster routes a delayed message when it is due, after a damaged member was replaced", async () => {
   using folder = temporaryFolder();
   const clock = new ManualClock();
   const peers = Object.fromEntries([0, 1, 2].map((id) => [id, `127.0.0.1:${freePort()}`]));

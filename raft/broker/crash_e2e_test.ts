@@ -7,6 +7,7 @@ import { sleep } from "../../_internal/time.ts";
 import { codecs } from "../../kv/mod.ts";
 import { KafkaClient, KafkaError } from "../../rpc/broker/client/mod.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const PARTITIONS = [0, 1, 2];
 const BATCH = 20;
@@ -116,13 +117,13 @@ async function survive(members: Member[], kills: number): Promise<void> {
   }
 }
 
-Deno.test("a broker that is killed loses no record, and a transaction loop copies each once", async () => {
+ifAllowed.test("a broker that is killed loses no record, and a transaction loop copies each once", async () => {
   using folder = temporaryFolder();
   const member = new Member("../../rpc/broker/cli.ts", ["serve", "--data", folder.path]);
   await survive([member], IS_SOAK ? 500 : 2).finally(() => member.kill());
 });
 
-Deno.test("a cluster whose members are killed loses no record, and the loop copies each once", async () => {
+ifAllowed.test("a cluster whose members are killed loses no record, and the loop copies each once", async () => {
   using folder = temporaryFolder();
   const peers = [1, 2, 3].map((id) => `${id}=127.0.0.1:${freePort()}`).join();
   const members = [1, 2, 3].map((id) =>

@@ -11,6 +11,7 @@ import {
 } from "../../rpc/broker/log/mod.ts";
 import { RaftError } from "../internal.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RaftReplication } from "./raft_replication.ts";
 
 const IDS = [0, 1, 2];
@@ -61,7 +62,7 @@ async function startCluster(logBytes?: number) {
   return cluster;
 }
 
-Deno.test("acknowledged records outlive their leader, and a leader without a majority acknowledges none", async () => {
+ifAllowed.test("acknowledged records outlive their leader, and a leader without a majority acknowledges none", async () => {
   await using cluster = await startCluster();
   await cluster.write("a", 0, "one");
   await cluster.write("a#acks", 0, "ack");
@@ -86,7 +87,7 @@ Deno.test("acknowledged records outlive their leader, and a leader without a maj
   assertEquals(contents(returned.store.log("a")), ["one", "two", "three"]);
 });
 
-Deno.test("a broker that has fallen behind Raft's log copies what its own logs lack", async () => {
+ifAllowed.test("a broker that has fallen behind Raft's log copies what its own logs lack", async () => {
   await using cluster = await startCluster(2 ** 16);
   await cluster.write("a", 0, "0");
   await until(() => cluster.members.get(2)!.store.log("a").endOffset === 1);
@@ -103,7 +104,7 @@ Deno.test("a broker that has fallen behind Raft's log copies what its own logs l
   assertEquals(returned.store.names(), []);
 });
 
-Deno.test("a folder serves only its own broker, and a broker only with its own folder", async () => {
+ifAllowed.test("a folder serves only its own broker, and a broker only with its own folder", async () => {
   await using cluster = await startCluster();
   await cluster.write("a", 0, "one");
   await until(() => cluster.members.get(2)!.store.log("a").endOffset === 1);
@@ -117,7 +118,7 @@ Deno.test("a folder serves only its own broker, and a broker only with its own f
   assertEquals(contents(await cluster.write("a", 1, "two")), ["one", "two"]);
 });
 
-Deno.test("a broker whose folder is lost comes back from a copy of another's", async () => {
+ifAllowed.test("a broker whose folder is lost comes back from a copy of another's", async () => {
   await using cluster = await startCluster();
   await cluster.write("a", 0, "one");
   await until(() => cluster.members.get(2)!.store.log("a").endOffset === 1);
@@ -135,7 +136,7 @@ Deno.test("a broker whose folder is lost comes back from a copy of another's", a
   assertEquals(contents(await cluster.write("a", 3, "four")), ["one", "two", "three", "four"]);
 });
 
-Deno.test("`close()` ends a connection that has not finished its greeting", async () => {
+ifAllowed.test("`close()` ends a connection that has not finished its greeting", async () => {
   using folder = temporaryFolder();
   const port = freePort();
   const peers = { 0: `127.0.0.1:${port}` };

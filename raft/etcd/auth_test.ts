@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { RaftError } from "../internal.ts";
 import { bytes, connect, enableAuth, TestCluster, withServer } from "../testdata/cluster.ts";
@@ -36,7 +37,7 @@ Deno.test("bcrypt verifies a published vector, and its own hashes", async () => 
   assertEquals(await verifyPassword("", ""), false);
 });
 
-Deno.test("permissions hold for previous values, leases, elections and maintenance", () =>
+ifAllowed.test("permissions hold for previous values, leases, elections and maintenance", () =>
   withServer(FAST, async (client, server) => {
     const { ID } = await client.call("Lease", "leaseGrant", { TTL: 600n });
     await client.put("secret/1", "", { lease: ID });
@@ -70,7 +71,7 @@ Deno.test("permissions hold for previous values, leases, elections and maintenan
     }
   }));
 
-Deno.test("a watch ends when its permission is revoked", () =>
+ifAllowed.test("a watch ends when its permission is revoked", () =>
   withServer(FAST, async (client, server) => {
     await client.put("a", "1");
     await addAda(server, "READ a");
@@ -87,7 +88,7 @@ const SECRET = "0123456789abcdef0123456789abcdef";
 const JWT = { jwt: { algorithm: "HS256", signingKey: SECRET, verificationKey: SECRET } } as const;
 
 for (const [kind, auth] of Object.entries({ "simple token": {}, JWT })) {
-  Deno.test(`a ${kind} ends with a change of password, and the client gets a new one`, () =>
+  ifAllowed.test(`a ${kind} ends with a change of password, and the client gets a new one`, () =>
     withServer({ auth: { ...FAST.auth, ...auth } }, async (_, server) => {
       await addAda(server, "READ a");
       await enableAuth(server);
@@ -105,7 +106,7 @@ for (const [kind, auth] of Object.entries({ "simple token": {}, JWT })) {
     }));
 }
 
-Deno.test("authentication is not undermined by members that share the clients' port", async () => {
+ifAllowed.test("authentication is not undermined by members that share the clients' port", async () => {
   await withServer(FAST, async (_, server) => {
     await enableAuth(server);
     await assertRejects(

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { concat, equals } from "@std/bytes";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { decodeBolt, encodeBolt, type Pair, sourceOf, streamBolt } from "./_bolt.ts";
 import { RaftError } from "../internal.ts";
 import { bytes, temporaryFolder } from "../testdata/cluster.ts";
@@ -24,7 +25,7 @@ Deno.test("streamBolt() yields the file of encodeBolt() in small pieces", async 
   assertEquals([...decoded.get("empty")!], []);
 });
 
-Deno.test("a streamed backup is restored from its file, unless it is damaged", async () => {
+ifAllowed.test("a streamed backup is restored from its file, unless it is damaged", async () => {
   using folder = temporaryFolder();
   const [path, dataDir] = [`${folder.path}/backup.db`, `${folder.path}/restored`];
   const value = new Uint8Array(100_000).fill(7);

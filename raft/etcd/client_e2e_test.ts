@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient, type WatchEvent } from "./client.ts";
@@ -9,7 +10,7 @@ import { etcdPath, RealEtcd } from "../testdata/real_etcd.ts";
 const note = etcdPath === undefined ? " (ignored: no etcd)" : "";
 
 function test(name: string, fn: (client: EtcdClient, etcd: RealEtcd) => Promise<void>): void {
-  Deno.test({
+  ifAllowed.test({
     name: `${name}${note}`,
     ignore: etcdPath === undefined,
     async fn() {

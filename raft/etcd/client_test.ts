@@ -1,5 +1,6 @@
 /** What `EtcdClient` sends, and where, when its servers answer by a script. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { startRelay } from "../../_internal/testing/relay.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { GrpcError, GrpcServer, status } from "../../rpc/grpc/mod.ts";
@@ -87,7 +88,7 @@ const STALE = "invalid auth token";
 const HOUR_MS = 3_600_000;
 const USER = { user: { name: "ann", password: "pw" } };
 
-Deno.test("EtcdClient repeats a read elsewhere, and a write only if it had no effect", async () => {
+ifAllowed.test("EtcdClient repeats a read elsewhere, and a write only if it had no effect", async () => {
   await using servers = await scripted(USER);
   const { client, script, sent, endpoints } = servers;
   const turnTo = async (endpoint: string) => {
@@ -142,7 +143,7 @@ Deno.test("EtcdClient repeats a read elsewhere, and a write only if it had no ef
   assertEquals([await run.range(), sent()], [undefined, "a.range"]);
 });
 
-Deno.test("EtcdClient sends its token, and asks for a leader only where it needs one", async () => {
+ifAllowed.test("EtcdClient sends its token, and asks for a leader only where it needs one", async () => {
   await using servers = await scripted(USER);
   const { client, calls, script } = servers;
   script.range = [STALE];
@@ -163,7 +164,7 @@ Deno.test("EtcdClient sends its token, and asks for a leader only where it needs
   );
 });
 
-Deno.test("EtcdClient turns ranges, orders, conditions and steps into requests", async () => {
+ifAllowed.test("EtcdClient turns ranges, orders, conditions and steps into requests", async () => {
   await using servers = await scripted({ lazy: true });
   const { client, calls, script } = servers;
   const last = () => calls.at(-1)!.request;
@@ -235,7 +236,7 @@ const event = (key: string, modRevision: bigint, fields: object = {}) => ({
   kv: { key, modRevision, ...fields },
 });
 
-Deno.test("EtcdClient.watch() resumes after the last event or progress, never after a mere creation", async () => {
+ifAllowed.test("EtcdClient.watch() resumes after the last event or progress, never after a mere creation", async () => {
   await using servers = await scripted();
   const { client, script, calls } = servers;
   const created = at(20n, { created: true });
@@ -271,7 +272,7 @@ Deno.test("EtcdClient.watch() resumes after the last event or progress, never af
   assertEquals(starts(), "b0 a21");
 });
 
-Deno.test("a resolver passes over foreign values, and starts again after a compaction", async () => {
+ifAllowed.test("a resolver passes over foreign values, and starts again after a compaction", async () => {
   await using servers = await scripted();
   const { client, script } = servers;
   const value = (Addr: unknown, Metadata?: object) => ({
@@ -307,7 +308,7 @@ Deno.test("a resolver passes over foreign values, and starts again after a compa
 
 const GRANTED = { ID: 7n, TTL: 3_600n };
 
-Deno.test("a Lease is revoked once when it is closed, and not when it was lost", async () => {
+ifAllowed.test("a Lease is revoked once when it is closed, and not when it was lost", async () => {
   await using servers = await scripted(USER);
   const { client, script, sent, calls } = servers;
   sent();
@@ -328,7 +329,7 @@ Deno.test("a Lease is revoked once when it is closed, and not when it was lost",
   assertEquals(orphan.lost.reason.code, "closed");
 });
 
-Deno.test("a lock that is gone at once gives its lease back, and a leader proclaims under its lease", async () => {
+ifAllowed.test("a lock that is gone at once gives its lease back, and a leader proclaims under its lease", async () => {
   await using servers = await scripted();
   const { client, script, calls, sent } = servers;
   script.leaseGrant = [GRANTED, GRANTED];
@@ -361,7 +362,7 @@ Deno.test("a lock that is gone at once gives its lease back, and a leader procla
   assertEquals(leadership.lost.aborted, true);
 });
 
-Deno.test("EtcdClient sends no write to a server that has never answered its ping", async () => {
+ifAllowed.test("EtcdClient sends no write to a server that has never answered its ping", async () => {
   await using servers = await scripted({ lazy: true });
   await using relay = await startRelay(Number(servers.endpoints[0]!.split(":")[1]));
   const patience = { timeoutMs: 120_000, connectTimeoutMs: 120_000 };
@@ -375,7 +376,7 @@ Deno.test("EtcdClient sends no write to a server that has never answered its pin
   assertEquals(servers.sent().includes("put"), false);
 });
 
-Deno.test("EtcdClient gives one of several servers half of a read's time, and all of any other call's", async () => {
+ifAllowed.test("EtcdClient gives one of several servers half of a read's time, and all of any other call's", async () => {
   await using servers = await scripted({ timeoutMs: 40 * HOUR_MS });
   const { client, calls, endpoints } = servers;
   const hoursOf = async (service: string, method: string, isRead: boolean) => {
@@ -391,7 +392,7 @@ Deno.test("EtcdClient gives one of several servers half of a read's time, and al
   assertEquals(await hoursOf("KV", "range", true), 40);
 });
 
-Deno.test("EtcdClient passes over a server that drops its connections, and says when all do", async () => {
+ifAllowed.test("EtcdClient passes over a server that drops its connections, and says when all do", async () => {
   await using servers = await scripted({ lazy: true });
   await using dead = await startRelay(() => undefined);
   const endpoints = [`127.0.0.1:${dead.port}`, servers.endpoints[1]!];
@@ -414,7 +415,7 @@ Deno.test("EtcdClient passes over a server that drops its connections, and says 
   assertEquals([error, ...others].map(isLost), [true, true, false, true, false, false]);
 });
 
-Deno.test("a lock is lost when its key turns out to be another, and a failed registration frees its lease", async () => {
+ifAllowed.test("a lock is lost when its key turns out to be another, and a failed registration frees its lease", async () => {
   await using servers = await scripted();
   const { client, script, sent } = servers;
   script.leaseGrant = [GRANTED, GRANTED];

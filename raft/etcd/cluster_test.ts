@@ -8,6 +8,7 @@ import { type DiskFile, RaftError, RealDisk } from "../internal.ts";
 import { bytes, connect, temporaryFolder, TestCluster, withServer } from "../testdata/cluster.ts";
 import { pause, RAFT_COMMAND } from "../testdata/processes.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Flags, serverOptionsOf } from "./command/flags.ts";
 import { EtcdClient } from "./client.ts";
 import { LocalCluster } from "./local_cluster.ts";
@@ -27,7 +28,7 @@ class FillingDisk extends RealDisk {
   }
 }
 
-Deno.test("a member is added as a learner over TLS, promoted, restarted and removed, by etcd's flags", async () => {
+ifAllowed.test("a member is added as a learner over TLS, promoted, restarted and removed, by etcd's flags", async () => {
   using folder = temporaryFolder();
   const urls = { a: `https://127.0.0.1:${freePort()}`, b: `https://127.0.0.1:${freePort()}` };
   const start = async (name: "a" | "b", ...more: string[]) =>
@@ -75,7 +76,7 @@ Deno.test("a member is added as a learner over TLS, promoted, restarted and remo
   assertEquals(await eventually(() => client.put("key", "alone")), 22n);
 });
 
-Deno.test("a change of membership that would cost the quorum is refused", async () => {
+ifAllowed.test("a change of membership that would cost the quorum is refused", async () => {
   await using cluster = await TestCluster.start();
   const [{ member }, up, down] = await cluster.byRole();
   await down.close();
@@ -89,7 +90,7 @@ Deno.test("a change of membership that would cost the quorum is refused", async 
   assertEquals(member.node.status().members.voters.length, 2);
 });
 
-Deno.test("a leader that is stopped hands over, and no client's write fails", async () => {
+ifAllowed.test("a leader that is stopped hands over, and no client's write fails", async () => {
   // No election would begin by itself while the test runs.
   await using cluster = await TestCluster.start(() => ({ electionMs: 600_000 }));
   const [leader, ...followers] = await cluster.byRole();
@@ -110,7 +111,7 @@ Deno.test("a leader that is stopped hands over, and no client's write fails", as
   assertEquals(followers[0].stats().revision, written + 1);
 });
 
-Deno.test("a write that reaches a member after its stop is refused as one that can be repeated", async () => {
+ifAllowed.test("a write that reaches a member after its stop is refused as one that can be repeated", async () => {
   await using cluster = await TestCluster.start(() => ({ electionMs: 600_000 }));
   const [, follower] = await cluster.byRole();
   await follower.member.node.readIndex();
@@ -120,14 +121,14 @@ Deno.test("a write that reaches a member after its stop is refused as one that c
   await assertRejects(() => follower.member.call("KV", "put", request), Error, "no leader");
 });
 
-Deno.test("a voter is added by its peer URLs", async () => {
+ifAllowed.test("a voter is added by its peer URLs", async () => {
   await using server = await EtcdServer.start({ port: 0 });
   const peerURLs = [`http://127.0.0.1:${freePort()}`];
   const { member } = await server.member.call("Cluster", "memberAdd", { peerURLs });
   assertEquals(server.status().members.voters, [1n, member.ID]);
 });
 
-Deno.test("leadership moves to the preferred region, and returns to it", async () => {
+ifAllowed.test("leadership moves to the preferred region, and returns to it", async () => {
   await using cluster = await TestCluster.start((i) => ({
     region: i === 2 ? "west" : "east",
     preferredRegion: "west",
@@ -179,7 +180,7 @@ Deno.test("a checkpoint keeps a new leader from extending a lease in full", asyn
   assert(TTL > 0n && TTL <= 998n, `${TTL}`);
 });
 
-Deno.test("a full disk raises the alarm and leaves the store readable, until there is room", async () => {
+ifAllowed.test("a full disk raises the alarm and leaves the store readable, until there is room", async () => {
   using folder = temporaryFolder();
   const disk = new FillingDisk();
   await withServer({ disk, dataDir: folder.path }, async (client, server) => {
@@ -196,7 +197,7 @@ Deno.test("a full disk raises the alarm and leaves the store readable, until the
   });
 });
 
-Deno.test("a leader whose disk is full hands over", async () => {
+ifAllowed.test("a leader whose disk is full hands over", async () => {
   const disks = [0, 1, 2].map(() => new FillingDisk());
   await using cluster = await TestCluster.start((i) => ({ disk: disks[i]! }));
   const [leader, { member }] = await cluster.byRole();
@@ -206,7 +207,7 @@ Deno.test("a leader whose disk is full hands over", async () => {
   await eventually(() => member.call("KV", "put", { key: bytes("b") }));
 });
 
-Deno.test("a client leaves a member whose disk is full, and the others list its alarm", async () => {
+ifAllowed.test("a client leaves a member whose disk is full, and the others list its alarm", async () => {
   const disk = new FillingDisk();
   await using cluster = await TestCluster.start((i) => i === 0 ? { disk } : {});
   const [full, { member }] = cluster.servers as [EtcdServer, EtcdServer];
@@ -253,7 +254,7 @@ Deno.test(
   },
 );
 
-Deno.test("/metrics has the latency histograms of etcd's dashboards", async () => {
+ifAllowed.test("/metrics has the latency histograms of etcd's dashboards", async () => {
   await using cluster = await TestCluster.start();
   const [leader, follower] = await cluster.byRole();
   await using client = await connect(leader);
@@ -273,7 +274,7 @@ Deno.test("/metrics has the latency histograms of etcd's dashboards", async () =
   }
 });
 
-Deno.test("a member's port is closed until it can serve, so that clients use the others", async () => {
+ifAllowed.test("a member's port is closed until it can serve, so that clients use the others", async () => {
   using folder = temporaryFolder();
   const [reached, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const disk = new RealDisk();
@@ -303,7 +304,7 @@ Deno.test("LocalCluster on a manual clock serves while it stands, and elects as 
   assertEquals([next.revision, next.raftTerm > raftTerm], [revision + 1n, true]);
 });
 
-Deno.test("LocalCluster restarts a node in its folder after a change of directory (e2e)", async () => {
+ifAllowed.test("LocalCluster restarts a node in its folder after a change of directory (e2e)", async () => {
   using folder = temporaryFolder();
   // In a process of its own, since tests share their working directory.
   Deno.writeTextFileSync(
@@ -322,7 +323,7 @@ Deno.test("LocalCluster restarts a node in its folder after a change of director
   );
 });
 
-Deno.test("--force-new-cluster lets one member go on with its data, and turns the others away", async () => {
+ifAllowed.test("--force-new-cluster lets one member go on with its data, and turns the others away", async () => {
   await using cluster = await TestCluster.start(() => ({ snapshotEntries: 4 }));
   const put = ({ member }: EtcdServer) =>
     eventually(() => member.call("KV", "put", { key: bytes("a") }));
@@ -337,7 +338,7 @@ Deno.test("--force-new-cluster lets one member go on with its data, and turns th
   await (await cluster.restart(1)).finished;
 });
 
-Deno.test("a member whose database is ahead of its log applies no entry twice", async () => {
+ifAllowed.test("a member whose database is ahead of its log applies no entry twice", async () => {
   using folder = temporaryFolder();
   const put = ({ serving }: LocalCluster) =>
     eventually(() => serving!.call("KV", "put", { key: bytes("a") }));

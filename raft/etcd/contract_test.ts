@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serverContract, type SubjectClient } from "../../_internal/testing/server_contract.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -26,7 +27,7 @@ async function connect(url: string, options: EtcdClientOptions): Promise<Subject
   };
 }
 
-Deno.test("`password` holds on every member of a cluster, and changes with a restart", async () => {
+ifAllowed.test("`password` holds on every member of a cluster, and changes with a restart", async () => {
   let password = "first";
   await using cluster = await TestCluster.start(() => ({ password, peerSecret: "peers", auth }));
   const read = async (i: number, password?: string) => {

@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { BalancedClient, RpcServer } from "../../rpc/mod.ts";
 import { withServer } from "../testdata/cluster.ts";
 
 const start = (name: string) => RpcServer.start({ services: { Who: { name: () => name } } });
 
-Deno.test("a BalancedClient follows registrations, and goes on without the store", () =>
+ifAllowed.test("a BalancedClient follows registrations, and goes on without the store", () =>
   withServer({}, async (store, server) => {
     await using a = await start("a");
     await using b = await start("b");

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { dirname } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
@@ -183,7 +184,7 @@ Deno.test("names and keys longer than a key of kv are stored", async () => {
   assert(after.state.auth.roles.has(name) && after.state.store.find(name));
 });
 
-Deno.test("a member refuses to start without its log, or without the database that its snapshot needs", async () => {
+ifAllowed.test("a member refuses to start without its log, or without the database that its snapshot needs", async () => {
   for (
     const [lost, reason] of [["wal", "log is missing"], ["state", "the log needs it"], [
       "state/1",
@@ -210,7 +211,7 @@ Deno.test("a member refuses to start without its log, or without the database th
 
 // Written by commit 1de5cc8, which kept the state in memory; the files are gzipped.
 for (const [kind, files] of Object.entries(OLD_FOLDERS)) {
-  Deno.test(`a data directory with a ${kind} and no database opens whole`, async () => {
+  ifAllowed.test(`a data directory with a ${kind} and no database opens whole`, async () => {
     using folder = temporaryFolder();
     for (const [name, content] of Object.entries(files)) {
       Deno.mkdirSync(dirname(`${folder.path}/${name}`), { recursive: true });
@@ -395,7 +396,7 @@ Deno.test("a StateDatabase fails for good on a lost value, or on an error that i
   await Promise.all([lost.close(), broken.close()]);
 });
 
-Deno.test("DurableState.salvage() repairs a damaged database, and does not call it whole", async () => {
+ifAllowed.test("DurableState.salvage() repairs a damaged database, and does not call it whole", async () => {
   using dataDir = temporaryFolder();
   const machineOf = (state: EtcdState) =>
     new DurableState(state, api, { folder: new StateFolder(dataDir.path) });

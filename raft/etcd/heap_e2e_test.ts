@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
-Deno.test("a member refuses writes before the heap is full, and still reads and deletes", async () => {
+ifAllowed.test("a member refuses writes before the heap is full, and still reads and deletes", async () => {
   const output = await runWithHeap(
     96,
     `import { EtcdMember } from "${import.meta.resolve("./member.ts")}";

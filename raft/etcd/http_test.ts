@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { withServer } from "../testdata/cluster.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { EtcdServer } from "./server.ts";
 
 async function statusesOf(url: string, ...paths: string[]): Promise<number[]> {
@@ -9,7 +10,7 @@ async function statusesOf(url: string, ...paths: string[]): Promise<number[]> {
   return responses.map(({ status }) => status);
 }
 
-Deno.test("the JSON gateway refuses an unknown name in an enum, and ignores an unknown field", () =>
+ifAllowed.test("the JSON gateway refuses an unknown name in an enum, and ignores an unknown field", () =>
   withServer({}, async (client, { url }) => {
     const post = async (request: object) => {
       const response = await fetch(`${url}/v3/kv/txn`, {
@@ -32,7 +33,7 @@ Deno.test("the JSON gateway refuses an unknown name in an enum, and ignores an u
     assertEquals((await client.get("key"))?.version, 1n);
   }));
 
-Deno.test("the probes pass with a NOSPACE alarm, unless /health is asked without excluding it", () =>
+ifAllowed.test("the probes pass with a NOSPACE alarm, unless /health is asked without excluding it", () =>
   withServer({}, async (client, { url }) => {
     await client.call("Maintenance", "alarm", { action: 1, memberID: 1n, alarm: 1 });
     const paths = ["/health", "/health?exclude=CORRUPT", "/health?exclude=NOSPACE"];
@@ -42,7 +43,7 @@ Deno.test("the probes pass with a NOSPACE alarm, unless /health is asked without
     assertEquals((await (await fetch(`${url}/version`)).json()).etcdserver, "3.4.31");
   }));
 
-Deno.test("a member without a quorum is live, but not ready", async () => {
+ifAllowed.test("a member without a quorum is live, but not ready", async () => {
   const url = `http://127.0.0.1:${freePort()}`;
   const members = new Map([[1n, ""], [2n, ""]]);
   await using _server = await EtcdServer.start({ port: 0, members, listenMetricsUrls: [url] });

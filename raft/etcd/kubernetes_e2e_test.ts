@@ -7,6 +7,7 @@ import { eventually } from "../../_internal/testing/until.ts";
 import { ProcessCluster } from "../testdata/process_cluster.ts";
 import { spawn } from "../testdata/processes.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const program = findProgram("kube-apiserver");
 const obstacle = program === undefined
@@ -94,7 +95,7 @@ async function take(events: AsyncIterator<string>, count: number): Promise<strin
   return taken;
 }
 
-Deno.test(
+ifAllowed.test(
   `kube-apiserver runs through the death of two leaders${
     obstacle ? ` (ignored: ${obstacle})` : ""
   }`,

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -10,7 +11,7 @@ import { EtcdMember } from "./member.ts";
 const LEASES = IS_SOAK ? 100_000 : 3100;
 const HOUR_MS = 3_600_000;
 
-Deno.test(`${LEASES} leases that expire at once end in batches, with other writes between them`, async () => {
+ifAllowed.test(`${LEASES} leases that expire at once end in batches, with other writes between them`, async () => {
   using folder = temporaryFolder();
   const now = systemClock.monotonic;
   // The leases are granted two hours ago.
@@ -37,7 +38,7 @@ Deno.test(`${LEASES} leases that expire at once end in batches, with other write
   assertEquals([kvs.length, kvs[0].key, again.stats().leases], [1, bytes("key 1"), 1]);
 });
 
-Deno.test("a wall clock that jumps neither ends nor extends leases, locks, tokens or history", async () => {
+ifAllowed.test("a wall clock that jumps neither ends nor extends leases, locks, tokens or history", async () => {
   let jumpMs = 0;
   const clock = { ...systemClock, now: () => systemClock.now() + jumpMs };
   const options = { autoCompaction: { ageMs: HOUR_MS }, auth: { bcryptCost: 4 }, clock };

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
@@ -6,7 +7,7 @@ import { main } from "../cli.ts";
 import { RaftError } from "../internal.ts";
 import { temporaryFolder, withServer } from "../testdata/cluster.ts";
 
-Deno.test("a key without a lease neither blocks a lock for ever nor leads an election", () =>
+ifAllowed.test("a key without a lease neither blocks a lock for ever nor leads an election", () =>
   withServer({}, async (client) => {
     await client.put("report/state", "running");
     await assertRejects(() => client.lock("report"), GrpcError, '"report/state" has no lease');
@@ -15,7 +16,7 @@ Deno.test("a key without a lease neither blocks a lock for ever nor leads an ele
     assertEquals((await client.list({ prefix: "report/" })).length, 1);
   }));
 
-Deno.test("Lock.lost is aborted when the key is deleted, and not when the lock is closed", () =>
+ifAllowed.test("Lock.lost is aborted when the key is deleted, and not when the lock is closed", () =>
   withServer({}, async (client, server) => {
     await using watched = await client.lock("a");
     await eventually(() => server.stats().watchers);
@@ -50,7 +51,7 @@ Deno.test("raft lock ends the programs that its command started when the lock is
     await eventually(() => Deno.readTextFileSync(file) === "ended\n");
   }));
 
-Deno.test("EtcdClient.watch() begins at the call, not at the first next()", () =>
+ifAllowed.test("EtcdClient.watch() begins at the call, not at the first next()", () =>
   withServer({}, async (client, { member }) => {
     await client.put("k", "before");
     const own = client.watch("k");

@@ -17,6 +17,7 @@ import {
 } from "../internal.ts";
 import { bytes, temporaryFolder, withServer } from "../testdata/cluster.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { encodeMember, initialMember } from "./_cluster_member.ts";
 import { DurableState, hasOtherMachine } from "./_durable_state.ts";
 import { listen } from "./_listeners.ts";
@@ -106,7 +107,7 @@ async function restoreLikeEtcdctl(dataDir: string, more: Entry[]): Promise<void>
   fs.writeFileSync(`${dataDir}/member/snap/db`, await backupOf("ab"));
 }
 
-Deno.test("bootstrap() takes over a folder that etcdctl restored, unless etcd has run in it", async () => {
+ifAllowed.test("bootstrap() takes over a folder that etcdctl restored, unless etcd has run in it", async () => {
   using folder = temporaryFolder();
   const [fresh, used] = [`${folder.path}/fresh`, `${folder.path}/used`];
   await restoreLikeEtcdctl(used, [{ index: 2, term: 1, type: "EntryNormal", data: bytes("") }]);
@@ -120,7 +121,7 @@ Deno.test("bootstrap() takes over a folder that etcdctl restored, unless etcd ha
   assertEquals(await keysOf(member), "ab");
 });
 
-Deno.test("bootstrap() gives etcd's ids, and founds again only in its own folder", async () => {
+ifAllowed.test("bootstrap() gives etcd's ids, and founds again only in its own folder", async () => {
   using folder = temporaryFolder();
   const url = "http://localhost:2380";
   const options = {
@@ -144,7 +145,7 @@ Deno.test("bootstrap() gives etcd's ids, and founds again only in its own folder
   }
 });
 
-Deno.test("bootstrap() asks the others whether a member without a log has run before", async () => {
+ifAllowed.test("bootstrap() asks the others whether a member without a log has run before", async () => {
   using folder = temporaryFolder();
   let answer!: () => Response;
   const other = await listen("http://127.0.0.1:0", () => answer(), PLAIN);
@@ -173,7 +174,7 @@ Deno.test("bootstrap() asks the others whether a member without a log has run be
   }
 });
 
-Deno.test("repairEtcd() takes the most recent member, of the whole ones if they are a majority", async () => {
+ifAllowed.test("repairEtcd() takes the most recent member, of the whole ones if they are a majority", async () => {
   const members = new Map([1n, 2n, 3n].map((id) => [id, `m${id}:1`]));
   /** Each member has its own key, and a log that ends at this term and index. */
   const cases: [logs: string, key: string][] = [["1.5 2.3 2.4", "c"], ["1.5 2.3 -", "b"], [
@@ -206,7 +207,7 @@ Deno.test("repairEtcd() takes the most recent member, of the whole ones if they 
   }
 });
 
-Deno.test("repairEtcd() and restoreBackup() refuse folders that are not theirs", async () => {
+ifAllowed.test("repairEtcd() and restoreBackup() refuse folders that are not theirs", async () => {
   using folder = temporaryFolder();
   const [first, second] = [`${folder.path}/1`, `${folder.path}/2`];
   const backup = await backupOf("a");
@@ -225,7 +226,7 @@ Deno.test("repairEtcd() and restoreBackup() refuse folders that are not theirs",
   );
 });
 
-Deno.test("LocalCluster starts from a backup, and serves from a connected member, the leader first", async () => {
+ifAllowed.test("LocalCluster starts from a backup, and serves from a connected member, the leader first", async () => {
   using folder = temporaryFolder();
   await LocalCluster.restore(await backupOf("ab"), folder.path);
   await using cluster = await LocalCluster.start({
@@ -347,7 +348,7 @@ Deno.test("servePeer() lets in only a member of its cluster that knows the secre
   }
 });
 
-Deno.test("EtcdServer admits a member by the names in its certificate, and logs each refusal once", async () => {
+ifAllowed.test("EtcdServer admits a member by the names in its certificate, and logs each refusal once", async () => {
   const authority = new TestAuthority();
   const tlsFor = (name: string, ...hosts: string[]) => ({
     ...authority.issue(name, ["127.0.0.1", ...hosts]),
@@ -370,7 +371,7 @@ Deno.test("EtcdServer admits a member by the names in its certificate, and logs 
   ]]);
 });
 
-Deno.test("EtcdServer serves each kind of path only on the listeners that are meant for it", async () => {
+ifAllowed.test("EtcdServer serves each kind of path only on the listeners that are meant for it", async () => {
   const [clients, peers, metrics] = [0, 1, 2].map(() => `http://127.0.0.1:${freePort()}`) as [
     string,
     string,
@@ -400,7 +401,7 @@ Deno.test("EtcdServer serves each kind of path only on the listeners that are me
   assertEquals([peerURLs, clientURLs], [[peers], [clients]]);
 });
 
-Deno.test("EtcdServer.start() refuses options that do not fit together", async () => {
+ifAllowed.test("EtcdServer.start() refuses options that do not fit together", async () => {
   using folder = temporaryFolder();
   const tls = new TestAuthority().issue("m");
   const cases = {
@@ -423,7 +424,7 @@ Deno.test("EtcdServer.start() refuses options that do not fit together", async (
   }
 });
 
-Deno.test("/metrics counts gRPC calls by their kind and status", () =>
+ifAllowed.test("/metrics counts gRPC calls by their kind and status", () =>
   withServer({}, async (client, { url }) => {
     await client.call("Lease", "leaseRevoke", { ID: 5n }).catch(() => {});
     const stop = new AbortController();
@@ -443,7 +444,7 @@ Deno.test("/metrics counts gRPC calls by their kind and status", () =>
     ]);
   }));
 
-Deno.test("forceNewCluster keeps entries that were not committed, and goes on in a later term", async () => {
+ifAllowed.test("forceNewCluster keeps entries that were not committed, and goes on in a later term", async () => {
   using folder = temporaryFolder();
   const members = new Map([[1n, PEER], [2n, PEER]]);
   await restoreBackup(await backupOf("a"), { dataDir: folder.path, members });
@@ -464,7 +465,7 @@ Deno.test("forceNewCluster keeps entries that were not committed, and goes on in
   assertStringIncludes(metrics, "\netcd_server_leader_changes_seen_total 1\n");
 });
 
-Deno.test("EtcdServer logs a peer's refusal but not its failure, and stops when it hears that it was removed", async () => {
+ifAllowed.test("EtcdServer logs a peer's refusal but not its failure, and stops when it hears that it was removed", async () => {
   const logged: string[] = [];
   let asked = 0;
   const status = () => asked++ === 0 ? 503 : logged.length === 0 ? 403 : 410;
@@ -485,7 +486,7 @@ Deno.test("EtcdServer logs a peer's refusal but not its failure, and stops when 
   ]);
 });
 
-Deno.test("fetchCluster() waits for a response that arrives in pieces", async () => {
+ifAllowed.test("fetchCluster() waits for a response that arrives in pieces", async () => {
   const body = '{"header":{"clusterId":"9"},"members":[]}';
   const pieces = ["HTTP/1.1 200 OK\r\nContent-Len", `gth: ${body.length}\r\n\r\n{`, body.slice(1)];
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });

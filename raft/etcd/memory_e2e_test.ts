@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { randomFillSync } from "node:crypto";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
@@ -33,7 +34,7 @@ async function run(...command: string[]): Promise<number> {
 
 for (const valueBytes of [10_000, 1_000_000]) {
   const name = `a member with 1 GB in values of ${valueBytes} bytes stays under 400 MB`;
-  Deno.test(
+  ifAllowed.test(
     obstacle ? `${name} (ignored: ${obstacle})` : name,
     { ignore: !!obstacle },
     async () => {

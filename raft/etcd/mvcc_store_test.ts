@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { bytes, temporaryFolder } from "../testdata/cluster.ts";
 import { EtcdMember, restoreBackup } from "./mod.ts";
@@ -17,7 +18,7 @@ async function contents(member: EtcdMember, revision: number): Promise<Record<st
   );
 }
 
-Deno.test("every revision since a compaction reads like a model's, also after a restore", async () => {
+ifAllowed.test("every revision since a compaction reads like a model's, also after a restore", async () => {
   for (let seed = 0; seed < (IS_SOAK ? 5 : 1); seed++) {
     const random = new Random(seed);
     await using member = await EtcdMember.start();

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { fetchCluster } from "./_peer_client.ts";
 import { EtcdServer } from "./server.ts";
 
@@ -10,7 +11,7 @@ const tlsFor = (...hosts: string[]) => ({
   authorities: [authority.cert],
 });
 
-Deno.test("EtcdServer admits a member only from a host that its certificate names", async () => {
+ifAllowed.test("EtcdServer admits a member only from a host that its certificate names", async () => {
   for (const skipClientSanVerification of [false, true]) {
     const url = `https://127.0.0.1:${freePort()}`;
     await using _server = await EtcdServer.start({
@@ -32,7 +33,7 @@ Deno.test("EtcdServer admits a member only from a host that its certificate name
   }
 });
 
-Deno.test("EtcdServer warns of each URL on which its TLS settings are ignored", async () => {
+ifAllowed.test("EtcdServer warns of each URL on which its TLS settings are ignored", async () => {
   const [clients, peers] = [0, 1].map(() => `http://127.0.0.1:${freePort()}`) as [string, string];
   const warnings: string[] = [];
   await using _server = await EtcdServer.start({

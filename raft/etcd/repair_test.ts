@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { main } from "../cli.ts";
 import { RaftError } from "../internal.ts";
@@ -22,7 +23,7 @@ function removeLog(dataDir: string): void {
   }
 }
 
-Deno.test("`raft repair` gives a LocalCluster all its keys back after one node has lost its log", async () => {
+ifAllowed.test("`raft repair` gives a LocalCluster all its keys back after one node has lost its log", async () => {
   using folder = temporaryFolder();
   const options = { dataDir: folder.path, snapshotEntries: 8 };
   {
@@ -40,7 +41,7 @@ Deno.test("`raft repair` gives a LocalCluster all its keys back after one node h
   }
 });
 
-Deno.test("`raft repair` keeps what either the log or the database has", async () => {
+ifAllowed.test("`raft repair` keeps what either the log or the database has", async () => {
   const removeDatabase = (path: string) => fs.rmSync(`${path}/member/state/1/CURRENT`);
   const removeState = (path: string) => fs.rmSync(`${path}/member/state`, { recursive: true });
   for (const damage of [removeLog, removeDatabase, removeState]) {

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
@@ -11,7 +12,7 @@ import { restoreBackup } from "./restore.ts";
 import { bytes, connect, enableAuth, TestCluster, withServer } from "../testdata/cluster.ts";
 import { bootstrap } from "./bootstrap.ts";
 
-Deno.test("EtcdServer decides nested conditions before any write", () =>
+ifAllowed.test("EtcdServer decides nested conditions before any write", () =>
   withServer({}, async (client) => {
     const key = bytes("a");
     const requestTxn = { compare: [{ key, target: "VERSION", result: "EQUAL", version: 0n }] };
@@ -21,7 +22,7 @@ Deno.test("EtcdServer decides nested conditions before any write", () =>
     assertEquals(responses[1].responseTxn.succeeded, true);
   }));
 
-Deno.test("EtcdServer runs or refuses a transaction of any depth, and stays up", () =>
+ifAllowed.test("EtcdServer runs or refuses a transaction of any depth, and stays up", () =>
   withServer({}, async (client, server) => {
     const outcomes = new Set<boolean>();
     let request: Record<string, unknown> = { success: [{ requestPut: { key: "YQ==" } }] };
@@ -40,7 +41,7 @@ Deno.test("EtcdServer runs or refuses a transaction of any depth, and stays up",
     await client.put("still", "here");
   }));
 
-Deno.test("EtcdServer refuses gRPC messages that are cut, malformed or too long", () =>
+ifAllowed.test("EtcdServer refuses gRPC messages that are cut, malformed or too long", () =>
   withServer({}, async (client, server) => {
     const session = connectHttp2(`http://127.0.0.1:${server.port}`);
     for (
@@ -65,7 +66,7 @@ Deno.test("EtcdServer refuses gRPC messages that are cut, malformed or too long"
     assertEquals(await client.put("first", ""), 2n);
   }));
 
-Deno.test("EtcdServer takes a caller that gave up out of a lock's queue", () =>
+ifAllowed.test("EtcdServer takes a caller that gave up out of a lock's queue", () =>
   withServer({}, async (client) => {
     await using _ = await client.lock("door", { ttlMs: 600_000 });
     const queueHas = (count: number) =>
@@ -81,7 +82,7 @@ Deno.test("EtcdServer takes a caller that gave up out of a lock's queue", () =>
     await queueHas(1);
   }));
 
-Deno.test("EtcdServer keeps revisions, and refuses those that are compacted or to come", () =>
+ifAllowed.test("EtcdServer keeps revisions, and refuses those that are compacted or to come", () =>
   withServer({}, async (client) => {
     const revisions: bigint[] = [];
     for (const value of ["1", "2", "3"]) revisions.push(await client.put("a", value));
@@ -98,7 +99,7 @@ Deno.test("EtcdServer keeps revisions, and refuses those that are compacted or t
     await assertRejects(() => client.get("a", { revision: 99n }), GrpcError, "future revision");
   }));
 
-Deno.test("EtcdServer runs transactions whole, or not at all", () =>
+ifAllowed.test("EtcdServer runs transactions whole, or not at all", () =>
   withServer({}, async (client) => {
     await client.put("a", "1");
     const before = (await client.get("a"))!.modRevision;
@@ -126,7 +127,7 @@ Deno.test("EtcdServer runs transactions whole, or not at all", () =>
     assertEquals([succeeded, revision], [true, before + 1n]);
   }));
 
-Deno.test("EtcdServer.watch gives past and present changes once and in order", () =>
+ifAllowed.test("EtcdServer.watch gives past and present changes once and in order", () =>
   withServer({}, async (client) => {
     const first = await client.put("k/1", "a");
     await client.put("other", "");
@@ -145,7 +146,7 @@ Deno.test("EtcdServer.watch gives past and present changes once and in order", (
     assertEquals(seen.slice(101), ["put k/3 99", "delete k/1 ", "delete k/2 "]);
   }));
 
-Deno.test("EtcdServer ends leases that nobody renews, and their keys", () =>
+ifAllowed.test("EtcdServer ends leases that nobody renews, and their keys", () =>
   withServer({}, async (client) => {
     const { ID, grantedTTL } = await eventually(async () => {
       const { ID } = await client.call("Lease", "leaseGrant", { TTL: 1n });
@@ -158,7 +159,7 @@ Deno.test("EtcdServer ends leases that nobody renews, and their keys", () =>
     assertEquals((await client.call("Lease", "leaseTimeToLive", { ID })).TTL, -1n);
   }));
 
-Deno.test("EtcdServer gives locks in turn, with fencing tokens that rise", () =>
+ifAllowed.test("EtcdServer gives locks in turn, with fencing tokens that rise", () =>
   withServer({}, async (client) => {
     const first = await client.lock("door", { ttlMs: 600_000 });
     const waiting = client.lock("door", { ttlMs: 600_000 });
@@ -172,7 +173,7 @@ Deno.test("EtcdServer gives locks in turn, with fencing tokens that rise", () =>
     assertEquals((await client.leader("boss"))!.text(), "me");
   }));
 
-Deno.test("EtcdServer checks users and what their roles allow", () =>
+ifAllowed.test("EtcdServer checks users and what their roles allow", () =>
   withServer({}, async (client, server) => {
     const call = (method: string, request: Record<string, unknown>) =>
       client.call("Auth", method, request);
@@ -208,7 +209,7 @@ Deno.test("EtcdServer checks users and what their roles allow", () =>
     assertEquals((await client.get("open/a"))!.text(), "1");
   }));
 
-Deno.test("EtcdServer refuses writes over its quota until there is room", () =>
+ifAllowed.test("EtcdServer refuses writes over its quota until there is room", () =>
   withServer({ limits: { quotaBytes: 5000 } }, async (client, server) => {
     const value = "x".repeat(1000);
     const fill = async () => {
@@ -236,7 +237,7 @@ Deno.test("EtcdServer refuses writes over its quota until there is room", () =>
     );
   }));
 
-Deno.test("EtcdServer serves JSON, as etcd's gateway does", () =>
+ifAllowed.test("EtcdServer serves JSON, as etcd's gateway does", () =>
   withServer({}, async (client, server) => {
     const post = async (path: string, body: unknown) => {
       const url = `http://127.0.0.1:${server.port}${path}`;
@@ -269,7 +270,7 @@ Deno.test("EtcdServer serves JSON, as etcd's gateway does", () =>
     assertEquals(await post("/v3/nothing", {}).catch(() => "no JSON"), "no JSON");
   }));
 
-Deno.test("three EtcdServers go on without one, and take it back", async () => {
+ifAllowed.test("three EtcdServers go on without one, and take it back", async () => {
   await using cluster = await TestCluster.start(() => ({ snapshotEntries: 10 }));
   await using client = await EtcdClient.connect(cluster.endpoints, { timeoutMs: 60_000 });
   const lease = await client.lease({ ttlMs: 60_000 });

@@ -6,6 +6,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { RaftError } from "../internal.ts";
 import { INTERNAL, throwEtcdError } from "./_backend.ts";
@@ -660,7 +661,7 @@ Deno.test("an observer hears of each leader and each of its values once", async 
   assertEquals([await observing, seen], ["Gone", ["a", "b", "c"]]);
 });
 
-Deno.test("a follower on a full disk sends etcd's Go client elsewhere, except for what it can serve", async () => {
+ifAllowed.test("a follower on a full disk sends etcd's Go client elsewhere, except for what it can serve", async () => {
   const { dispatcher, node } = testBackend({}, 2);
   const http2Options = { onStream: dispatcher.onStream.bind(dispatcher) };
   const listener = await listen("http://127.0.0.1:0", () => new Response(), {

@@ -1,5 +1,6 @@
 /** The parts below the services: sorted keys, bbolt files, records and budgets. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { Random } from "../../_internal/random.ts";
 import { heapLimitBytes } from "../../_internal/memory.ts";
@@ -290,7 +291,7 @@ Deno.test("Lessor.renew() asks to cancel a checkpoint that is on its way, or in 
   assertEquals(lessor.renew(lease), true);
 });
 
-Deno.test("isIssuedFor() resolves the names of a certificate", async () => {
+ifAllowed.test("isIssuedFor() resolves the names of a certificate", async () => {
   // An address resolves to itself, without a name server.
   const cases = [["DNS:127.0.0.2, DNS:127.0.0.1", true], ["DNS:127.0.0.2", false], [
     "IP Address:127.0.0.2",

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import type { FinishedSpan } from "../../_internal/trace/span.ts";
 import { activeSpan, Tracer } from "../../_internal/trace/tracer.ts";
@@ -10,7 +11,7 @@ function recorder(): { tracer: Tracer; spans: FinishedSpan[] } {
   return { spans, tracer: new Tracer({ exporter: { export: (span) => void spans.push(span) } }) };
 }
 
-Deno.test("the JSON gateway continues a caller's trace", async () => {
+ifAllowed.test("the JSON gateway continues a caller's trace", async () => {
   const { tracer, spans } = recorder();
   await using server = await EtcdServer.start({ port: 0, tracer });
   const [traceId, parentId] = ["4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"];
@@ -25,7 +26,7 @@ Deno.test("the JSON gateway continues a caller's trace", async () => {
   ]);
 });
 
-Deno.test("`EtcdClient` and `EtcdServer` continue a trace, but their background work does not", async () => {
+ifAllowed.test("`EtcdClient` and `EtcdServer` continue a trace, but their background work does not", async () => {
   const [caller, callee] = [recorder(), recorder()];
   const statusSpans = new Set<unknown>();
   await using server = await caller.tracer.run("start", () =>

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
@@ -21,7 +22,7 @@ async function untilProgress({ port }: EtcdServer, createRequest: object): Promi
   return responses;
 }
 
-Deno.test("a long history arrives in batches, after the creation and before progress", () =>
+ifAllowed.test("a long history arrives in batches, after the creation and before progress", () =>
   withServer({}, async (_, server) => {
     const revisions = Array.from({ length: 1100 }, (_, i) => BigInt(i + 2));
     await Promise.all(revisions.map(() => server.member.call("KV", "put", { key: bytes("a") })));
@@ -34,7 +35,7 @@ Deno.test("a long history arrives in batches, after the creation and before prog
     await eventually(() => server.stats().watchers === 0);
   }));
 
-Deno.test("a large revision is fragmented on request, and filters apply", () =>
+ifAllowed.test("a large revision is fragmented on request, and filters apply", () =>
   withServer({}, async (client, server) => {
     for (const key of "abcdef") await client.put(key, new Uint8Array(900_000));
     assertEquals((await client.list({ prefix: "" })).length, 6);
@@ -44,7 +45,7 @@ Deno.test("a large revision is fragmented on request, and filters apply", () =>
     assertEquals(responses.map(({ fragment }) => fragment), [true, true, true, true, true, false]);
   }));
 
-Deno.test("a watch waits for a future revision, and is refused a compacted one", () =>
+ifAllowed.test("a watch waits for a future revision, and is refused a compacted one", () =>
   withServer({}, async (client, server) => {
     const watch = client.watch("a", { revision: 5n });
     const first = watch.next();
@@ -57,7 +58,7 @@ Deno.test("a watch waits for a future revision, and is refused a compacted one",
     await assertRejects(() => client.watch("a", { revision: 5n }).next(), RaftError, "revision 6");
   }));
 
-Deno.test("watches, registrations and locks outlive the server that they began on", async () => {
+ifAllowed.test("watches, registrations and locks outlive the server that they began on", async () => {
   await using cluster = await TestCluster.start();
   await using client = await EtcdClient.connect(cluster.endpoints, { timeoutMs: 60_000 });
   const resolver = client.resolver("search");
@@ -79,7 +80,7 @@ Deno.test("watches, registrations and locks outlive the server that they began o
   assert(next.revision > held.revision);
 });
 
-Deno.test("a registration returns after its lease was lost", () =>
+ifAllowed.test("a registration returns after its lease was lost", () =>
   withServer({}, async (client) => {
     await using _ = await client.register("search", "tcp://a.example:1", { ttlMs: 3000 });
     const find = () => eventually(() => client.get("search/tcp://a.example:1"));

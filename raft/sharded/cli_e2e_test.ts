@@ -3,6 +3,7 @@ import { fromFileUrl, join } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ConnectClient, TOKEN } from "../../_internal/testing/kv_connect.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { command, ServerProcess } from "./testdata/node_process.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
@@ -21,7 +22,7 @@ async function evaluate(code: string): Promise<string> {
   return text(stdout).trim() + text(stderr);
 }
 
-Deno.test("a node imports a Deno KV file, survives a kill, and exports a file that Deno opens (Deno)", async () => {
+ifAllowed.test("a node imports a Deno KV file, survives a kill, and exports a file that Deno opens (Deno)", async () => {
   using folder = temporaryFolder();
   const [data, before, after] = ["my data", "before.db", "after.db"].map((name) =>
     join(folder.path, name)
@@ -52,7 +53,7 @@ Deno.test("a node imports a Deno KV file, survives a kill, and exports a file th
   assertEquals(await node.stop("SIGTERM"), 0);
 });
 
-Deno.test("messages survive a kill of the node and of their listener, and a trip through a file (Deno)", async () => {
+ifAllowed.test("messages survive a kill of the node and of their listener, and a trip through a file (Deno)", async () => {
   using folder = temporaryFolder();
   const [data, file] = [join(folder.path, "data"), join(folder.path, "file.db")];
   const connect = (url: string) =>
@@ -78,11 +79,11 @@ Deno.test("messages survive a kill of the node and of their listener, and a trip
   );
 });
 
-Deno.test("the command line refuses an option of another command", async () => {
+ifAllowed.test("the command line refuses an option of another command", async () => {
   assertStringIncludes(await run("status", "--data", "x"), '2 Unknown option "--data"');
 });
 
-Deno.test("`kv serve` keeps an acknowledged write over a kill", async () => {
+ifAllowed.test("`kv serve` keeps an acknowledged write over a kill", async () => {
   using folder = temporaryFolder();
   const program = fromFileUrl(new URL("../../kv/cli.ts", import.meta.url));
   for (const isFirst of [true, false]) {

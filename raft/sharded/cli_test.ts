@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { COMMANDS } from "./cli.ts";
 import { ShardedClient, ShardedCluster } from "./mod.ts";
@@ -29,7 +30,7 @@ function terminal(token: string) {
   return { run, lines, stopping, [Symbol.dispose]: close };
 }
 
-Deno.test("`denokv serve` says where it listens and where its data is", async () => {
+ifAllowed.test("`denokv serve` says where it listens and where its data is", async () => {
   await using cluster = await ShardedCluster.start({ stores: 1 });
   using shell = terminal(cluster.token);
   assertStringIncludes(
@@ -56,7 +57,7 @@ Deno.test("`denokv serve` says where it listens and where its data is", async ()
   assertEquals(await serve("--data @/data"), "0 / Store 1 is listening on URL");
 });
 
-Deno.test("`denokv` sets rules, drains a store, and copies entries", async () => {
+ifAllowed.test("`denokv` sets rules, drains a store, and copies entries", async () => {
   await using cluster = await ShardedCluster.start({ stores: 4 });
   await using db = await cluster.connect();
   using shell = terminal(cluster.token);

@@ -4,6 +4,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { serverContract } from "../../_internal/testing/server_contract.ts";
 import { ConnectClient, connectSubject, TOKEN } from "../../_internal/testing/kv_connect.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { repairStore, ShardedClient, ShardedCluster, ShardedError, ShardedNode } from "./mod.ts";
 
 serverContract<ShardedNode>({
@@ -73,7 +74,7 @@ async function valueAt(url: string, token: string, value?: Uint8Array): Promise<
   return await client.get(Uint8Array.of(1));
 }
 
-Deno.test("`repairStore()` keeps what either the log or the rows of a single node have", async () => {
+ifAllowed.test("`repairStore()` keeps what either the log or the rows of a single node have", async () => {
   for (const lost of ["log", "rows"]) {
     using folder = temporaryFolder();
     const start = () => ShardedNode.start({ token: TOKEN, port: 0, path: folder.path });
@@ -89,7 +90,7 @@ Deno.test("`repairStore()` keeps what either the log or the rows of a single nod
   }
 });
 
-Deno.test("a ShardedCluster outlives the loss of one store's log and of members.json", async () => {
+ifAllowed.test("a ShardedCluster outlives the loss of one store's log and of members.json", async () => {
   using folder = temporaryFolder();
   const start = () => ShardedCluster.start({ path: folder.path });
   {

@@ -1,4 +1,5 @@
 /** Deno's `kv_test.ts` and denokv's `e2e.ts`, unmodified, each case on an empty database. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { fromFileUrl, join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

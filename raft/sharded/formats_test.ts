@@ -2,6 +2,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { parseAddresses } from "./_addresses.ts";
 import { readBackup, type Saved, writeBackup } from "./_backup.ts";
@@ -67,7 +68,7 @@ Deno.test("statusText() shows stores, regions and rules as tables", () => {
   ]);
 });
 
-Deno.test("readBackup() says what is wrong with a file", async () => {
+ifAllowed.test("readBackup() says what is wrong with a file", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/backup`;
   const pages = [..."ab"].map((
@@ -93,7 +94,7 @@ Deno.test("readBackup() says what is wrong with a file", async () => {
   }
 });
 
-Deno.test("readDenoFile() ends a page after 1,000 entries or a mebibyte", async () => {
+ifAllowed.test("readDenoFile() ends a page after 1,000 entries or a mebibyte", async () => {
   if (!await import("node:sqlite").catch(() => false)) return;
   using folder = temporaryFolder();
   for (
@@ -109,7 +110,7 @@ Deno.test("readDenoFile() ends a page after 1,000 entries or a mebibyte", async 
   }
 });
 
-Deno.test("ShardedCluster finds its members' places again, and refuses what it cannot do", async () => {
+ifAllowed.test("ShardedCluster finds its members' places again, and refuses what it cannot do", async () => {
   using folder = temporaryFolder();
   const file = `${folder.path}/members.json`;
   const start = () =>

@@ -6,6 +6,7 @@ import { TOKEN } from "../../_internal/testing/kv_connect.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type ClusterStatus, ShardedClient, ShardedError } from "./mod.ts";
 import { ServerProcess } from "./testdata/node_process.ts";
 
@@ -87,7 +88,7 @@ function spreadOf({ stores }: ClusterStatus): number {
   return 1 - Math.min(...sizes) / Math.max(...sizes);
 }
 
-Deno.test(
+ifAllowed.test(
   "three stores grow to five and shrink to three, and no kill loses a write (soak only: it starts many processes)",
   { ignore: !IS_SOAK },
   async () => {

@@ -5,6 +5,7 @@ import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ConnectClient, setMutation, TOKEN } from "../../_internal/testing/kv_connect.ts";
 import { CONNECT_CASES } from "../../_internal/testing/kv_connect_cases.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { sleep } from "../../_internal/time.ts";
 import { KvConnectError } from "../../kv/connect/mod.ts";
 import { LimitError, TransactionConflictError } from "../../kv/mod.ts";
@@ -25,7 +26,7 @@ async function codeOf(call: () => Promise<unknown>): Promise<string> {
   return (await assertRejects(call, ShardedError)).code;
 }
 
-Deno.test("a cluster passes the cases of every KV Connect backend", async (t) => {
+ifAllowed.test("a cluster passes the cases of every KV Connect backend", async (t) => {
   await using cluster = await ShardedCluster.start({ token: TOKEN });
   await using db = await cluster.connect();
   for (const key of "hp") await db.admin.split(bytes(`!deno!=${key}`));
@@ -33,7 +34,7 @@ Deno.test("a cluster passes the cases of every KV Connect backend", async (t) =>
   for (const [name, run] of Object.entries(CONNECT_CASES)) await t.step(name, () => run(client));
 });
 
-Deno.test("gRPC clients share keys and timestamps with `ShardedClient`, and need the token", async () => {
+ifAllowed.test("gRPC clients share keys and timestamps with `ShardedClient`, and need the token", async () => {
   await using cluster = await ShardedCluster.start({ stores: 1 });
   await using db = await cluster.connect();
   const { TinyKv, Timestamps } = await loadSchema();
@@ -70,7 +71,7 @@ Deno.test("gRPC clients share keys and timestamps with `ShardedClient`, and need
   );
 });
 
-Deno.test("writes go on while a store is stopped, and it returns with its folder", async () => {
+ifAllowed.test("writes go on while a store is stopped, and it returns with its folder", async () => {
   using folder = temporaryFolder();
   await using cluster = await ShardedCluster.start({ path: folder.path, settings: { tickMs: 20 } });
   await using db = await cluster.connect();
@@ -91,7 +92,7 @@ Deno.test("writes go on while a store is stopped, and it returns with its folder
   assertEquals(await reader.has(counts.encodeKey("k")), true);
 });
 
-Deno.test("nodes and clients connect with TLS, and only with the right secrets", async () => {
+ifAllowed.test("nodes and clients connect with TLS, and only with the right secrets", async () => {
   const tls = await makeCertificates();
   const options = {
     port: 0,
@@ -119,7 +120,7 @@ Deno.test("nodes and clients connect with TLS, and only with the right secrets",
   }
 });
 
-Deno.test("a backup holds one moment, and a damaged one restores nothing", async () => {
+ifAllowed.test("a backup holds one moment, and a damaged one restores nothing", async () => {
   using folder = temporaryFolder();
   const file = join(folder.path, "backup");
   await using source = await ShardedCluster.start({ stores: 1 });
@@ -152,7 +153,7 @@ Deno.test("a backup holds one moment, and a damaged one restores nothing", async
   assertEquals(await Array.fromAsync(from.iterator()), before);
 });
 
-Deno.test("one database is backed up and restored beside the others", async () => {
+ifAllowed.test("one database is backed up and restored beside the others", async () => {
   using folder = temporaryFolder();
   const [all, shop] = [join(folder.path, "all"), join(folder.path, "shop")];
   await using cluster = await ShardedCluster.start({ stores: 1 });
@@ -178,7 +179,7 @@ Deno.test("one database is backed up and restored beside the others", async () =
   assertEquals(await keys(), before.slice(0, 3));
 });
 
-Deno.test("an export keeps values and expiry times, and an import refuses other files", async () => {
+ifAllowed.test("an export keeps values and expiry times, and an import refuses other files", async () => {
   const sqlite = await import("node:sqlite").catch(() => undefined);
   if (sqlite === undefined) return;
   using folder = temporaryFolder();
@@ -244,7 +245,7 @@ Deno.test("a node tells Deno's client to repeat only what had no effect", async 
   ]);
 });
 
-Deno.test("a node removes old versions after its history, and keeps the newest", async () => {
+ifAllowed.test("a node removes old versions after its history, and keeps the newest", async () => {
   await using node = await ShardedNode.start({ token: TOKEN, port: 0, historyMs: 200 });
   await using db = await ShardedClient.connect(node.url, { token: TOKEN });
   await db.put(bytes("k"), bytes("old"));
@@ -260,7 +261,7 @@ Deno.test("a node removes old versions after its history, and keeps the newest",
   assertEquals([await codeOf(outlive), await db.get(bytes("k"))], ["too_old", bytes("new")]);
 });
 
-Deno.test("a first node that lost its folder starts no second cluster, and a foreign folder joins none", async () => {
+ifAllowed.test("a first node that lost its folder starts no second cluster, and a foreign folder joins none", async () => {
   using folder = temporaryFolder();
   const start = (name: string, options: Partial<ShardedNodeOptions> = {}) =>
     ShardedNode.start({
@@ -287,7 +288,7 @@ Deno.test("a first node that lost its folder starts no second cluster, and a for
   assertEquals([replacement.id, await db.get(bytes("k"))], [4, bytes("v")]);
 });
 
-Deno.test("a node that is cut off from its cluster fails the health check", async () => {
+ifAllowed.test("a node that is cut off from its cluster fails the health check", async () => {
   const options = { token: TOKEN, port: 0 };
   await using first = await ShardedNode.start(options);
   const clock = new ManualClock();
@@ -307,7 +308,7 @@ Deno.test("a node that is cut off from its cluster fails the health check", asyn
   }
 });
 
-Deno.test("a misspelt rule or database is refused", async () => {
+ifAllowed.test("a misspelt rule or database is refused", async () => {
   using folder = temporaryFolder();
   await using cluster = await ShardedCluster.start({ stores: 1 });
   await using db = await cluster.connect();

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   Database,
@@ -238,7 +239,7 @@ Deno.test("the shared cases pass on a folder", async (t) => {
   await runCases(t, db as unknown as ShardedClient);
 });
 
-Deno.test("the shared cases pass on a cluster", async (t) => {
+ifAllowed.test("the shared cases pass on a cluster", async (t) => {
   const stores = IS_SOAK ? 3 : 1;
   await using cluster = await ShardedCluster.start({ stores });
   await using db = await cluster.connect();

@@ -1,6 +1,7 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { findAnomaly, type ListTransaction } from "./_test_anomalies.ts";
@@ -61,14 +62,14 @@ Deno.test("transactions keep their promises in the simulator", async () => {
   assert(totals.audits! > 0 && totals.commits! > 0);
 });
 
-Deno.test("the planted bugs of transactions fit the sources", () => {
+ifAllowed.test("the planted bugs of transactions fit the sources", () => {
   for (const { name, file, from } of MUTANTS) {
     assertEquals(Deno.readTextFileSync(new URL(file, SOURCES)).split(from).length, 2, name);
   }
 });
 
 for (const mutant of IS_SOAK ? MUTANTS : MUTANTS.slice(0, 1)) {
-  Deno.test(`the simulator catches: ${mutant.name}`, async () => {
+  ifAllowed.test(`the simulator catches: ${mutant.name}`, async () => {
     using folder = temporaryFolder();
     const workloads = await importMutant("sharded/_test_workloads.ts", mutant, folder.path);
     for (let seed = 0; seed < 1_000; seed++) {

@@ -1,3 +1,4 @@
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { judgeHistories, SUITE } from "./testdata/porcupine.ts";
 

@@ -5,6 +5,7 @@
 import { assertEquals } from "@std/assert";
 import { toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { RaftError } from "../errors.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
@@ -15,7 +16,7 @@ const SEEDS = IS_SOAK ? 1000 : 20;
 /** The released core trusts the commit index that a power cut leaves, and so fails this fault even alone. */
 const KINDS = FAULT_KINDS.filter((kind) => kind !== "membership_power");
 
-Deno.test(
+ifAllowed.test(
   `simulate() finds no violation in ${SEEDS} runs beside the core of GROUNDWORK_LATEST`,
   { ignore: LATEST === undefined },
   async () => {

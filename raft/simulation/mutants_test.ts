@@ -1,12 +1,13 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { MUTANTS } from "./testdata/mutants.ts";
 
 const wanted = setting("GROUNDWORK_MUTANT");
 
-Deno.test("the table of mutants fits the sources", async () => {
+ifAllowed.test("the table of mutants fits the sources", async () => {
   assert(MUTANTS.length >= 30);
   for (const { name, file, from } of MUTANTS) {
     const text = await Deno.readTextFile(new URL(file, SOURCES));
@@ -20,7 +21,7 @@ const QUICK = "half of the votes are enough";
 for (const mutant of MUTANTS) {
   const isMeant = wanted === undefined ? IS_SOAK || mutant.name === QUICK : wanted === mutant.name;
   if (!isMeant) continue;
-  Deno.test(`simulate() catches: ${mutant.name}`, async () => {
+  ifAllowed.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
       const { simulate: run } = await importMutant("simulation/simulate.ts", mutant, folder);

@@ -4,6 +4,7 @@ import { ManualClock } from "../../_internal/manual_clock.ts";
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { bytes, connect, text } from "./_test_helpers.ts";
 import { AmqpClient } from "./amqp/client.ts";
@@ -11,7 +12,7 @@ import { KafkaClient } from "./client/mod.ts";
 import { readAll, requester } from "./kafka/_test_broker.ts";
 import { AmqpError, Broker, type BrokerOptions } from "./mod.ts";
 
-Deno.test("`consume()` retries with backoff, keeps the reason, and `redrive()` starts anew", async () => {
+ifAllowed.test("`consume()` retries with backoff, keeps the reason, and `redrive()` starts anew", async () => {
   const clock = new ManualClock();
   await using broker = await Broker.start({ port: 0, clock });
   const { amqp } = broker;
@@ -34,7 +35,7 @@ Deno.test("`consume()` retries with backoff, keeps the reason, and `redrive()` s
   assertEquals([again!.text(), again!.attempt, again!.headers.user], ["job", 1, 7]);
 });
 
-Deno.test("A loop over `consume()` gives back what it has not settled, however it ends", async () => {
+ifAllowed.test("A loop over `consume()` gives back what it has not settled, however it ends", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { amqp } = broker;
   await amqp.declareQueue("q");
@@ -58,7 +59,7 @@ Deno.test("A loop over `consume()` gives back what it has not settled, however i
   await assertRejects(() => amqp.publish("q", ""), AmqpError, "closed");
 });
 
-Deno.test("`publish()` copies its body, and refuses what it cannot send", async () => {
+ifAllowed.test("`publish()` copies its body, and refuses what it cannot send", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { amqp } = broker;
   await amqp.declareQueue("q");
@@ -76,7 +77,7 @@ Deno.test("`publish()` copies its body, and refuses what it cannot send", async 
   assertThrows(() => broker.vhost("shop"), TypeError);
 });
 
-Deno.test("A message crosses between an exchange and a topic once each way, also after a restart", async () => {
+ifAllowed.test("A message crosses between an exchange and a topic once each way, also after a restart", async () => {
   using folder = temporaryFolder();
   const bodies = async ({ amqp }: Broker) => (await amqp.peek("all")).map((one) => one.text());
   {
@@ -110,7 +111,7 @@ Deno.test("A message crosses between an exchange and a topic once each way, also
   assertEquals(await bodies(broker), ["from AMQP", "from Kafka", "later"]);
 });
 
-Deno.test("`users` guard both protocols, and an open address needs a decision", async () => {
+ifAllowed.test("`users` guard both protocols, and an open address needs a decision", async () => {
   const wrong: BrokerOptions[] = [
     { hostname: "0.0.0.0" },
     { users: undefined },
@@ -128,7 +129,7 @@ Deno.test("`users` guard both protocols, and an open address needs a decision", 
   assert(await client.createTopic("t"));
 });
 
-Deno.test("`dropConnections()` requeues what a client had", async () => {
+ifAllowed.test("`dropConnections()` requeues what a client had", async () => {
   await using broker = await Broker.start({ port: 0 });
   using client = await connect(broker);
   await client.declare("q");
@@ -140,7 +141,7 @@ Deno.test("`dropConnections()` requeues what a client had", async () => {
   await assertRejects(() => broker.rebalance("nobody"), Error, "does not exist");
 });
 
-Deno.test("The console's activity shows both protocols, without polls that succeed", async () => {
+ifAllowed.test("The console's activity shows both protocols, without polls that succeed", async () => {
   await using broker = await Broker.start({ port: 0 });
   await broker.kafka.createTopic("t");
   const stream = await dial({ hostname: "127.0.0.1", port: broker.kafkaPort });
@@ -168,7 +169,7 @@ Deno.test("The console's activity shows both protocols, without polls that succe
   assertMatch(seen[4]!, /^AMQP guest: queue.purge queue='absent' ! .*no queue 'absent'/);
 });
 
-Deno.test("A topic gets an exchange's headers as text, and refuses what is delayed or too large", async () => {
+ifAllowed.test("A topic gets an exchange's headers as text, and refuses what is delayed or too large", async () => {
   await using broker = await Broker.start({ port: 0 });
   await broker.kafka.createTopic("t", { configs: { "max.message.bytes": 1_000 } });
   await broker.amqp.declareExchange("t", "x-kafka-topic");

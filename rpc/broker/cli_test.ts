@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { bytes, text } from "./_test_helpers.ts";
 import { main } from "./cli.ts";
@@ -25,7 +26,7 @@ function terminal(env: Record<string, string>, signal = new AbortController().si
   };
 }
 
-Deno.test("`broker produce`, `consume` and `queues` work on a queue", async () => {
+ifAllowed.test("`broker produce`, `consume` and `queues` work on a queue", async () => {
   await using broker = await Broker.start({ port: 0 });
   const stop = new AbortController();
   const run = terminal({ AMQP_URL: broker.url }, stop.signal);
@@ -40,7 +41,7 @@ Deno.test("`broker produce`, `consume` and `queues` work on a queue", async () =
   assertEquals(await following, "c\nd\n");
 });
 
-Deno.test("`broker produce`, `consume`, `topics` and `groups` work on a topic", async () => {
+ifAllowed.test("`broker produce`, `consume`, `topics` and `groups` work on a topic", async () => {
   await using broker = await Broker.start({ port: 0 });
   const run = terminal({ KAFKA_URL: broker.kafkaUrl });
   assertEquals(await run("produce --topic clicks --key k a b c"), "");
@@ -86,7 +87,7 @@ async function serving(flags: string, env: Record<string, string>, use: (line: s
   }
 }
 
-Deno.test("`broker serve` names its addresses, and takes users, definitions and configs", async () => {
+ifAllowed.test("`broker serve` names its addresses, and takes users, definitions and configs", async () => {
   await serving("", {}, (line) => {
     assertMatch(
       line,
@@ -123,7 +124,7 @@ Deno.test("`broker serve` names its addresses, and takes users, definitions and 
   assertMatch(await run("serve --port 0 --advertise a:b"), /^2: .*needs HOST\[:PORT\]/);
 });
 
-Deno.test("`broker serve --advertise` takes a host, with or without a port", async () => {
+ifAllowed.test("`broker serve --advertise` takes a host, with or without a port", async () => {
   for (const [given, hostname, port] of [["[::1]:7", "::1", 7], ["a.invalid", "a.invalid"]]) {
     await serving(`--advertise ${given}`, {}, async (line) => {
       const own = Number(/(\d+)\n/.exec(line)![1]);
@@ -137,7 +138,7 @@ Deno.test("`broker serve --advertise` takes a host, with or without a port", asy
   }
 });
 
-Deno.test("`broker produce` and `consume` say when a queue refuses a message or is deleted", async () => {
+ifAllowed.test("`broker produce` and `consume` say when a queue refuses a message or is deleted", async () => {
   await using broker = await Broker.start({ port: 0 });
   const run = terminal({ AMQP_URL: broker.url });
   const full = { "x-max-length": 1, "x-overflow": "reject-publish" };

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { TestCluster } from "./_test_cluster.ts";
 import { bytes, connect, type TestClient, text } from "./_test_helpers.ts";
@@ -9,7 +10,7 @@ import { AmqpError, type Broker } from "./mod.ts";
 type Three = [Broker, Broker, Broker];
 
 function clusterTest(name: string, run: (brokers: Three, cluster: TestCluster) => Promise<void>) {
-  Deno.test(`In a cluster, ${name}`, async () => {
+  ifAllowed.test(`In a cluster, ${name}`, async () => {
     await using cluster = await TestCluster.start();
     await run(cluster.brokers as Three, cluster);
   });

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { storeContract, type StoreSubject } from "../../_internal/testing/store_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database } from "../../kv/mod.ts";
@@ -34,7 +35,7 @@ async function connect(url: string, ca?: string) {
   };
 }
 
-Deno.test("`Broker` requires its `password` of Kafka's clients too", async () => {
+ifAllowed.test("`Broker` requires its `password` of Kafka's clients too", async () => {
   await using broker = await Broker.start({ port: 0, password: "sesame" });
   const topics = async (login: string) => {
     await using client = await KafkaClient.connect(broker.kafkaUrl.replace("//", `//${login}`), {

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/ass
 import * as fs from "node:fs";
 import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { bytes, text } from "./_test_helpers.ts";
 import { readAll } from "./kafka/_test_broker.ts";
 import { BrokerLogError, LogStore } from "./log/mod.ts";
@@ -47,7 +48,7 @@ const DAMAGES: [name: string, damage: Damage, left: string, change: RegExp][] = 
 ];
 
 for (const [name, damage, left, change] of DAMAGES) {
-  Deno.test(`\`LogStore.repair()\` keeps what is left after ${name}`, async () => {
+  ifAllowed.test(`\`LogStore.repair()\` keeps what is left after ${name}`, async () => {
     using root = temporaryFolder();
     const folder = await fill(root.path);
     damage(segmentsOf(folder), folder);
@@ -62,7 +63,7 @@ for (const [name, damage, left, change] of DAMAGES) {
   });
 }
 
-Deno.test("`LogStore.repair()` refuses a folder that is open, a member's, or without logs", async () => {
+ifAllowed.test("`LogStore.repair()` refuses a folder that is open, a member's, or without logs", async () => {
   using root = temporaryFolder();
   assertThrows(() => LogStore.repair(root.path), BrokerLogError, "it has no logs");
   await fill(root.path);
@@ -74,7 +75,7 @@ Deno.test("`LogStore.repair()` refuses a folder that is open, a member's, or wit
   assertThrows(() => LogStore.repair(root.path), BrokerLogError, "member of a cluster");
 });
 
-Deno.test("Without an inventory, only the oldest segments may be missing", async () => {
+ifAllowed.test("Without an inventory, only the oldest segments may be missing", async () => {
   for (const [lost, left] of [[[0], "2345"], [[1]], [[2]], [[0, 1, 2]]] as [number[], string?][]) {
     using root = temporaryFolder();
     const segments = segmentsOf(await fill(root.path));
@@ -90,7 +91,7 @@ Deno.test("Without an inventory, only the oldest segments may be missing", async
   }
 });
 
-Deno.test("An inventory may name what a version without one has dropped or deleted", async () => {
+ifAllowed.test("An inventory may name what a version without one has dropped or deleted", async () => {
   for (const left of ["45", ""]) {
     using root = temporaryFolder();
     await fill(root.path);
@@ -105,7 +106,7 @@ Deno.test("An inventory may name what a version without one has dropped or delet
   }
 });
 
-Deno.test("`Broker.repair()` declares the topics and queues again whose declarations are lost", async () => {
+ifAllowed.test("`Broker.repair()` declares the topics and queues again whose declarations are lost", async () => {
   using root = temporaryFolder();
   const options = { port: 0, path: root.path };
   {

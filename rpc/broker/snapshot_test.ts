@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { connect, text } from "./_test_helpers.ts";
 import { readAll } from "./kafka/_test_broker.ts";
 import { Broker } from "./mod.ts";
@@ -17,7 +18,7 @@ const policy = (pattern: string, length: number) => ({
   definition: { "max-length": length },
 });
 
-Deno.test("A snapshot brings back declarations, settings and messages, and removes later ones", async () => {
+ifAllowed.test("A snapshot brings back declarations, settings and messages, and removes later ones", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { amqp } = broker;
   await amqp.declareExchange("e", "direct", { autoDelete: true });
@@ -60,7 +61,7 @@ Deno.test("A snapshot brings back declarations, settings and messages, and remov
   await assertRejects(() => holder.count("q"), Error, "unknown delivery tag");
 });
 
-Deno.test("A snapshot leaves what connected clients use, and all that leads to it", async () => {
+ifAllowed.test("A snapshot leaves what connected clients use, and all that leads to it", async () => {
   await using broker = await Broker.start({ port: 0 });
   const snapshot = await broker.capture();
   for (const vhost of ["v", "unused"]) await broker.manage("PUT", `vhosts/${vhost}`);
@@ -96,7 +97,7 @@ Deno.test("A snapshot leaves what connected clients use, and all that leads to i
   assertEquals(await client.count("q"), 0);
 });
 
-Deno.test("A snapshot has no queue that belongs to one client", async () => {
+ifAllowed.test("A snapshot has no queue that belongs to one client", async () => {
   await using broker = await Broker.start({ port: 0 });
   using client = await connect(broker);
   await client.call(1, "queue.declare", { queue: "own", exclusive: true });
@@ -112,7 +113,7 @@ Deno.test("A snapshot has no queue that belongs to one client", async () => {
   assertEquals(await client.drain("own"), ["a"]);
 });
 
-Deno.test("A snapshot brings back topics and offsets, and aborts what was open", async () => {
+ifAllowed.test("A snapshot brings back topics and offsets, and aborts what was open", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { kafka } = broker;
   await kafka.producer().send("t", [{ value: "a" }, { value: "b" }]);
@@ -135,7 +136,7 @@ Deno.test("A snapshot brings back topics and offsets, and aborts what was open",
   }
 });
 
-Deno.test("After a snapshot is restored, a consumer and a producer go on where they are", async () => {
+ifAllowed.test("After a snapshot is restored, a consumer and a producer go on where they are", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { kafka } = broker;
   const producer = kafka.producer();

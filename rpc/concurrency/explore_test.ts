@@ -7,6 +7,7 @@ import {
 } from "@std/assert";
 import { once } from "node:events";
 import process from "node:process";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { delay, type Program, RACES, together } from "./_test_races.ts";
@@ -250,7 +251,7 @@ Deno.test("`explore()` waits for real I/O, has virtual time, and undoes its patc
   assert(setTimeout === real);
 });
 
-Deno.test("`explore()` reports an endless test and an unhandled rejection", async () => {
+ifAllowed.test("`explore()` reports an endless test and an unhandled rejection", async () => {
   const endless = () => new Promise(() => setInterval(() => {}, 10));
   assertEquals((await failureOf(endless, { maxSteps: 50 })).code, "too_long");
   const careless = () => (void Promise.reject(new Error("dropped")), delay(1));

@@ -8,6 +8,7 @@ import process from "node:process";
 import timers from "node:timers";
 import { setTimeout as delay } from "node:timers/promises";
 import { Worker as Thread } from "node:worker_threads";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
 import { Channel, LeakError, leaks, Mutex, select, TaskGroup, WaitGroup } from "./mod.ts";
 
@@ -150,7 +151,7 @@ const PLANTS: [description: string, plant: Plant][] = [
 ];
 
 for (const [description, plant] of PLANTS) {
-  Deno.test(`\`leaks()\` names a ${description}, until it is gone`, async () => {
+  ifAllowed.test(`\`leaks()\` names a ${description}, until it is gone`, async () => {
     await using peer = serve(LOCAL, () => new Response());
     await using check = leaks();
     const [line, cure] = await plant(peer.port);
@@ -184,7 +185,7 @@ Deno.test("`leaks()` throws at the end of its block, and restores the globals", 
   assertEquals([setTimeout, EventTarget.prototype.addEventListener], originals);
 });
 
-Deno.test("`leaks()` finds nothing after a request to a server that was closed", async () => {
+ifAllowed.test("`leaks()` finds nothing after a request to a server that was closed", async () => {
   await using _check = leaks();
   await using server = serve(LOCAL, () => new Response("hello"));
   assertEquals(await (await fetch(server.url)).text(), "hello");

@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { once } from "node:events";
 import { MessageChannel } from "node:worker_threads";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { RpcError } from "../internal.ts";
 import { SharedChannel, SharedMutex, transfer, WorkerPool, type WorkerPoolOptions } from "./mod.ts";
@@ -11,7 +12,7 @@ const start = (options: WorkerPoolOptions) =>
   WorkerPool.start<typeof service>(new URL("./testdata/pool_worker.ts", import.meta.url), options);
 const codeOf = (call: Promise<unknown>) => call.then(() => "resolved", (error) => error.code);
 
-Deno.test("`WorkerPool` calls, transfers, bounds its queue, cancels and replaces workers", async (t) => {
+ifAllowed.test("`WorkerPool` calls, transfers, bounds its queue, cancels and replaces workers", async (t) => {
   const workerData = { cell: new Int32Array(new SharedArrayBuffer(4)).fill(7) };
   await using pool = await start({ size: 1, maxQueue: 2, cancelGraceMs: 100, workerData });
   const calls = pool.service();
@@ -77,7 +78,7 @@ Deno.test("`WorkerPool` calls, transfers, bounds its queue, cancels and replaces
   ]);
 });
 
-Deno.test("workers share a mutex and a channel, and see their calls' signals", async () => {
+ifAllowed.test("workers share a mutex and a channel, and see their calls' signals", async () => {
   await using pool = await start({ size: 2, cancelGraceMs: Infinity });
   const [mutex, channel] = [new SharedMutex(), new SharedChannel(10)];
   const cell = new Int32Array(new SharedArrayBuffer(4));
@@ -95,11 +96,11 @@ Deno.test("workers share a mutex and a channel, and see their calls' signals", a
   assertEquals(pool.stats().lost, 0);
 });
 
-Deno.test("`WorkerPool.start()` fails for a module that is missing", async () => {
+ifAllowed.test("`WorkerPool.start()` fails for a module that is missing", async () => {
   await assertRejects(() => WorkerPool.start("absent.js", { size: 1 }), RpcError, "Cannot start");
 });
 
-Deno.test("`WorkerPool.close()` resolves only when its ports receive no more (Deno)", async () => {
+ifAllowed.test("`WorkerPool.close()` resolves only when its ports receive no more (Deno)", async () => {
   const ports = [];
   const { postMessage } = MessagePort.prototype;
   MessagePort.prototype.postMessage = function (...args) {

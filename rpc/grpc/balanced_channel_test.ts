@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { consistentHash } from "../mod.ts";
 import type { Endpoint } from "../internal.ts";
 import { Items } from "./_test_service.ts";
@@ -16,7 +17,7 @@ async function untilAll(channel: BalancedChannel, state: string): Promise<void> 
   }
 }
 
-Deno.test("BalancedChannel spreads calls, and goes on without a server that is gone", async () => {
+ifAllowed.test("BalancedChannel spreads calls, and goes on without a server that is gone", async () => {
   const a = await startPlace("a");
   await using b = await startPlace("b");
   await using channel = new BalancedChannel([url(a), url(b)]);
@@ -30,7 +31,7 @@ Deno.test("BalancedChannel spreads calls, and goes on without a server that is g
   assertEquals([await ask(), await ask(), await ask()], ["b", "b", "b"]);
 });
 
-Deno.test("BalancedChannel follows its resolver", async () => {
+ifAllowed.test("BalancedChannel follows its resolver", async () => {
   await using a = await startPlace("a");
   await using b = await startPlace("b");
   const change = Promise.withResolvers<void>();
@@ -60,7 +61,7 @@ Deno.test("BalancedChannel says so when the service runs nowhere", async () => {
   assertEquals(error.code, status.UNAVAILABLE);
 });
 
-Deno.test("BalancedChannel takes turns with credentials too, and keeps a key on its server", async () => {
+ifAllowed.test("BalancedChannel takes turns with credentials too, and keeps a key on its server", async () => {
   await using a = await startPlace("a");
   await using b = await startPlace("b");
   await using turns = new BalancedChannel([url(a), url(b)]);
@@ -78,7 +79,7 @@ Deno.test("BalancedChannel takes turns with credentials too, and keeps a key on 
   assertEquals(await places(hashed), first);
 });
 
-Deno.test("BalancedChannel asks its resolver again when a connection drops", async () => {
+ifAllowed.test("BalancedChannel asks its resolver again when a connection drops", async () => {
   await using a = await startPlace("a");
   await using b = await startPlace("b");
   let current = a;
@@ -92,7 +93,7 @@ Deno.test("BalancedChannel asks its resolver again when a connection drops", asy
   assertEquals(await client.get({ text: "" }), { text: "b" });
 });
 
-Deno.test("BalancedChannel leaves out a server that fails, by circuit breaker or as an outlier", async () => {
+ifAllowed.test("BalancedChannel leaves out a server that fails, by circuit breaker or as an outlier", async () => {
   await using good = await startPlace("good");
   await using bad = await new GrpcServer().add(Items, {
     get: () => Promise.reject(new GrpcError(status.UNAVAILABLE, "sick")),

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { parseProto } from "../protobuf/mod.ts";
 import { main } from "../cli.ts";
 import { GrpcError, GrpcServer, ReflectionService, type ServerCall, status } from "./mod.ts";
@@ -48,7 +49,7 @@ async function run(...args: string[]): Promise<[code: number, output: string]> {
   }
 }
 
-Deno.test("grpc list and describe show what a server offers", async () => {
+ifAllowed.test("grpc list and describe show what a server offers", async () => {
   await using server = await startShop(true);
   const address = `127.0.0.1:${server.port}`;
   const [, services] = await run("list", address);
@@ -80,7 +81,7 @@ Deno.test("grpc list and describe show what a server offers", async () => {
   );
 });
 
-Deno.test("grpc call sends JSON and prints the responses", async () => {
+ifAllowed.test("grpc call sends JSON and prints the responses", async () => {
   await using server = await startShop(true);
   const address = `127.0.0.1:${server.port}`;
   const data = '{"name": "a{b\\"}", "prices": [9007199254740993]}';
@@ -105,7 +106,7 @@ Deno.test("grpc call sends JSON and prints the responses", async () => {
   assertMatch((await run("call", address, "shop.Shop/Get", "-d", "{")).join(), /^2,.*not a JSON/);
 });
 
-Deno.test("grpc call takes types from --proto where a server has no reflection", async () => {
+ifAllowed.test("grpc call takes types from --proto where a server has no reflection", async () => {
   await using server = await startShop(false);
   const address = `127.0.0.1:${server.port}`;
   const file = await Deno.makeTempFile({ suffix: ".proto" });

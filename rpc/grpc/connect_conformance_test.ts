@@ -4,6 +4,7 @@ import { FileDescriptorSetSchema } from "npm:@bufbuild/protobuf@2.13.0/wkt";
 import { Code, ConnectError, createClient } from "npm:@connectrpc/connect@2.1.0";
 import { createConnectTransport, createGrpcWebTransport } from "npm:@connectrpc/connect-web@2.1.0";
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { parseProto, wellKnownTypes } from "../protobuf/mod.ts";
 import { GrpcError, GrpcServer, type ServerCall, status } from "./mod.ts";
 
@@ -31,7 +32,7 @@ const transports = {
 };
 
 for (const [name, transport] of Object.entries(transports)) {
-  Deno.test(`@connectrpc/connect calls our server by ${name}`, async () => {
+  ifAllowed.test(`@connectrpc/connect calls our server by ${name}`, async () => {
     await using server = await new GrpcServer().add(Items, {
       get({ request }: Call) {
         if (request.text === "") throw new GrpcError(status.NOT_FOUND, "nö");

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serverContract, type SubjectClient } from "../../_internal/testing/server_contract.ts";
 import { parseProto } from "../protobuf/mod.ts";
 import {
@@ -44,7 +45,7 @@ function connect(url: string, options: GrpcClientOptions): SubjectClient {
   };
 }
 
-Deno.test("`GrpcServer` requires its password of Connect calls and of its `handler`", async () => {
+ifAllowed.test("`GrpcServer` requires its password of Connect calls and of its `handler`", async () => {
   const handler = () => new Response("page");
   await using server = await makeServer().start({ port: 0, password: "sesame", handler });
   for (const path of ["/Store/Get", "/page"]) {
@@ -120,7 +121,7 @@ serverContract<GrpcServer>({
   },
 });
 
-Deno.test("GrpcServer keeps the digits of 64-bit integers in JSON", async () => {
+ifAllowed.test("GrpcServer keeps the digits of 64-bit integers in JSON", async () => {
   const { Ids } = await parseProto(`
     syntax = "proto3";
     message Id { int64 id = 1; }
@@ -135,7 +136,7 @@ Deno.test("GrpcServer keeps the digits of 64-bit integers in JSON", async () => 
   assertEquals(await response.json(), { id: "1234567890123456789" });
 });
 
-Deno.test("GrpcServer sends a handler's message through interceptors", async () => {
+ifAllowed.test("GrpcServer sends a handler's message through interceptors", async () => {
   await using server = await new GrpcServer({ interceptors: [(_call, next) => next()] })
     .add(Store, { get: () => Promise.reject(new Error("no such key")) })
     .start({ port: 0, log() {} });

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type Item, Items } from "./_test_service.ts";
 import {
   type CallOptions,
@@ -69,7 +70,7 @@ async function failure(promise: Promise<unknown>): Promise<GrpcError> {
   return await assertRejects(() => promise, GrpcError);
 }
 
-Deno.test("GrpcServer and grpcClient() make the four kinds of calls", async () => {
+ifAllowed.test("GrpcServer and grpcClient() make the four kinds of calls", async () => {
   await using test = await start();
   const { client } = test;
   assertEquals(await client.get({ text: "a" }), { text: "a" });
@@ -85,7 +86,7 @@ Deno.test("GrpcServer and grpcClient() make the four kinds of calls", async () =
   }]);
 });
 
-Deno.test("grpcClient() talks in turns over one stream", async () => {
+ifAllowed.test("grpcClient() talks in turns over one stream", async () => {
   await using test = await start();
   const call = test.client.talk();
   for (const text of ["x", "y", "z"]) {
@@ -97,7 +98,7 @@ Deno.test("grpcClient() talks in turns over one stream", async () => {
   assertEquals((await call.status).code, status.OK);
 });
 
-Deno.test("GrpcServer runs handlers written for grpc-js", async () => {
+ifAllowed.test("GrpcServer runs handlers written for grpc-js", async () => {
   await using test = await start({
     get(call, callback) {
       const trailer = new Metadata({ "x-trailer": "1" });
@@ -122,7 +123,7 @@ Deno.test("GrpcServer runs handlers written for grpc-js", async () => {
   assertEquals(await all(test.client.list({ text: "" })), [{ text: "one" }, { text: "two" }]);
 });
 
-Deno.test("GrpcServer sends what handlers throw as the call's status", async () => {
+ifAllowed.test("GrpcServer sends what handlers throw as the call's status", async () => {
   const details = "100 % größer\n";
   await using test = await start({
     get(call: Call) {
@@ -146,7 +147,7 @@ Deno.test("GrpcServer sends what handlers throw as the call's status", async () 
   assertEquals((await failure(test.client.collect([]))).code, status.UNIMPLEMENTED);
 });
 
-Deno.test("GrpcServer and grpcClient() exchange metadata, binary too", async () => {
+ifAllowed.test("GrpcServer and grpcClient() exchange metadata, binary too", async () => {
   await using test = await start({
     get(call: Call) {
       const answer = new Metadata({
@@ -174,7 +175,7 @@ Deno.test("GrpcServer and grpcClient() exchange metadata, binary too", async () 
   assertThrows(() => new Metadata({ a: "ü" }), TypeError);
 });
 
-Deno.test("grpcClient() gives up at the deadline, and the handler learns of it", async () => {
+ifAllowed.test("grpcClient() gives up at the deadline, and the handler learns of it", async () => {
   const seen: Promise<boolean>[] = [];
   await using test = await start({
     get(call: Call) {
@@ -198,7 +199,7 @@ Deno.test("grpcClient() gives up at the deadline, and the handler learns of it",
   assertEquals(past.code, status.DEADLINE_EXCEEDED);
 });
 
-Deno.test("grpcClient() cancels: by signal, by cancel(), by leaving the loop", async () => {
+ifAllowed.test("grpcClient() cancels: by signal, by cancel(), by leaving the loop", async () => {
   let open = 0;
   const opened = { resolve: () => {} };
   await using test = await start({
@@ -237,7 +238,7 @@ Deno.test("grpcClient() cancels: by signal, by cancel(), by leaving the loop", a
 });
 
 for (const compression of ["gzip", "deflate", "zstd"] as Compression[]) {
-  Deno.test(`GrpcServer and grpcClient() compress with ${compression}, bombs are refused`, async () => {
+  ifAllowed.test(`GrpcServer and grpcClient() compress with ${compression}, bombs are refused`, async () => {
     await using test = await start(echo, { compression, limits: { receiveMessageBytes: 50_000 } });
     const text = "compress me ".repeat(1_000);
     assertEquals(await test.client.get({ text }, { compression }), { text });
@@ -247,21 +248,21 @@ for (const compression of ["gzip", "deflate", "zstd"] as Compression[]) {
   });
 }
 
-Deno.test("GrpcServer refuses messages beyond its limit", async () => {
+ifAllowed.test("GrpcServer refuses messages beyond its limit", async () => {
   await using test = await start(echo, { limits: { receiveMessageBytes: 1_000 } });
   const error = await failure(test.client.get({ text: "x".repeat(1_000) }));
   assertEquals(error.code, status.RESOURCE_EXHAUSTED);
   assertEquals((await test.client.get({ text: "x".repeat(900) })).text.length, 900);
 });
 
-Deno.test("grpcClient() sends large messages, split over frames, many at a time", async () => {
+ifAllowed.test("grpcClient() sends large messages, split over frames, many at a time", async () => {
   await using test = await start();
   const texts = Array.from({ length: 20 }, (_, index) => String(index).repeat(100_000));
   const responses = await Promise.all(texts.map((text) => test.client.get({ text })));
   assertEquals(responses.map(({ text }) => text), texts);
 });
 
-Deno.test("grpcClient() says which server it can't reach, and waits where it is told to", async () => {
+ifAllowed.test("grpcClient() says which server it can't reach, and waits where it is told to", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   listener.close();
@@ -275,7 +276,7 @@ Deno.test("grpcClient() says which server it can't reach, and waits where it is 
   assertEquals(server.port, port);
 });
 
-Deno.test("GrpcServer.close() lets calls finish, and the client connects anew", async () => {
+ifAllowed.test("GrpcServer.close() lets calls finish, and the client connects anew", async () => {
   const go = Promise.withResolvers<void>();
   const begun = Promise.withResolvers<void>();
   const first = await new GrpcServer().add(Items, {
@@ -297,7 +298,7 @@ Deno.test("GrpcServer.close() lets calls finish, and the client connects anew", 
   assertEquals(await client.get({ text: "again" }), { text: "again" });
 });
 
-Deno.test("GrpcServer runs interceptors around handlers", async () => {
+ifAllowed.test("GrpcServer runs interceptors around handlers", async () => {
   const log: string[] = [];
   await using test = await start(echo, {
     interceptors: [async (call, next) => {
@@ -324,7 +325,7 @@ Deno.test("GrpcServer.add() refuses handlers without a method and services given
   assertThrows(() => new GrpcServer().add(undefined as any, {}), TypeError, "service is needed");
 });
 
-Deno.test("GrpcServer counts its calls, also on a page", async () => {
+ifAllowed.test("GrpcServer counts its calls, also on a page", async () => {
   await using test = await start({
     get(call: Call) {
       if (call.request.text === "") throw new GrpcError(status.NOT_FOUND, "nothing");
@@ -339,7 +340,7 @@ Deno.test("GrpcServer counts its calls, also on a page", async () => {
   assert(page.includes("test.Items") && page.includes("<td>Get</td><td>2</td><td>1</td>"));
 });
 
-Deno.test({
+ifAllowed.test({
   name: "GrpcServer and grpcClient() meet at a socket in the file system",
   ignore: Deno.build.os === "windows",
   async fn() {
@@ -355,7 +356,7 @@ Deno.test({
   },
 });
 
-Deno.test("richError() and errorDetails() carry details that programs can read", async () => {
+ifAllowed.test("richError() and errorDetails() carry details that programs can read", async () => {
   await using test = await start({
     get() {
       const fieldViolations = [{ field: "text", description: "is empty" }];
@@ -372,7 +373,7 @@ Deno.test("richError() and errorDetails() carry details that programs can read",
   assertEquals(retry!.message, { retryDelay: { seconds: 3n, nanos: 0 } });
 });
 
-Deno.test("grpcClient() asks for credentials for each call", async () => {
+ifAllowed.test("grpcClient() asks for credentials for each call", async () => {
   await using test = await start({
     get: (call: Call) => ({ text: String(call.metadata.get("authorization")) }),
   });
@@ -387,7 +388,7 @@ Deno.test("grpcClient() asks for credentials for each call", async () => {
   assertEquals(error.code, status.UNAUTHENTICATED);
 });
 
-Deno.test("GrpcServer sends any text as the details of a status", async () => {
+ifAllowed.test("GrpcServer sends any text as the details of a status", async () => {
   await using test = await start({
     get: ({ request }: Call) => Promise.reject(new GrpcError(status.NOT_FOUND, request.text)),
   });
@@ -397,7 +398,7 @@ Deno.test("GrpcServer sends any text as the details of a status", async () => {
   }
 });
 
-Deno.test("GrpcServer fails a call whose response can't be sent", async () => {
+ifAllowed.test("GrpcServer fails a call whose response can't be sent", async () => {
   await using test = await start({
     get: ({ request }: Call) => request.text === "" ? { text: 1n } : request,
     list(call: Call) {
@@ -413,7 +414,7 @@ Deno.test("GrpcServer fails a call whose response can't be sent", async () => {
   );
 });
 
-Deno.test("writes that nobody awaits are harmless after a call has ended, on both sides", async () => {
+ifAllowed.test("writes that nobody awaits are harmless after a call has ended, on both sides", async () => {
   const written = Promise.withResolvers<void>();
   await using test = await start({
     talk(call: Call) {
@@ -429,12 +430,12 @@ Deno.test("writes that nobody awaits are harmless after a call has ended, on bot
   assertEquals((await call.status).code, status.CANCELLED);
 });
 
-Deno.test("GrpcServer streams what an async handler returns", async () => {
+ifAllowed.test("GrpcServer streams what an async handler returns", async () => {
   await using test = await start({ list: () => Promise.resolve([{ text: "a" }]) });
   assertEquals(await all(test.client.list({ text: "" })), [{ text: "a" }]);
 });
 
-Deno.test("streams that nobody reads stop their source and stall no other call", async () => {
+ifAllowed.test("streams that nobody reads stop their source and stall no other call", async () => {
   let sent = 0;
   await using test = await start({
     ...echo,
@@ -450,7 +451,7 @@ Deno.test("streams that nobody reads stop their source and stall no other call",
   for (const call of calls) call.cancel();
 });
 
-Deno.test("cancelling many calls leaves the connection and its other calls alone", async () => {
+ifAllowed.test("cancelling many calls leaves the connection and its other calls alone", async () => {
   await using test = await start();
   const [kept, ...calls] = Array.from({ length: 900 }, () => test.client.talk());
   await test.client.get({ text: "" });
@@ -460,7 +461,7 @@ Deno.test("cancelling many calls leaves the connection and its other calls alone
   assertEquals(await all(kept!), [{ text: "A" }]);
 });
 
-Deno.test("grpcClient() runs interceptors around all kinds of calls, and merges metadata", async () => {
+ifAllowed.test("grpcClient() runs interceptors around all kinds of calls, and merges metadata", async () => {
   const log: string[] = [];
   await using test = await start(
     {
@@ -495,7 +496,7 @@ Deno.test("grpcClient() runs interceptors around all kinds of calls, and merges 
   assertEquals(refusing.server.stats().calls, 0);
 });
 
-Deno.test("grpcClient() retries streams until the response begins or too much was sent", async () => {
+ifAllowed.test("grpcClient() retries streams until the response begins or too much was sent", async () => {
   const retryPolicy = {
     maxAttempts: 3,
     initialBackoff: "0.001s",
@@ -528,7 +529,7 @@ Deno.test("grpcClient() retries streams until the response begins or too much wa
   assertEquals(test.server.stats().calls, 5);
 });
 
-Deno.test("calls go on without a failure while connections reach their maximum age", async () => {
+ifAllowed.test("calls go on without a failure while connections reach their maximum age", async () => {
   await using server = await new GrpcServer().add(Items, {
     ...echo,
     list: (call: Call) => [{ text: call.getPeer() }],
@@ -546,7 +547,7 @@ Deno.test("calls go on without a failure while connections reach their maximum a
   assertEquals((await failure(long.next())).code, status.CANCELLED);
 });
 
-Deno.test("grpcClient() gives up on a server that does not reply to keepalive pings", async () => {
+ifAllowed.test("grpcClient() gives up on a server that does not reply to keepalive pings", async () => {
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   await using client = grpcClient(Items, `127.0.0.1:${silent.addr.port}`, {
     http2Limits: { keepaliveMs: 20, keepaliveTimeoutMs: 20, headTimeoutMs: Infinity },
@@ -556,7 +557,7 @@ Deno.test("grpcClient() gives up on a server that does not reply to keepalive pi
   assertEquals((await failed).code, status.UNAVAILABLE);
 });
 
-Deno.test("options that would be ignored are errors", async () => {
+ifAllowed.test("options that would be ignored are errors", async () => {
   await using test = await start();
   assertThrows(() => new GrpcServer({ interceptor: [] } as never), TypeError, '"interceptor"');
   assertThrows(() => grpcClient(Items, "localhost:1", { ssl: true } as never), TypeError, '"ssl"');

@@ -1,5 +1,6 @@
 /** Peers that break gRPC's rules: the status that its documents prescribe, and others go on. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
 import { http2, Http2Client, type Http2ServerStream } from "../../web/http2/mod.ts";
 import { type Item, Items } from "./_test_service.ts";
@@ -42,7 +43,7 @@ const requests: Record<string, { bytes: Uint8Array; fields?: [string, string][];
   "what is no JSON": { bytes: framed(0, 1, new Uint8Array([123])), code: status.INTERNAL },
 };
 
-Deno.test("GrpcServer responds to broken requests with their status, and goes on", async () => {
+ifAllowed.test("GrpcServer responds to broken requests with their status, and goes on", async () => {
   await using server = await new GrpcServer().add(Items, {
     get: (call: ServerCall<Item, Item>) => call.request,
   }).start({ port: 0 });
@@ -100,7 +101,7 @@ const responses: Record<string, { respond: (stream: Http2ServerStream) => void; 
   },
 };
 
-Deno.test("grpcClient() makes a status of whatever a server sends", async () => {
+ifAllowed.test("grpcClient() makes a status of whatever a server sends", async () => {
   let respond: (stream: Http2ServerStream) => void;
   const onStream = (stream: Http2ServerStream) => {
     respond(stream);
@@ -116,7 +117,7 @@ Deno.test("grpcClient() makes a status of whatever a server sends", async () => 
   }
 });
 
-Deno.test("GrpcServer ends a connection that pings without end, and says why", async () => {
+ifAllowed.test("GrpcServer ends a connection that pings without end, and says why", async () => {
   await using server = await new GrpcServer().add(Items, {
     get: () => new Promise(() => {}),
   }).start({ port: 0, http2Limits: { idleFrames: 50 } });

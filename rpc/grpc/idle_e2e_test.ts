@@ -1,12 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { sleep } from "../../_internal/time.ts";
 import { type Item, Items } from "./_test_service.ts";
 import { GrpcServer, type ServerCall } from "./mod.ts";
 
 for (const isSecure of [false, true]) {
-  Deno.test(`A script with an unclosed \`grpcClient\` exits once its calls are complete (TLS: ${isSecure})`, async () => {
+  ifAllowed.test(`A script with an unclosed \`grpcClient\` exits once its calls are complete (TLS: ${isSecure})`, async () => {
     const { ca, cert, key } = makeCertificates();
     await using server = await new GrpcServer().add(Items, {
       async get(call: ServerCall<Item, Item>) {

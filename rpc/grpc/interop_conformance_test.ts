@@ -5,6 +5,7 @@
  * `lodash`, `minimist` and `google-auth-library`.
  */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { INTEROP_CASES, runInteropCase, startInteropServer } from "./_test_interop.ts";
 
@@ -30,7 +31,7 @@ Server.prototype.bindAsync = function (address, credentials, callback) {
 };`;
 
 for (const name of Object.keys(INTEROP_CASES)) {
-  Deno.test(`gRPC interop: ${name}, our client and our server`, async () => {
+  ifAllowed.test(`gRPC interop: ${name}, our client and our server`, async () => {
     await using server = await startInteropServer();
     await runInteropCase(name, `127.0.0.1:${server.port}`);
   });

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { retry } from "@std/async";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { succeeds } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Items } from "./_test_service.ts";
@@ -9,7 +10,7 @@ const CALLS = IS_SOAK ? 5000 : 1500;
 const hasNginx = succeeds("nginx", "-v");
 
 // By default nginx ends a connection after 1,000 requests.
-Deno.test(
+ifAllowed.test(
   `${CALLS} calls at once pass through nginx${hasNginx ? "" : " (ignored: nginx is missing)"}`,
   {
     ignore: !hasNginx,

@@ -3,6 +3,7 @@ import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { Readable, Transform } from "node:stream";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Http2Client } from "../../web/http2/mod.ts";
 import { parseProto } from "../protobuf/mod.ts";
 import { frameMessage } from "./_framing.ts";
@@ -37,7 +38,7 @@ async function start(handlers: ServiceHandlers<typeof Items>, way: "add" | "addS
 
 const throwing = (error: unknown): Handler => () => Promise.reject(error);
 
-Deno.test("Whatever a handler gives as its status, the call ends with one", async () => {
+ifAllowed.test("Whatever a handler gives as its status, the call ends with one", async () => {
   const cases: [Handler, number, string[]?][] = [
     [(_call, callback) => callback({ code: 5 }, null, null as never), status.NOT_FOUND],
     [throwing(new GrpcError(5, "x", { a: "b" } as never)), status.NOT_FOUND, ["b"]],
@@ -57,7 +58,7 @@ Deno.test("Whatever a handler gives as its status, the call ends with one", asyn
   }
 });
 
-Deno.test("A wrapped handler may call back or return", async () => {
+ifAllowed.test("A wrapped handler may call back or return", async () => {
   const handlers: Handler[] = [
     (call, callback) => setTimeout(() => callback(null, call.request)),
     (call) => Promise.resolve(call.request),
@@ -68,7 +69,7 @@ Deno.test("A wrapped handler may call back or return", async () => {
   }
 });
 
-Deno.test("`addService()` keeps a stream open until `end()`, which takes a trailer", async () => {
+ifAllowed.test("`addService()` keeps a stream open until `end()`, which takes a trailer", async () => {
   await using rpc = await start({
     async list(call) {
       await Promise.resolve();
@@ -83,7 +84,7 @@ Deno.test("`addService()` keeps a stream open until `end()`, which takes a trail
   assertEquals((await call.status).metadata.get("a"), ["b"]);
 });
 
-Deno.test("A call has the events of grpc-js", async () => {
+ifAllowed.test("A call has the events of grpc-js", async () => {
   const cancelled = Promise.withResolvers<void>();
   await using rpc = await start({
     talk: (call) =>
@@ -101,7 +102,7 @@ Deno.test("A call has the events of grpc-js", async () => {
   await cancelled.promise;
 });
 
-Deno.test("A call can be piped, paused and written with a callback, as in grpc-js", async () => {
+ifAllowed.test("A call can be piped, paused and written with a callback, as in grpc-js", async () => {
   const items = Array.from({ length: 50 }, (_, i) => ({ text: `${i}` }));
   const upper = new Transform({
     objectMode: true,
@@ -130,7 +131,7 @@ Deno.test("A call can be piped, paused and written with a callback, as in grpc-j
   assertEquals((await rpc.client.collect(items)).text, texts.join(""));
 });
 
-Deno.test("A handler can take requests with `read()`, at once or later", async () => {
+ifAllowed.test("A handler can take requests with `read()`, at once or later", async () => {
   await using rpc = await start({
     collect(call, callback) {
       let text = String(call.read());
@@ -145,7 +146,7 @@ Deno.test("A handler can take requests with `read()`, at once or later", async (
   assertEquals((await rpc.client.collect(items)).text, "nullabc");
 });
 
-Deno.test("Under `addService()` the code of a thrown error is not a status", async () => {
+ifAllowed.test("Under `addService()` the code of a thrown error is not a status", async () => {
   const error = Object.assign(new Error("Locked"), { code: 14 });
   await using rpc = await start({
     get: throwing(error),
@@ -157,7 +158,7 @@ Deno.test("Under `addService()` the code of a thrown error is not a status", asy
   await assertRejects(() => rpc.client.collect([]), GrpcError, "14 UNAVAILABLE: Locked");
 });
 
-Deno.test("Unary handlers wait while their client does not read, and go on when it does", async () => {
+ifAllowed.test("Unary handlers wait while their client does not read, and go on when it does", async () => {
   const text = "x".repeat(2 ** 20);
   let calls = 0;
   await using rpc = await start({ get: () => ({ text, count: calls++ }) });
@@ -179,7 +180,7 @@ Deno.test("Unary handlers wait while their client does not read, and go on when 
   assertEquals(calls, 61);
 });
 
-Deno.test("A call that waits for a stream outlasts any number of connections", async () => {
+ifAllowed.test("A call that waits for a stream outlasts any number of connections", async () => {
   const ends: (() => void)[] = [];
   await using server = await new GrpcServer().add(Items, {
     get: (call) => new Promise((resolve) => ends.push(() => resolve(call.request))),
@@ -197,7 +198,7 @@ Deno.test("A call that waits for a stream outlasts any number of connections", a
   assertEquals((await all).length, 600);
 });
 
-Deno.test("Connect ignores unknown fields, and a page sees metadata and a missing method", async () => {
+ifAllowed.test("Connect ignores unknown fields, and a page sees metadata and a missing method", async () => {
   const { Rooms } = await parseProto(`syntax = "proto3"; message Room { string name = 1; }
     service Rooms { rpc Get(Room) returns (Room); rpc Drop(Room) returns (Room); }`);
   const origin = "https://app.example";
@@ -221,7 +222,7 @@ Deno.test("Connect ignores unknown fields, and a page sees metadata and a missin
   assertEquals([missing.status, missing.headers.get("access-control-allow-origin")], [404, origin]);
 });
 
-Deno.test("`serverName` is checked against the certificate and names the host", async () => {
+ifAllowed.test("`serverName` is checked against the certificate and names the host", async () => {
   const { ca, cert, key } = makeCertificates();
   await using server = await new GrpcServer().add(Items, {
     get: (call) => ({ text: call.getHost() }),
@@ -235,7 +236,7 @@ Deno.test("`serverName` is checked against the certificate and names the host", 
   await assertRejects(() => wrong.get(ITEM), GrpcError, "UNAVAILABLE");
 });
 
-Deno.test("A service config may name a balancing policy and message sizes", async () => {
+ifAllowed.test("A service config may name a balancing policy and message sizes", async () => {
   await using rpc = await start({ get: (call) => call.request });
   await using balanced = new BalancedChannel([rpc.server.url]);
   const first = { loadBalancingConfig: [{ pick_first: {} }] };
@@ -259,7 +260,7 @@ Deno.test("A service config may name a balancing policy and message sizes", asyn
   await assertRejects(() => small.get(ITEM), GrpcError, "RESOURCE_EXHAUSTED");
 });
 
-Deno.test("A definition of proto-loader reads from a Buffer", async () => {
+ifAllowed.test("A definition of proto-loader reads from a Buffer", async () => {
   const requestDeserialize = (bytes: Buffer) => JSON.parse(bytes.toString("utf8")) as Item;
   const Loaded = { Get: { ...Items.Get, requestDeserialize, requestType: {} } };
   await using server = await new GrpcServer().add(Loaded, { get: (call) => call.request }).start({
@@ -269,7 +270,7 @@ Deno.test("A definition of proto-loader reads from a Buffer", async () => {
   assertEquals(await client.get(ITEM), ITEM);
 });
 
-Deno.test("A definition of ts-proto, whose types name Buffer, fits a server and a client", async () => {
+ifAllowed.test("A definition of ts-proto, whose types name Buffer, fits a server and a client", async () => {
   const serialize = (item: Item): Buffer => Buffer.from(item.text);
   const deserialize = (bytes: Buffer): Item => ({ text: bytes.toString("utf8") });
   const Generated = {

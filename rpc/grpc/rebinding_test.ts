@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { parseProto } from "../protobuf/mod.ts";
 import { GrpcServer, type GrpcStartOptions } from "./mod.ts";
 
@@ -22,14 +23,14 @@ async function callFromPage(
   return Number(new TextDecoder().decode(head).split(" ")[1]);
 }
 
-Deno.test("`GrpcServer` on loopback refuses a page under another name, unless `cors` allows it", async () => {
+ifAllowed.test("`GrpcServer` on loopback refuses a page under another name, unless `cors` allows it", async () => {
   const alias = (port: number) => `app.test:${port}`;
   assertEquals(await callFromPage(alias), 421);
   assertEquals(await callFromPage(alias, { cors: { origin: "https://other.test" } }), 421);
   assertEquals(await callFromPage(alias, { cors: { origin: "*" } }), 200);
 });
 
-Deno.test("`GrpcServer` serves its own pages, and those behind a reverse proxy", async () => {
+ifAllowed.test("`GrpcServer` serves its own pages, and those behind a reverse proxy", async () => {
   assertEquals(await callFromPage((port) => `localhost:${port}`), 200);
   assertEquals(await callFromPage(() => "app.test"), 200);
 });

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type Item, Items } from "./_test_service.ts";
 import {
   grpcClient,
@@ -46,7 +47,7 @@ async function start(
 
 const unavailable = () => new GrpcError(status.UNAVAILABLE, "busy");
 
-Deno.test("grpcClient() retries as the service config says", async () => {
+ifAllowed.test("grpcClient() retries as the service config says", async () => {
   const statuses: number[] = [];
   await using test = await start({ methodConfig: [RETRY] }, (call, count) => {
     if (count < 2) throw unavailable();
@@ -57,7 +58,7 @@ Deno.test("grpcClient() retries as the service config says", async () => {
   assertEquals(statuses, [status.OK]);
 });
 
-Deno.test("grpcClient() retries no more often, and nothing else, than it may", async () => {
+ifAllowed.test("grpcClient() retries no more often, and nothing else, than it may", async () => {
   await using test = await start({ methodConfig: [RETRY] }, (call) => {
     if (call.request.text === "other") throw new GrpcError(status.INTERNAL, "broken");
     const never = new Metadata({ "grpc-retry-pushback-ms": "-1" });
@@ -71,7 +72,7 @@ Deno.test("grpcClient() retries no more often, and nothing else, than it may", a
   }
 });
 
-Deno.test("grpcClient() stops retrying while too many calls fail", async () => {
+ifAllowed.test("grpcClient() stops retrying while too many calls fail", async () => {
   const retryThrottling = { maxTokens: 4, tokenRatio: 0.1 };
   await using test = await start({ methodConfig: [RETRY], retryThrottling }, () => {
     throw unavailable();
@@ -82,7 +83,7 @@ Deno.test("grpcClient() stops retrying while too many calls fail", async () => {
   assertEquals(test.count, 6);
 });
 
-Deno.test("grpcClient() hedges: the first response counts, and the others are cancelled", async () => {
+ifAllowed.test("grpcClient() hedges: the first response counts, and the others are cancelled", async () => {
   const cancelled = Promise.withResolvers<void>();
   await using test = await start({
     methodConfig: [{ name: [{}], hedgingPolicy: { maxAttempts: 3, hedgingDelay: "0.02s" } }],
@@ -95,7 +96,7 @@ Deno.test("grpcClient() hedges: the first response counts, and the others are ca
   await cancelled.promise;
 });
 
-Deno.test("grpcClient() takes timeouts from the closest match, and refuses broken configs", async () => {
+ifAllowed.test("grpcClient() takes timeouts from the closest match, and refuses broken configs", async () => {
   const methodConfig: MethodConfig[] = [
     { name: [{ service: "test.Items", method: "Get" }], timeout: "0.01s" },
     { name: [{}], timeout: "100s" },

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createRegistry, parseProto, wellKnownTypes } from "../protobuf/mod.ts";
 import {
   grpcClient,
@@ -20,7 +21,7 @@ const { Rooms } = await parseProto(
   { name: "chat/rooms.proto" },
 );
 
-Deno.test("HealthImplementation reports and watches the status of services", async () => {
+ifAllowed.test("HealthImplementation reports and watches the status of services", async () => {
   const health = new HealthImplementation({ "": "SERVING", "chat.Rooms": "NOT_SERVING" });
   const server = new GrpcServer();
   health.addToServer(server);
@@ -39,7 +40,7 @@ Deno.test("HealthImplementation reports and watches the status of services", asy
 });
 
 for (const version of ["v1", "v1alpha"] as const) {
-  Deno.test(`ReflectionService tells what a server offers (${version})`, async () => {
+  ifAllowed.test(`ReflectionService tells what a server offers (${version})`, async () => {
     const server = new GrpcServer().add(Rooms, {});
     new ReflectionService().addToServer(server);
     await using _server = await server.start({ port: 0 });

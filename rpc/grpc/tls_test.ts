@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type Item, Items } from "./_test_service.ts";
 import { grpcClient, GrpcError, GrpcServer, type ServerCall, status } from "./mod.ts";
 
@@ -7,7 +8,7 @@ const certificates = makeCertificates();
 const { ca, ...own } = certificates;
 const caCerts = [ca];
 
-Deno.test({
+ifAllowed.test({
   name: "GrpcServer knows its clients by their certificates",
   async fn() {
     await using running = await new GrpcServer().add(Items, {
@@ -24,7 +25,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ifAllowed.test({
   name: "grpcClient() calls over TLS, and trusts no one else",
   async fn() {
     await using running = await new GrpcServer().add(Items, {

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { decodeBase64 } from "@std/encoding";
 import { gzipSync } from "node:zlib";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { parseProto } from "../protobuf/mod.ts";
 import { GrpcError, GrpcServer, Metadata, type ServerCall, status } from "./mod.ts";
 
@@ -56,7 +57,7 @@ function frames(bytes: Uint8Array): [flag: number, body: Uint8Array][] {
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-Deno.test("GrpcServer speaks Connect with JSON, as curl does", async () => {
+ifAllowed.test("GrpcServer speaks Connect with JSON, as curl does", async () => {
   await using test = await start();
   const greeted = await test.post("Greet", "application/json", '{"name":"Ada"}');
   assertEquals([greeted.status, await greeted.json()], [200, { name: "Hello, Ada" }]);
@@ -69,7 +70,7 @@ Deno.test("GrpcServer speaks Connect with JSON, as curl does", async () => {
   assertEquals([broken.status, (await broken.json()).code], [400, "invalid_argument"]);
 });
 
-Deno.test("GrpcServer streams by Connect", async () => {
+ifAllowed.test("GrpcServer streams by Connect", async () => {
   await using test = await start();
   const body = frame(0, new TextEncoder().encode('{"name":"Ada"}'));
   const response = await test.post("Repeat", "application/connect+json", body);
@@ -80,7 +81,7 @@ Deno.test("GrpcServer streams by Connect", async () => {
   ]);
 });
 
-Deno.test("GrpcServer speaks gRPC-Web, in binary and in text", async () => {
+ifAllowed.test("GrpcServer speaks gRPC-Web, in binary and in text", async () => {
   await using test = await start();
   const body = frame(0, Hello.encode({ name: "Ada" }));
   const response = await test.post("Greet", "application/grpc-web+proto", body);
@@ -96,7 +97,7 @@ Deno.test("GrpcServer speaks gRPC-Web, in binary and in text", async () => {
   assertEquals(refused.headers.get("grpc-status"), "3");
 });
 
-Deno.test("GrpcServer leaves other requests to the application, and answers preflights", async () => {
+ifAllowed.test("GrpcServer leaves other requests to the application, and answers preflights", async () => {
   await using test = await start();
   assertEquals(await (await fetch(new URL("/", test.url))).text(), "the website");
   assertEquals(await (await test.post("Nothing", "application/json", "{}")).text(), "the website");
@@ -108,7 +109,7 @@ Deno.test("GrpcServer leaves other requests to the application, and answers pref
   assertEquals(preflight.headers.get("access-control-allow-origin"), "https://shop.example");
 });
 
-Deno.test("GrpcServer reads compressed JSON by Connect, within the limit on messages", async () => {
+ifAllowed.test("GrpcServer reads compressed JSON by Connect, within the limit on messages", async () => {
   await using test = await start();
   const greet = async (json: string) => {
     const headers = { "content-type": "application/json", "content-encoding": "gzip" };

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ReverseProxy } from "../../web/proxy/mod.ts";
 import { App, bearerAuth, serve } from "../../web/mod.ts";
 import {
@@ -132,7 +133,7 @@ Deno.test("`HttpRpcClient` names the server's codecs if none fits", async () => 
   assertEquals([error.code, error.notStarted], ["unsupported", true]);
 });
 
-Deno.test("`HttpRpcClient` sends files wherever they stand, and leaves the arguments alone", async () => {
+ifAllowed.test("`HttpRpcClient` sends files wherever they stand, and leaves the arguments alone", async () => {
   await using both = pair();
   await using web = serve({ port: 0 }, both.server.post);
   const bytes = Uint8Array.from({ length: 300_000 }, (_, at) => at % 251);
@@ -154,7 +155,7 @@ Deno.test("`HttpRpcClient` sends files wherever they stand, and leaves the argum
   await assertRejects(() => connected.call("Shop.echo", [file]), Error, "HttpRpcClient");
 });
 
-Deno.test("A call over the limit is refused, with its files, and so is a long result", async () => {
+ifAllowed.test("A call over the limit is refused, with its files, and so is a long result", async () => {
   await using both = pair({ limits: { messageBytes: 1_000 } }, { maxMessageBytes: 500 });
   await using web = serve({ port: 0 }, both.server.post);
   for (const client of [both.client, new HttpRpcClient(web.url)]) {
@@ -218,7 +219,7 @@ Deno.test("A call ends at the client's deadline, or at the server's", async () =
   }
 });
 
-Deno.test("Giving up a call, or closing the client, aborts the method's signal", async () => {
+ifAllowed.test("Giving up a call, or closing the client, aborts the method's signal", async () => {
   for (const way of ["cancel", "signal", "close"]) {
     const { services, started, aborted } = waiting();
     await using server = new RpcServer({ services });
@@ -291,7 +292,7 @@ Deno.test("A request that is cut short at any byte gets status 400, and runs not
   assertEquals(both.server.stats().calls, 0);
 });
 
-Deno.test("Each call runs once behind a round-robin proxy, while an instance restarts", async () => {
+ifAllowed.test("Each call runs once behind a round-robin proxy, while an instance restarts", async () => {
   const runs: number[] = [];
   const start = (name: string, port = 0) => {
     const Jobs = { run: (id: number) => (runs.push(id), name) };

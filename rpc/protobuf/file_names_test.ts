@@ -1,5 +1,6 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { main } from "../cli.ts";
 import { GrpcServer, ReflectionService, reflectServer } from "../grpc/mod.ts";
 import { createRegistry, loadProto, parseProto } from "./mod.ts";
@@ -16,7 +17,7 @@ function writeServices(root: string): string[] {
   });
 }
 
-Deno.test("One registry tells files with the same base name apart, also in loads that overlap", async () => {
+ifAllowed.test("One registry tells files with the same base name apart, also in loads that overlap", async () => {
   using folder = temporaryFolder();
   const paths = writeServices(folder.path);
   const registry = createRegistry();
@@ -30,7 +31,7 @@ Deno.test("One registry tells files with the same base name apart, also in loads
   assertEquals(Object.keys(await parseProto("message B {}", { registry })), ["B"]);
 });
 
-Deno.test("A file is named by its path from a folder of imports", async () => {
+ifAllowed.test("A file is named by its path from a folder of imports", async () => {
   using folder = temporaryFolder();
   writeServices(folder.path);
   const importPaths = [`${folder.path}/./`];
@@ -38,7 +39,7 @@ Deno.test("A file is named by its path from a folder of imports", async () => {
   assertEquals(Id.file.name, "users/common.proto");
 });
 
-Deno.test("Reflection tells files with the same name apart", async () => {
+ifAllowed.test("Reflection tells files with the same name apart", async () => {
   using folder = temporaryFolder();
   await using server = new GrpcServer();
   for (const path of writeServices(folder.path)) server.add((await loadProto(path)).Api, {});
@@ -50,7 +51,7 @@ Deno.test("Reflection tells files with the same name apart", async () => {
   }
 });
 
-Deno.test("`generate` writes types for each file, and never two to one place", async () => {
+ifAllowed.test("`generate` writes types for each file, and never two to one place", async () => {
   using folder = temporaryFolder();
   const paths = writeServices(folder.path);
   assertEquals(await main(["generate", ...paths]), 0);

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { generatedFileName, generateTypes, parseProto, printDefinition } from "./mod.ts";
 
 const SHARED = `syntax = "proto3"; package shared; message Id { bytes raw = 1; }`;
@@ -53,7 +54,7 @@ Deno.test("generateTypes() writes types with comments, presence and streams", as
   ) assert(text.includes(part), `${part}\n is not in\n${text}`);
 });
 
-Deno.test("generated types hold what they promise to the compiler (e2e) (soak)", async () => {
+ifAllowed.test("generated types hold what they promise to the compiler (e2e) (soak)", async () => {
   const folder = await Deno.makeTempDir();
   const library = import.meta.resolve("./mod.ts");
   const { Message } = await load();

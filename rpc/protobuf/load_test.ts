@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   customOptions,
   loadProto,
@@ -234,7 +235,7 @@ Deno.test("parseProto() takes a byte order mark and Windows line ends", async ()
   assertEquals((await parseProto(text)).A.create(), { x: 0 });
 });
 
-Deno.test("imports that are missing, circular or not made are named", async () => {
+ifAllowed.test("imports that are missing, circular or not made are named", async () => {
   const missing = await assertRejects(
     () => parseProto('syntax = "proto3"; import "nowhere/x.proto";'),
     ProtobufError,

@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ApiServer } from "./api_server.ts";
 
-Deno.test("`ApiServer.close()` lets a request finish before its store closes, and closes once", async () => {
+ifAllowed.test("`ApiServer.close()` lets a request finish before its store closes, and closes once", async () => {
   const events: string[] = [];
   const arrived = Promise.withResolvers<void>();
   const released = Promise.withResolvers<void>();

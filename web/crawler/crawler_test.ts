@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serveConnection, streamPair } from "../mod.ts";
 import { Crawler, type CrawlOptions, type CrawlProblem } from "./mod.ts";
 
@@ -228,7 +229,7 @@ Deno.test("`Crawler` detects the charset", async () => {
   }
 });
 
-Deno.test("`Crawler` stops at a signal or a limit, and resumes from a torn state file", async () => {
+ifAllowed.test("`Crawler` stops at a signal or a limit, and resumes from a torn state file", async () => {
   const statePath = await Deno.makeTempFile();
   const site = {
     "/": links("/1"),

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { serve } from "../server/http1.ts";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createShop } from "./shop.ts";
 
 const USERS = { ada: "lovelace", admin: "secret" };
@@ -28,7 +29,7 @@ async function open() {
   };
 }
 
-Deno.test("The shop sells what there is, to who has logged in", async () => {
+ifAllowed.test("The shop sells what there is, to who has logged in", async () => {
   await using shop = await open();
   const ask = shop.visit();
   const { items, pages } = await (await ask("GET", "/products?page=2")).json();
@@ -50,7 +51,7 @@ Deno.test("The shop sells what there is, to who has logged in", async () => {
   assertEquals((await ask("POST", "/admin/products", {})).status, 401);
 });
 
-Deno.test("The shop takes pictures, and tells who listens", async () => {
+ifAllowed.test("The shop takes pictures, and tells who listens", async () => {
   await using shop = await open();
   const ask = shop.visit();
   const events = await ask("GET", "/events");
@@ -79,7 +80,7 @@ Deno.test("The shop takes pictures, and tells who listens", async () => {
   ]);
 });
 
-Deno.test("The shop is careful with other sites, and with what is not there", async () => {
+ifAllowed.test("The shop is careful with other sites, and with what is not there", async () => {
   await using shop = await open();
   const ask = shop.visit();
   const partner = { origin: "https://partner.example" };

@@ -5,6 +5,7 @@ import { createPublicKey } from "node:crypto";
 import { DER, der, derElements } from "../../_internal/der.ts";
 import { formatPem, readPem } from "../../_internal/pem.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../server/http1.ts";
 import { AcmeClient, AcmeError } from "./acme.ts";
 import type { TlsCertificate } from "./tls_server.ts";
@@ -72,7 +73,7 @@ async function setUp() {
   };
 }
 
-Deno.test("AcmeClient serves a valid certificate while the authority is down", async () => {
+ifAllowed.test("AcmeClient serves a valid certificate while the authority is down", async () => {
   await using rig = await setUp();
   const stored = rig.store(DUE_DAYS);
   rig.state.isDown = true;
@@ -85,7 +86,7 @@ Deno.test("AcmeClient serves a valid certificate while the authority is down", a
   assertNotEquals(await acme.certificate(NAMES), stored);
 });
 
-Deno.test("AcmeClient serves no expired certificate, and replaces a damaged one", async () => {
+ifAllowed.test("AcmeClient serves no expired certificate, and replaces a damaged one", async () => {
   await using rig = await setUp();
   rig.store(-0.5);
   rig.state.isDown = true;
@@ -96,7 +97,7 @@ Deno.test("AcmeClient serves no expired certificate, and replaces a damaged one"
   assertEquals(rig.state.orders, 1);
 });
 
-Deno.test("AcmeClient does not serve another authority's certificate", async () => {
+ifAllowed.test("AcmeClient does not serve another authority's certificate", async () => {
   await using rig = await setUp();
   const stored = rig.store(30);
   assertEquals(await rig.client("/staging").certificate(NAMES), stored);
@@ -106,7 +107,7 @@ Deno.test("AcmeClient does not serve another authority's certificate", async () 
   assertNotEquals(await rig.client().certificate(NAMES), stored);
 });
 
-Deno.test("AcmeClient takes concurrent calls in a new folder", async () => {
+ifAllowed.test("AcmeClient takes concurrent calls in a new folder", async () => {
   await using rig = await setUp();
   const acme = rig.client();
   const all = await Promise.all(
@@ -115,7 +116,7 @@ Deno.test("AcmeClient takes concurrent calls in a new folder", async () => {
   assertEquals([rig.state.orders, rig.state.accounts.size, all[3]], [3, 1, all[0]]);
 });
 
-Deno.test("AcmeClient.keep() reports a renewal at its start", async () => {
+ifAllowed.test("AcmeClient.keep() reports a renewal at its start", async () => {
   await using rig = await setUp();
   rig.store(DUE_DAYS);
   const acme = rig.client();
@@ -125,7 +126,7 @@ Deno.test("AcmeClient.keep() reports a renewal at its start", async () => {
   assertEquals(rig.state.orders, 1);
 });
 
-Deno.test("AcmeClient.keep() renews by itself once the authority is back", async () => {
+ifAllowed.test("AcmeClient.keep() renews by itself once the authority is back", async () => {
   await using rig = await setUp();
   const due = rig.store(DUE_DAYS);
   rig.state.isDown = true;

@@ -1,5 +1,6 @@
 /** Clients that keep to the letter of HTTP/2 and cost more than they bring. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import * as frame from "./_frame.ts";
 import { GET, POST, TestPeer, uint32 } from "./_test_peer.ts";
@@ -50,14 +51,14 @@ const floods: Record<string, (peer: TestPeer, turn: number) => Promise<void>> = 
 };
 
 for (const [name, send] of Object.entries(floods)) {
-  Deno.test(`http2() ends a connection that floods it with ${name}`, async () => {
+  ifAllowed.test(`http2() ends a connection that floods it with ${name}`, async () => {
     const limits: Partial<Http2Limits> = { idleFrames: 200, resets: 100 };
     await using server = startTestServer(() => new Promise<Response>(() => {}), { limits });
     assertEquals(await flood(server, send), "enhance_your_calm");
   });
 }
 
-Deno.test("http2() ends a connection whose header block never ends", async () => {
+ifAllowed.test("http2() ends a connection whose header block never ends", async () => {
   await using server = startTestServer(() => new Response(""));
   using peer = await TestPeer.connect(server.port);
   await peer.send(frame.HEADERS, frame.END_STREAM, 1, peer.encode(GET));
@@ -65,20 +66,20 @@ Deno.test("http2() ends a connection whose header block never ends", async () =>
   assertEquals(await peer.goaway(), "enhance_your_calm");
 });
 
-Deno.test("http2() closes a connection that stays silent within a frame", async () => {
+ifAllowed.test("http2() closes a connection that stays silent within a frame", async () => {
   await using server = startTestServer(() => new Response(""), { limits: { headTimeoutMs: 1 } });
   using peer = await TestPeer.connect(server.port);
   await peer.write(new Uint8Array([0, 0, 8, frame.PING]));
   assertEquals(await peer.ended(), true);
 });
 
-Deno.test("http2() says goodbye to a connection without requests", async () => {
+ifAllowed.test("http2() says goodbye to a connection without requests", async () => {
   await using server = startTestServer(() => new Response(""), { limits: { idleTimeoutMs: 1 } });
   using peer = await TestPeer.connect(server.port);
   assertEquals(await peer.goaway(), "no_error");
 });
 
-Deno.test("http2() closes a connection whose client reads nothing", async () => {
+ifAllowed.test("http2() closes a connection whose client reads nothing", async () => {
   await using server = startTestServer(() => new Response(new Uint8Array(50_000_000)), {
     limits: { writeTimeoutMs: 1 },
   });
@@ -88,7 +89,7 @@ Deno.test("http2() closes a connection whose client reads nothing", async () => 
   await server.idle();
 });
 
-Deno.test("http2() gives up a response whose client never opens its window", async () => {
+ifAllowed.test("http2() gives up a response whose client never opens its window", async () => {
   await using server = startTestServer(() => new Response("too long for it"), {
     limits: { stallTimeoutMs: 1 },
   });
@@ -98,7 +99,7 @@ Deno.test("http2() gives up a response whose client never opens its window", asy
   assertEquals(readU32(payload, 0), 8);
 });
 
-Deno.test("http2() asks silent clients for a sign of life, and lets the dead go", async () => {
+ifAllowed.test("http2() asks silent clients for a sign of life, and lets the dead go", async () => {
   await using server = startTestServer(() => new Promise<Response>(() => {}), {
     limits: { keepaliveMs: 1, keepaliveTimeoutMs: 1 },
   });
@@ -110,7 +111,7 @@ Deno.test("http2() asks silent clients for a sign of life, and lets the dead go"
   assertEquals(await peer.ended(), true);
 });
 
-Deno.test("http2() says goodbye to old connections, and cuts off what outlasts their grace", async () => {
+ifAllowed.test("http2() says goodbye to old connections, and cuts off what outlasts their grace", async () => {
   await using server = startTestServer(() => new Promise<Response>(() => {}), {
     limits: { maxAgeMs: 1, maxAgeGraceMs: 1 },
   });

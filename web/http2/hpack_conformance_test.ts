@@ -2,6 +2,7 @@
  * The stories of http2jp/hpack-test-case: header lists of real browsing, as other encoders wrote
  * them, and as ours does.
  */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { SUITES } from "../../_internal/testing/suites.ts";

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { succeeds } from "../../_internal/testing/programs.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Http2Client } from "./client.ts";
 import { http2 } from "./server.ts";
 import { serveTls } from "./tls_server.ts";
@@ -29,7 +30,7 @@ revoke good cyd`;
 
 const hasOpenSsl = succeeds("openssl", "version");
 
-Deno.test("serveTls() checks each certificate of a chain against its issuer's list", {
+ifAllowed.test("serveTls() checks each certificate of a chain against its issuer's list", {
   ignore: !hasOpenSsl || Deno.build.os === "windows",
 }, async () => {
   await using cleanup = new AsyncDisposableStack();

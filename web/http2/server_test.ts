@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
 import type { UpgradedConnection } from "../handler.ts";
@@ -15,7 +16,7 @@ function connect(port: number): Promise<Http2Client> {
   return Http2Client.connect(`http://127.0.0.1:${port}`);
 }
 
-Deno.test("http2() runs a fetch handler: method, URL, headers, body, status", async () => {
+ifAllowed.test("http2() runs a fetch handler: method, URL, headers, body, status", async () => {
   await using server = startTestServer(async (request, info) => {
     assertEquals(info.secure, false);
     return Response.json({
@@ -42,7 +43,7 @@ Deno.test("http2() runs a fetch handler: method, URL, headers, body, status", as
   });
 });
 
-Deno.test("http2() joins the pieces of a cookie", async () => {
+ifAllowed.test("http2() joins the pieces of a cookie", async () => {
   await using server = startTestServer((request) => new Response(request.headers.get("cookie")));
   using peer = await TestPeer.connect(server.port);
   await peer.headers(1, [...GET, ["cookie", "a=1"], ["cookie", "b=2"]]);
@@ -50,7 +51,7 @@ Deno.test("http2() joins the pieces of a cookie", async () => {
   assertEquals(new TextDecoder().decode(payload), "a=1; b=2");
 });
 
-Deno.test("http2() sends trailers, early hints and no body for HEAD", async () => {
+ifAllowed.test("http2() sends trailers, early hints and no body for HEAD", async () => {
   await using server = startTestServer(async (_request, info) => {
     await info.earlyHints!({ link: "</a.css>; rel=preload" });
     info.sendTrailers!(() => ({ "x-checksum": "7" }));
@@ -72,7 +73,7 @@ Deno.test("http2() sends trailers, early hints and no body for HEAD", async () =
   assertEquals([head.headers.get("content-length"), await head.text()], ["4", ""]);
 });
 
-Deno.test("http2() sends large bodies both ways within the windows", async () => {
+ifAllowed.test("http2() sends large bodies both ways within the windows", async () => {
   await using server = startTestServer((request) => new Response(request.body));
   await using client = await connect(server.port);
   const bytes = new Uint8Array(3_000_000).map((_, index) => index * 7);
@@ -83,7 +84,7 @@ Deno.test("http2() sends large bodies both ways within the windows", async () =>
   for (const each of echoed) assertEquals(each, bytes);
 });
 
-Deno.test("http2() sends as much as a window allows, also after it has shrunk", async () => {
+ifAllowed.test("http2() sends as much as a window allows, also after it has shrunk", async () => {
   await using server = startTestServer(() => new Response("0123456789abcdefghij"));
   using peer = await TestPeer.connect(server.port, SMALL_WINDOW);
   await peer.headers(1, GET);
@@ -101,7 +102,7 @@ Deno.test("http2() sends as much as a window allows, also after it has shrunk", 
   assertEquals(await text(), "defghij");
 });
 
-Deno.test("http2() takes no more of a body than the handler reads", async () => {
+ifAllowed.test("http2() takes no more of a body than the handler reads", async () => {
   const go = Promise.withResolvers<void>();
   await using server = startTestServer(async (request) => {
     await go.promise;
@@ -124,7 +125,7 @@ Deno.test("http2() takes no more of a body than the handler reads", async () => 
   assertEquals(new TextDecoder().decode(payload), "65536");
 });
 
-Deno.test("http2() gives the connection's window back for streams that are over", async () => {
+ifAllowed.test("http2() gives the connection's window back for streams that are over", async () => {
   await using server = startTestServer(() => new Response("done"), {
     limits: { streamWindowBytes: 65_535, connectionWindowBytes: 65_535 },
   });
@@ -135,7 +136,7 @@ Deno.test("http2() gives the connection's window back for streams that are over"
   }
 });
 
-Deno.test("http2() gives the connection's window back for what nobody reads of cancelled streams", async () => {
+ifAllowed.test("http2() gives the connection's window back for what nobody reads of cancelled streams", async () => {
   await using server = startTestServer(() => new Promise<Response>(() => {}), {
     limits: { streamWindowBytes: 65_535, connectionWindowBytes: 65_535 },
   });
@@ -150,7 +151,7 @@ Deno.test("http2() gives the connection's window back for what nobody reads of c
   assertEquals(flags, frame.ACK);
 });
 
-Deno.test("http2() aborts the request's signal when the client cancels", async () => {
+ifAllowed.test("http2() aborts the request's signal when the client cancels", async () => {
   const aborted = Promise.withResolvers<unknown>();
   const begun = Promise.withResolvers<void>();
   await using server = startTestServer((request) => {
@@ -167,7 +168,7 @@ Deno.test("http2() aborts the request's signal when the client cancels", async (
   assertEquals((await aborted.promise as Http2Error).code, "cancel");
 });
 
-Deno.test("http2() breaks a response off where its body fails, and reports why", async () => {
+ifAllowed.test("http2() breaks a response off where its body fails, and reports why", async () => {
   await using server = startTestServer(() =>
     new Response(
       new ReadableStream({
@@ -183,14 +184,14 @@ Deno.test("http2() breaks a response off where its body fails, and reports why",
   assertEquals((server.errors as Error[]).map(({ message }) => message), ["disk on fire"]);
 });
 
-Deno.test("http2() lets a handler that fails make its response", async () => {
+ifAllowed.test("http2() lets a handler that fails make its response", async () => {
   await using server = startTestServer(() => Promise.reject(new Error("no")));
   await using client = await connect(server.port);
   assertEquals((await client.fetch("/")).status, 500);
   assertEquals(server.errors.length, 1);
 });
 
-Deno.test("http2() responds 431 to fields that are too large, and goes on", async () => {
+ifAllowed.test("http2() responds 431 to fields that are too large, and goes on", async () => {
   await using server = startTestServer(() => new Response("fine"), {
     limits: { headerBytes: 4_000 },
   });
@@ -200,7 +201,7 @@ Deno.test("http2() responds 431 to fields that are too large, and goes on", asyn
   assertEquals(await (await client.fetch("/")).text(), "fine");
 });
 
-Deno.test("http2() responds 413 to a body that is too large", async () => {
+ifAllowed.test("http2() responds 413 to a body that is too large", async () => {
   await using server = startTestServer(async (request) => new Response(await request.text()), {
     limits: { bodyBytes: 10 },
   });
@@ -209,7 +210,7 @@ Deno.test("http2() responds 413 to a body that is too large", async () => {
   assertEquals((await client.fetch("/", { method: "POST", body: "x".repeat(10) })).status, 200);
 });
 
-Deno.test("http2() refuses streams beyond its limit, unprocessed", async () => {
+ifAllowed.test("http2() refuses streams beyond its limit, unprocessed", async () => {
   const go = Promise.withResolvers<void>();
   await using server = startTestServer(async () => {
     await go.promise;
@@ -223,7 +224,7 @@ Deno.test("http2() refuses streams beyond its limit, unprocessed", async () => {
   await peer.until((each) => each.type === frame.HEADERS && each.streamId === 3);
 });
 
-Deno.test("http2() ends in two steps: what is on its way is still taken", async () => {
+ifAllowed.test("http2() ends in two steps: what is on its way is still taken", async () => {
   const server = startTestServer(() => new Response("late"));
   using peer = await TestPeer.connect(server.port);
   const ended = server[Symbol.asyncDispose]();
@@ -241,7 +242,7 @@ Deno.test("http2() ends in two steps: what is on its way is still taken", async 
   await ended;
 });
 
-Deno.test("http2() opens tunnels by extended CONNECT, as HTTP/1 upgrades", async () => {
+ifAllowed.test("http2() opens tunnels by extended CONNECT, as HTTP/1 upgrades", async () => {
   await using server = startTestServer((request, info) => {
     assertEquals([request.method, new URL(request.url).pathname], ["GET", "/chat"]);
     assertEquals(request.headers.get("upgrade"), "websocket");
@@ -300,7 +301,7 @@ Deno.test("http2() goes on with the request that a connection was upgraded with"
   await served;
 });
 
-Deno.test("http2() refuses parts of a URL that hold a piece of another", async () => {
+ifAllowed.test("http2() refuses parts of a URL that hold a piece of another", async () => {
   await using server = startTestServer(() => new Response(""));
   using peer = await TestPeer.connect(server.port);
   const changes = [
@@ -319,7 +320,7 @@ Deno.test("http2() refuses parts of a URL that hold a piece of another", async (
   }
 });
 
-Deno.test("http2() takes an upload while unread streams hold most of the window", async () => {
+ifAllowed.test("http2() takes an upload while unread streams hold most of the window", async () => {
   const done = Promise.withResolvers<void>();
   await using server = startTestServer(async (request) => {
     if (request.url.endsWith("/later")) await done.promise;
@@ -334,7 +335,7 @@ Deno.test("http2() takes an upload while unread streams hold most of the window"
   assertEquals(await Promise.all(later), ["2000000", "2000000", "2000000"]);
 });
 
-Deno.test("http2() does not blame a client for the body that a handler ignored", async () => {
+ifAllowed.test("http2() does not blame a client for the body that a handler ignored", async () => {
   await using server = startTestServer(() => new Response("done"));
   using peer = await TestPeer.connect(server.port);
   await peer.headers(1, [...POST, ["content-length", "2"]], false);
@@ -344,14 +345,14 @@ Deno.test("http2() does not blame a client for the body that a handler ignored",
   assertEquals((await peer.next())?.type, frame.PING);
 });
 
-Deno.test("http2() sends 100 Continue when the handler reads the body", async () => {
+ifAllowed.test("http2() sends 100 Continue when the handler reads the body", async () => {
   await using server = startTestServer(async (request) => new Response(await request.text()));
   using peer = await TestPeer.connect(server.port);
   await peer.headers(1, [...POST, ["expect", "100-continue"]], false);
   assertEquals(peer.decode(await peer.untilType(frame.HEADERS)), [[":status", "100"]]);
 });
 
-Deno.test("Http2Client.fetch() keeps a response that came before the server ended the upload", async () => {
+ifAllowed.test("Http2Client.fetch() keeps a response that came before the server ended the upload", async () => {
   await using server = startTestServer(() => new Response("Too early", { status: 409 }));
   await using client = await connect(server.port);
   const ended = Promise.withResolvers<void>();

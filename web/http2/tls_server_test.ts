@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ListenError } from "../server/http1.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Http2Client } from "./client.ts";
 import { http2 } from "./server.ts";
 import { clientCertificateOf, serveTls } from "./tls_server.ts";
 
-Deno.test({
+ifAllowed.test({
   name: "serveTls() shows each client the certificate of the name it asks for",
   async fn() {
     const authority = new TestAuthority();
@@ -35,7 +36,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ifAllowed.test({
   name: "serveTls() tells who a client is, and lets in no one else",
   async fn() {
     const authority = new TestAuthority();

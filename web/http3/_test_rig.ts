@@ -3,6 +3,7 @@
 import { concat } from "@std/bytes";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../server/http1.ts";
 import { END, FRAME, FrameReader, writeHeaders, writeVarint } from "./_frames.ts";
 import { QpackDecoder } from "./_qpack_decoder.ts";
@@ -16,7 +17,7 @@ export const encode = (text) => new TextEncoder().encode(text);
 
 /** Registers a test that needs QUIC. */
 export function quicTest(name, fn) {
-  Deno.test({ name: hasQuic ? name : `${name} (needs Deno's QUIC)`, ignore: !hasQuic, fn });
+  ifAllowed.test({ name: hasQuic ? name : `${name} (needs Deno's QUIC)`, ignore: !hasQuic, fn });
 }
 
 export async function start(handler, { limits, ...options } = {}) {

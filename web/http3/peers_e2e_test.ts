@@ -7,6 +7,7 @@ import { createHash, randomBytes, X509Certificate } from "node:crypto";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { succeeds } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { command } from "../_test_cli.ts";
@@ -21,7 +22,7 @@ const digest = (bytes) => createHash("sha256").update(bytes).digest("base64");
 const chromium = findChromium();
 
 function testWith(program, isThere, name, fn) {
-  Deno.test({ name: isThere ? name : `${name} (needs ${program})`, ignore: !isThere, fn });
+  ifAllowed.test({ name: isThere ? name : `${name} (needs ${program})`, ignore: !isThere, fn });
 }
 
 async function transfers(request) {
@@ -46,7 +47,7 @@ async function assertTransfers(client) {
   );
 }
 
-Deno.test("`Http3Client` fetches and uploads a large body", async () => {
+ifAllowed.test("`Http3Client` fetches and uploads a large body", async () => {
   await using rig = await start(transfers);
   await assertTransfers(rig.client);
 });
@@ -141,7 +142,7 @@ testWith(
 );
 
 for (const name of ["serve", "proxy"]) {
-  Deno.test(`\`web ${name} --http3\` serves HTTP/3, and exits after a signal`, async () => {
+  ifAllowed.test(`\`web ${name} --http3\` serves HTTP/3, and exits after a signal`, async () => {
     using folder = temporaryFolder();
     await using upstream = serve({ port: 0 }, () => new Response("hello"));
     const pem = join(folder.path, ".tls.pem");
@@ -163,7 +164,7 @@ for (const name of ["serve", "proxy"]) {
   });
 }
 
-Deno.test("without --unstable-net, `http3()` names the flag", async () => {
+ifAllowed.test("without --unstable-net, `http3()` names the flag", async () => {
   const source = `import { http3 } from "${import.meta.resolve("./mod.ts")}"; http3();`;
   const args = ["eval", "--no-config", ...STD_FLAGS, source];
   const { stderr } = await new Deno.Command(Deno.execPath(), { args }).output();

@@ -1,10 +1,11 @@
 import { assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { http2 } from "../http2/server.ts";
 import type { Http2ServerStream } from "../http2/stream.ts";
 import { serve } from "../server/http1.ts";
 import { HttpClient } from "./http_client.ts";
 
-Deno.test("A request that aborts as its HTTP/2 response arrives gets no empty body", async () => {
+ifAllowed.test("A request that aborts as its HTTP/2 response arrives gets no empty body", async () => {
   function onStream(stream: Http2ServerStream): boolean {
     stream.respond(103);
     stream.respond(200);

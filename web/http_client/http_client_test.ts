@@ -4,6 +4,7 @@ import { type ByteStream, streamPair } from "../../_internal/net/byte_stream.ts"
 import { serve } from "../server/http1.ts";
 import { HttpClient, HttpClientError, type HttpClientOptions } from "./http_client.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const encode = (text: string) => new TextEncoder().encode(text);
 const OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
@@ -131,7 +132,7 @@ Deno.test("`HttpClient` dials only addresses that were checked", async () => {
   assertThrows(() => new HttpClient({ checkAddress: undefined! }), TypeError);
 });
 
-Deno.test("`HttpClient` goes on to the next address when one fails or hangs", async () => {
+ifAllowed.test("`HttpClient` goes on to the next address when one fails or hangs", async () => {
   await using server = serve({ port: 0 }, () => new Response("third"));
   await using client = new HttpClient({
     resolve: () => ["192.0.2.1", "192.0.2.2", "192.0.2.3"],
@@ -165,7 +166,7 @@ Deno.test("`HttpClient` queues within its limits, and a cancelled request frees 
   assertEquals(await second, "ok");
 });
 
-Deno.test("`HttpClient` streams both ways, with trailers, and checks a stated length", async () => {
+ifAllowed.test("`HttpClient` streams both ways, with trailers, and checks a stated length", async () => {
   await using server = serve({ port: 0, log() {} }, (request, info) => {
     info.sendTrailers!(() => info.trailers!);
     return new Response(request.body);
@@ -187,7 +188,7 @@ Deno.test("`HttpClient` makes a socket's path absolute", async () => {
 
 const certificates = makeCertificates();
 
-Deno.test("`HttpClient` verifies the URL's name, not the address", async () => {
+ifAllowed.test("`HttpClient` verifies the URL's name, not the address", async () => {
   const { ca, ...own } = certificates;
   await using server = serve({ port: 0, tls: own }, () => new Response("secret"));
   for (const tls of [{ caCerts: [ca] }, { caCerts: [ca], ...own }]) {

@@ -1,6 +1,7 @@
 /** What guards promise, asked for in unusual ways: by other spellings, on errors, in logs. */
 import { assertEquals, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { basicAuth } from "./basic_auth.ts";
 import { bodyLimit } from "./body_limit.ts";
@@ -53,7 +54,7 @@ const WAYS = [
   "http://a.test//private/s.txt",
 ];
 
-Deno.test("A middleware for `/private/*` guards what is below it, however the path is written", async (t) => {
+ifAllowed.test("A middleware for `/private/*` guards what is below it, however the path is written", async (t) => {
   using folder = new Folder();
   const app = new App();
   app.use("/private/*", basicAuth({ users: { ada: "lovelace" } }));
@@ -87,7 +88,7 @@ Deno.test("A middleware for `/private/*` guards what is below it, however the pa
   }
 });
 
-Deno.test("`staticFiles()` by itself knows one path to a file", async () => {
+ifAllowed.test("`staticFiles()` by itself knows one path to a file", async () => {
   using folder = new Folder();
   await using server = serve({ port: 0 }, staticFiles({ root: folder.path }));
   for (const way of WAYS.slice(1)) {
@@ -96,7 +97,7 @@ Deno.test("`staticFiles()` by itself knows one path to a file", async () => {
   }
 });
 
-Deno.test("`staticFiles()` serves a file by its own spelling only", async () => {
+ifAllowed.test("`staticFiles()` serves a file by its own spelling only", async () => {
   using folder = new Folder();
   Deno.symlinkSync("private", join(folder.path, "link"));
   const files = staticFiles({ root: folder.path });

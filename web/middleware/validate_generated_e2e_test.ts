@@ -4,6 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { z } from "npm:zod@4.6.7";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Applicable } from "../../parser/json/_test_applicable.ts";
@@ -87,7 +88,7 @@ function relaxed(schema) {
   return copy;
 }
 
-Deno.test("A strict route sends what a JSON Schema declares, and nothing that is `writeOnly`", () =>
+ifAllowed.test("A strict route sends what a JSON Schema declares, and nothing that is `writeOnly`", () =>
   runCases((random) => {
     const keywords = judgedKeywords(random, KEYWORDS_2020_12);
     const chances = { default: 0, propertyNames: 0, writeOnly: 0.15 };
@@ -171,7 +172,7 @@ function drawZod(random, depth) {
   return random.pick(ZOD_COMPOSITES)({ part, shape, object: () => z.object(shape()) });
 }
 
-Deno.test("A strict route sends what a schema of zod declares, and nothing that is `writeOnly`", () =>
+ifAllowed.test("A strict route sends what a schema of zod declares, and nothing that is `writeOnly`", () =>
   runCases((random) => {
     const schema = drawZod(random, 2);
     const { $schema: _, ...source } = z.toJSONSchema(schema);

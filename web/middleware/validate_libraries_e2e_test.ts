@@ -5,6 +5,7 @@ import { toStandardJsonSchema } from "npm:@valibot/to-json-schema@1.8.1";
 import { type } from "npm:arktype@3.0.7";
 import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { openApi } from "../openapi.ts";
 import { validate } from "./validate.ts";
@@ -30,14 +31,14 @@ async function send(schema, value) {
   return response.ok ? await response.json() : response.status;
 }
 
-Deno.test("A strict route sends only what each library's schema declares", async () => {
+ifAllowed.test("A strict route sends only what each library's schema declares", async () => {
   for (const [name, schema] of Object.entries({ ...USERS, unconverted: ValibotUser })) {
     assertEquals(await send(schema, ROW), SENT, name);
   }
   assertEquals(await send(ValibotUser, HASH), 500);
 });
 
-Deno.test("A strict route follows zod's unions, records, recursion and transforms", async () => {
+ifAllowed.test("A strict route follows zod's unions, records, recursion and transforms", async () => {
   const Named = z.object({ name: z.string() });
   const named = { name: "Ada", ...HASH };
   const Tree = z.object({
@@ -70,7 +71,7 @@ Deno.test("A strict route follows zod's unions, records, recursion and transform
   }
 });
 
-Deno.test("`openApi()` describes a date and a `bigint` as they are sent", () => {
+ifAllowed.test("`openApi()` describes a date and a `bigint` as they are sent", () => {
   const describe = (schema) => {
     const route = validate({ json: schema, responses: { 200: schema } }, () => new Response());
     const { post } = openApi(new App().post("/", route), { title: "T", version: "1" }).paths["/"];
@@ -87,7 +88,7 @@ Deno.test("`openApi()` describes a date and a `bigint` as they are sent", () => 
   }
 });
 
-Deno.test("A strict route withholds `writeOnly` behind each of zod's wrappers", async () => {
+ifAllowed.test("A strict route withholds `writeOnly` behind each of zod's wrappers", async () => {
   const secret = z.string().meta({ writeOnly: true });
   const schemas = [
     secret.nullable(),
@@ -103,7 +104,7 @@ Deno.test("A strict route withholds `writeOnly` behind each of zod's wrappers", 
   }
 });
 
-Deno.test("A strict route sends the fields of each alternative that matches, and of no other", async () => {
+ifAllowed.test("A strict route sends the fields of each alternative that matches, and of no other", async () => {
   const Public = z.object({ id: z.number() });
   const valibot = (email) =>
     toStandardJsonSchema(
@@ -127,7 +128,7 @@ Deno.test("A strict route sends the fields of each alternative that matches, and
   }
 });
 
-Deno.test("A strict route checks each level of a recursive union of zod once", async () => {
+ifAllowed.test("A strict route checks each level of a recursive union of zod once", async () => {
   let checks = 0;
   const name = z.string().refine(() => ++checks < 1_000);
   const Node = z.lazy(() =>
@@ -140,14 +141,14 @@ Deno.test("A strict route checks each level of a recursive union of zod once", a
   assertEquals([await send(Node, { ...node, ...HASH }), checks], [node, 100]);
 });
 
-Deno.test("A body that is too deep for a library's recursion gets a 400", async () => {
+ifAllowed.test("A body that is too deep for a library's recursion gets a 400", async () => {
   const Nested = z.lazy(() => z.array(Nested));
   const app = new App().post("/", validate({ json: Nested }, (c) => c.text("OK")));
   const body = "[".repeat(50_000) + "]".repeat(50_000);
   assertEquals((await app.request("/", { method: "POST", body })).status, 400);
 });
 
-Deno.test("An alternative that JSON Schema cannot describe does not leave an object open", async () => {
+ifAllowed.test("An alternative that JSON Schema cannot describe does not leave an object open", async () => {
   const Public = z.object({ id: z.number() });
   const others = [
     ...[
@@ -177,7 +178,7 @@ Deno.test("An alternative that JSON Schema cannot describe does not leave an obj
   assertEquals(await send(z.union([z.unknown(), Public]), { id: 1, more: 2 }), { id: 1, more: 2 });
 });
 
-Deno.test("A later alternative of a library's union does not leave a response open", async () => {
+ifAllowed.test("A later alternative of a library's union does not leave a response open", async () => {
   const Public = z.object({ id: z.number() });
   const others = [z.record(z.string(), z.unknown()), z.looseObject({}), z.unknown()];
   for (const other of others) {
@@ -185,7 +186,7 @@ Deno.test("A later alternative of a library's union does not leave a response op
   }
 });
 
-Deno.test("A handler need not fetch the `writeOnly` property that an alternative requires", async () => {
+ifAllowed.test("A handler need not fetch the `writeOnly` property that an alternative requires", async () => {
   const User = z.object({ name: z.string(), password: z.string().meta({ writeOnly: true }) });
   assertEquals(await send(User.nullable(), { name: "Ada", ...HASH }), { name: "Ada" });
 });

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 // Sends random requests to random applications, and holds each response against the document.
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { createConfig, lintFromString } from "npm:@redocly/openapi-core@2.76.0";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type OutgoingRequest, sourceOf } from "../http_client/internal.ts";
 import { ClientResponse } from "../_test_internal.ts";
 import { HttpCache } from "./_cache.ts";
@@ -108,7 +109,7 @@ Deno.test("the cache stays within its bytes, and keeps what is used", async () =
   assertEquals([await small.text(), await small.text()], ["v1", "v2"]);
 });
 
-Deno.test("a caching proxy fetches the whole after a range, and shares no sticky cookie", async () => {
+ifAllowed.test("a caching proxy fetches the whole after a range, and shares no sticky cookie", async () => {
   await using origin = startServer(({ headers }) =>
     headers.has("range")
       ? new Response("a", { status: 206, headers: { ...FRESH, "content-range": "bytes 0-0/3" } })

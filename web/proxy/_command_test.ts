@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../http_client/mod.ts";
 import { command } from "../_test_cli.ts";
@@ -25,7 +26,7 @@ Deno.test("`proxy` names what is wrong with its arguments", async () => {
   );
 });
 
-Deno.test("`proxy --check` tells whether a configuration is valid, and starts nothing", async () => {
+ifAllowed.test("`proxy --check` tells whether a configuration is valid, and starts nothing", async () => {
   const args = ["--check", "--upstream=unresolved.invalid:80"];
   assertEquals(await proxyCommand(args), 0);
   await assertRejects(
@@ -35,7 +36,7 @@ Deno.test("`proxy --check` tells whether a configuration is valid, and starts no
   );
 });
 
-Deno.test("`proxy` reloads on SIGHUP and drops no request (not on Windows) (e2e)", {
+ifAllowed.test("`proxy` reloads on SIGHUP and drops no request (not on Windows) (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using cleanup = new AsyncDisposableStack();
@@ -76,7 +77,7 @@ Deno.test("`proxy` reloads on SIGHUP and drops no request (not on Windows) (e2e)
   assertMatch(output, /\] 127\.0\.0\.1:\d+ - POST \/held - 200 - \d+ms/);
 });
 
-Deno.test("`proxy` refuses no connection while it changes its certificate (e2e)", {
+ifAllowed.test("`proxy` refuses no connection while it changes its certificate (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using cleanup = new AsyncDisposableStack();

@@ -2,6 +2,7 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../http_client/mod.ts";
 import { configOf, readConfig } from "./_config.ts";
@@ -31,7 +32,7 @@ async function ask(base: string, place: string, trusted = authority): Promise<st
   return `${response.status} ${response.headers.get("location") ?? text}`;
 }
 
-Deno.test("`ProxyServer` gives each site its certificate, and reloads all or nothing", async () => {
+ifAllowed.test("`ProxyServer` gives each site its certificate, and reloads all or nothing", async () => {
   using folder = temporaryFolder();
   const sites = [
     siteIn(folder.path, "a.test"),
@@ -69,7 +70,7 @@ Deno.test("`ProxyServer` gives each site its certificate, and reloads all or not
   assertEquals(await ask(main, "c.test"), "200 c.test");
 });
 
-Deno.test("`ProxyServer` starts while its authority is down, and reports that", async () => {
+ifAllowed.test("`ProxyServer` starts while its authority is down, and reports that", async () => {
   using folder = temporaryFolder();
   await using down = startServer(() => new Response("Down", { status: 503 }));
   const acme = { directoryUrl: down.url, folder: ".", agreesToTerms: true };
@@ -92,7 +93,7 @@ Deno.test("`ProxyServer` starts while its authority is down, and reports that", 
   assertEquals(await ask(server.urls.main, "old.test"), "200 old.test");
 });
 
-Deno.test("the admin port purges, but not for web pages or without its token", async () => {
+ifAllowed.test("the admin port purges, but not for web pages or without its token", async () => {
   let count = 0;
   await using upstream = startServer(() => new Response(`${++count}`));
   const sites = [{ host: "a.test", upstreams: [upstream.url], cache: { ttlMs: 600_000 } }];
@@ -117,7 +118,7 @@ Deno.test("the admin port purges, but not for web pages or without its token", a
   assertEquals(await purge("route=a.test", { authorization: "Bearer secret" }), "204, then 200 5");
 });
 
-Deno.test("a site's routes inherit its guards and fields, and no other site's routes", async () => {
+ifAllowed.test("a site's routes inherit its guards and fields, and no other site's routes", async () => {
   await using upstream = startServer(({ headers }) =>
     new Response(["x-top", "x-site", "x-own"].map((name) => headers.get(name) ?? "-").join())
   );
@@ -144,7 +145,7 @@ Deno.test("a site's routes inherit its guards and fields, and no other site's ro
   );
 });
 
-Deno.test("`ProxyServer.check()` names the mistake in a file", () => {
+ifAllowed.test("`ProxyServer.check()` names the mistake in a file", () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/proxy.json`;
   const check = (text: string) => {
@@ -178,7 +179,7 @@ Deno.test("`ProxyServer.check()` names the mistake in a file", () => {
   }
 });
 
-Deno.test("a site's name may be international, or end with a dot", async () => {
+ifAllowed.test("a site's name may be international, or end with a dot", async () => {
   const hosts = ["Bücher.test", "*.bücher.test", "dot.test."];
   const sites = hosts.map((host) => ({ host, respond: { status: 200, text: host } }));
   const config = configOf({ listen: { port: 0 }, sites }, ".");

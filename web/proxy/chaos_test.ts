@@ -1,6 +1,7 @@
 /** Clients that leave, origins that break off and reloads, all at once. */
 import { assert, assertEquals } from "@std/assert";
 import { delay } from "@std/async";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { startRig, startServer } from "./_test_rig.ts";
@@ -17,7 +18,7 @@ async function* piecesOf(text: string, breaks: boolean): AsyncIterable<Uint8Arra
 }
 
 for (const http2 of [false, true]) {
-  Deno.test(`no client of HTTP/${http2 ? 2 : 1.1} gets another's body or half of its own`, async () => {
+  ifAllowed.test(`no client of HTTP/${http2 ? 2 : 1.1} gets another's body or half of its own`, async () => {
     const posted = new Set<number>();
     const wrong: string[] = [];
     await using origin = startServer(async (request) => {

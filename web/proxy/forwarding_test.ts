@@ -1,6 +1,7 @@
 /** The fields and paths that upstreams receive, and who shares a cached response. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import type { Handler } from "../internal.ts";
@@ -10,7 +11,7 @@ import { ReverseProxy } from "./proxy.ts";
 
 const mirror: Handler = ({ headers }) => Response.json(Object.fromEntries(headers));
 
-Deno.test("a field that is set or removed cannot come back in another spelling or route", async () => {
+ifAllowed.test("a field that is set or removed cannot come back in another spelling or route", async () => {
   await using upstream = startServer(mirror);
   await using rig = await startRig({
     upstreams: [upstream.url],
@@ -25,7 +26,7 @@ Deno.test("a field that is set or removed cannot come back in another spelling o
   assertEquals([await passed("/"), await passed("/own")], [["x_own", "x_role"], ["x_own"]]);
 });
 
-Deno.test("`Host` can be set for requests and for health checks", async () => {
+ifAllowed.test("`Host` can be set for requests and for health checks", async () => {
   const hosts = new Map<string, string | null>();
   await using upstream = startServer(({ url, headers }) => {
     hosts.set(new URL(url).pathname, headers.get("host"));
@@ -52,7 +53,7 @@ Deno.test("`Host` can be set for requests and for health checks", async () => {
   }
 });
 
-Deno.test("`preservePath` passes a path on as it came, and caches it apart", async () => {
+ifAllowed.test("`preservePath` passes a path on as it came, and caches it apart", async () => {
   await using upstream = startServer(({ url }) =>
     new Response(url.replace(/^.*?\/\/[^/]*/, ""), { headers: { "cache-control": "max-age=600" } })
   );
@@ -79,7 +80,7 @@ Deno.test("`preservePath` passes a path on as it came, and caches it apart", asy
   }
 });
 
-Deno.test("a mounted proxy adds its prefix to `Location`", async () => {
+ifAllowed.test("a mounted proxy adds its prefix to `Location`", async () => {
   await using upstream = startServer(({ headers }) =>
     new Response(null, { status: 302, headers: { location: headers.get("x-to")! } })
   );
@@ -97,7 +98,7 @@ Deno.test("a mounted proxy adds its prefix to `Location`", async () => {
   }
 });
 
-Deno.test("the cache guesses no lifetime unless asked, and a route can turn it off", async () => {
+ifAllowed.test("the cache guesses no lifetime unless asked, and a route can turn it off", async () => {
   await using upstream = startServer(({ url, headers }) =>
     new Response(headers.get("x-api-key") ?? "nobody", {
       headers: url.endsWith("/off")
@@ -120,7 +121,7 @@ Deno.test("the cache guesses no lifetime unless asked, and a route can turn it o
   );
 });
 
-Deno.test("a request for a new URL does not wait for another user's", async () => {
+ifAllowed.test("a request for a new URL does not wait for another user's", async () => {
   const held = Promise.withResolvers<Response>();
   await using upstream = startServer(({ headers }) =>
     headers.get("cookie") === "user=ada" ? held.promise : new Response("bob")
@@ -136,7 +137,7 @@ Deno.test("a request for a new URL does not wait for another user's", async () =
   assertEquals(await first, "ada");
 });
 
-Deno.test("the body of a GET is passed on from HTTP/2 without a stated length", async () => {
+ifAllowed.test("the body of a GET is passed on from HTTP/2 without a stated length", async () => {
   await using upstream = startServer(async (request) => new Response(await request.text()));
   await using rig = await startRig({ upstreams: [upstream.url] });
   await using client = await Http2Client.connect(rig.server.url);
@@ -145,7 +146,7 @@ Deno.test("the body of a GET is passed on from HTTP/2 without a stated length", 
   assertEquals(new TextDecoder().decode(await stream.read() ?? undefined), "query");
 });
 
-Deno.test("an upstream's `Alt-Svc` is dropped, and a route can set its own", async () => {
+ifAllowed.test("an upstream's `Alt-Svc` is dropped, and a route can set its own", async () => {
   await using upstream = startServer(() =>
     new Response(null, { headers: { "alt-svc": 'h3=":9"' } })
   );

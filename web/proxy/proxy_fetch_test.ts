@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { gzipSync } from "node:zlib";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/mod.ts";
 import { HttpError } from "../internal.ts";
 import { proxy } from "./proxy_fetch.ts";
 
-Deno.test("`proxy()` sends both ways what belongs to the message, and nothing of the connection (Deno)", async () => {
+ifAllowed.test("`proxy()` sends both ways what belongs to the message, and nothing of the connection (Deno)", async () => {
   await using upstream = serve({ port: 0 }, async (request) => {
     const { headers, method, url } = request;
     const names = [
@@ -57,7 +58,7 @@ Deno.test("`proxy()` sends both ways what belongs to the message, and nothing of
   assertEquals(response.headers.has("proxy-authenticate"), false);
 });
 
-Deno.test("`proxy()` passes on redirects, and bodies that were compressed all the same", async () => {
+ifAllowed.test("`proxy()` passes on redirects, and bodies that were compressed all the same", async () => {
   await using upstream = serve(
     { port: 0 },
     ({ url }) =>

@@ -1,6 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { equals } from "@std/bytes";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
@@ -48,7 +49,7 @@ for (
   const rigFor = ({ url }: { url: string }, options: ReverseProxyOptions = {}) =>
     startRig({ upstreams: [url.replace("http", scheme)], ...options }, http2);
 
-  Deno.test(`\`ReverseProxy\` streams both ways, with trailers, ${way}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` streams both ways, with trailers, ${way}`, async () => {
     await using origin = startServer((request, info) => {
       info.sendTrailers!(() => info.trailers!);
       return new Response(request.body);
@@ -70,7 +71,7 @@ for (
     await until(() => rig.upstreams()[0]!.active === 0);
   });
 
-  Deno.test(`\`ReverseProxy\` leaves messages as they are, one for one, ${way}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` leaves messages as they are, one for one, ${way}`, async () => {
     const packed = new Uint8Array(gzipSync("text"));
     const headers = [["content-encoding", "gzip"], ["set-cookie", "a=1"], ["set-cookie", "b=2"]];
     await using origin = startServer((request, info) =>
@@ -95,7 +96,7 @@ for (
     assertEquals([origin.stats().requests, rig.proxy.stats().requests], [5, 5]);
   });
 
-  Deno.test(`\`ReverseProxy\` tunnels a WebSocket, also across a reload, ${way}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` tunnels a WebSocket, also across a reload, ${way}`, async () => {
     const app = new App().ws("/", (socket) => socket.readable.pipeTo(socket.writable), {
       compression: true,
     });
@@ -110,7 +111,7 @@ for (
     await until(() => rig.upstreams()[0]!.active === 0);
   });
 
-  Deno.test(`\`ReverseProxy\` cancels the upstream when the client leaves, ${way}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` cancels the upstream when the client leaves, ${way}`, async () => {
     await using origin = startServer(untilAborted);
     await using rig = await rigFor(origin);
     const leave = new AbortController();
@@ -122,7 +123,7 @@ for (
     assertEquals([rig.upstreams()[0]!.failures, rig.upstreams()[0]!.active], [0, 0]);
   });
 
-  Deno.test(`\`ReverseProxy\` times out heads, and breaks off bodies that stall, ${way}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` times out heads, and breaks off bodies that stall, ${way}`, async () => {
     await using origin = startServer((request) => {
       if (request.method === "POST") return untilAborted(request);
       return new Response(new ReadableStream({ start: (body) => body.enqueue(encode("a")) }));
@@ -135,7 +136,7 @@ for (
   });
 }
 
-Deno.test("`ReverseProxy` strips the connection's fields, and believes only trusted proxies", async () => {
+ifAllowed.test("`ReverseProxy` strips the connection's fields, and believes only trusted proxies", async () => {
   await using origin = startServer(mirror);
   await using proxy = await ReverseProxy.start({
     upstreams: [origin.url],
@@ -176,7 +177,7 @@ Deno.test("`ReverseProxy` strips the connection's fields, and believes only trus
   ]);
 });
 
-Deno.test("`ReverseProxy` routes by host and path, and rewrites both ways", async () => {
+ifAllowed.test("`ReverseProxy` routes by host and path, and rewrites both ways", async () => {
   await using origin = startServer(({ url, headers }) => {
     const { pathname, search, origin } = new URL(url);
     return new Response(`${headers.get("route")} ${pathname}${search}`, {
@@ -211,7 +212,7 @@ Deno.test("`ReverseProxy` routes by host and path, and rewrites both ways", asyn
   assertEquals(moved.headers.get("location"), "/api/next");
 });
 
-Deno.test("`ReverseProxy` retries only what was not sent, or can be repeated", async () => {
+ifAllowed.test("`ReverseProxy` retries only what was not sent, or can be repeated", async () => {
   const busy = () => new Response("busy", { status: 503 });
   const stream = () => ReadableStream.from([encode("body")]);
   const cases = [
@@ -230,7 +231,7 @@ Deno.test("`ReverseProxy` retries only what was not sent, or can be repeated", a
   }
 });
 
-Deno.test("`ReverseProxy` ejects an upstream that fails, and remembers that across a reload", async () => {
+ifAllowed.test("`ReverseProxy` ejects an upstream that fails, and remembers that across a reload", async () => {
   const circuitBreaker = { failures: 2, openMs: 1e9, failFast: true };
   await using rig = await startRig({
     upstreams: TWO,
@@ -246,7 +247,7 @@ Deno.test("`ReverseProxy` ejects an upstream that fails, and remembers that acro
   assertEquals(await rig.text(), "Service Unavailable");
 });
 
-Deno.test("`ReverseProxy` follows health checks, to a backup and back", async () => {
+ifAllowed.test("`ReverseProxy` follows health checks, to a backup and back", async () => {
   let status = 200;
   const messages: string[] = [];
   await using rig = await startRig({
@@ -265,7 +266,7 @@ Deno.test("`ReverseProxy` follows health checks, to a backup and back", async ()
 
 const numbered = dialerOf({ 1: () => new Response("1"), 2: () => new Response("2") });
 
-Deno.test("`ReverseProxy` follows a name to its new addresses, and outlives the resolver", async () => {
+ifAllowed.test("`ReverseProxy` follows a name to its new addresses, and outlives the resolver", async () => {
   let addresses = TWO;
   let warnings = 0;
   await using rig = await startRig({
@@ -283,7 +284,7 @@ Deno.test("`ReverseProxy` follows a name to its new addresses, and outlives the 
   assertEquals([await rig.text(), await rig.text()], ["2", "2"]);
 });
 
-Deno.test("`ReverseProxy` keeps a client with one upstream, by cookie or by key", async () => {
+ifAllowed.test("`ReverseProxy` keeps a client with one upstream, by cookie or by key", async () => {
   await using rig = await startRig({ upstreams: TWO, dial: numbered, balance: "sticky" });
   using first = await rig.request();
   const headers = { cookie: first.headers.get("set-cookie")!.split(";")[0]!, user: "ada" };
@@ -305,7 +306,7 @@ Deno.test("`ReverseProxy` keeps a client with one upstream, by cookie or by key"
   }
 });
 
-Deno.test("`ReverseProxy` reaches a Unix socket (not on Windows)", {
+ifAllowed.test("`ReverseProxy` reaches a Unix socket (not on Windows)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using cleanup = new AsyncDisposableStack();
@@ -320,7 +321,7 @@ Deno.test("`ReverseProxy` reaches a Unix socket (not on Windows)", {
   );
 });
 
-Deno.test("`ReverseProxy` continues the trace of the App that it is mounted in", async () => {
+ifAllowed.test("`ReverseProxy` continues the trace of the App that it is mounted in", async () => {
   const spans: FinishedSpan[] = [];
   await using origin = startServer(mirror);
   await using proxy = await ReverseProxy.start({ upstreams: [origin.url] });
@@ -331,7 +332,7 @@ Deno.test("`ReverseProxy` continues the trace of the App that it is mounted in",
   assertEquals(seen.traceparent.split("-").slice(1, 3), [spans[0]!.traceId, spans[0]!.spanId]);
 });
 
-Deno.test("`ReverseProxy.reload()` names a wrong option, and changes nothing then", async () => {
+ifAllowed.test("`ReverseProxy.reload()` names a wrong option, and changes nothing then", async () => {
   await using rig = await startRig({ upstreams: TWO, dial: numbered });
   const cases = {
     "upstreams must": { upstreams: [] },
@@ -354,7 +355,7 @@ Deno.test("`ReverseProxy.reload()` names a wrong option, and changes nothing the
   assertEquals(await rig.text(), "1");
 });
 
-Deno.test("`ReverseProxy` runs on `Deno.serve`, and middleware changes fields both ways", async () => {
+ifAllowed.test("`ReverseProxy` runs on `Deno.serve`, and middleware changes fields both ways", async () => {
   await using origin = startServer(({ headers }) =>
     new Response(headers.get("user"), { headers: { a: "1", b: "2" } })
   );
@@ -382,7 +383,7 @@ Deno.test("`ReverseProxy` runs on `Deno.serve`, and middleware changes fields bo
   }
 });
 
-Deno.test("`onActive` counts at an upstream that a reload has removed, and retries go to the new ones", async () => {
+ifAllowed.test("`onActive` counts at an upstream that a reload has removed, and retries go to the new ones", async () => {
   const changes: string[] = [];
   const dial = dialerOf({
     1: "hangs up",
@@ -403,7 +404,7 @@ Deno.test("`onActive` counts at an upstream that a reload has removed, and retri
 });
 
 for (const cache of [false, true]) {
-  Deno.test(`\`ReverseProxy\` keeps long bodies apart on shared connections${cache ? ", and in its cache" : ""}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` keeps long bodies apart on shared connections${cache ? ", and in its cache" : ""}`, async () => {
     const bodyOf = (n: number) => new Uint8Array(70_000 + 9_001 * n).map((_, i) => (i + n) % 251);
     const ports = new Set<number>();
     await using origin = startServer((request, { remoteAddr }) => {
@@ -426,7 +427,7 @@ for (const cache of [false, true]) {
 }
 
 for (const cache of [false, true]) {
-  Deno.test(`\`ReverseProxy\` gives each response its own bytes, with cache: ${cache}`, async () => {
+  ifAllowed.test(`\`ReverseProxy\` gives each response its own bytes, with cache: ${cache}`, async () => {
     const bytes = new Uint8Array([0, 255, 128]);
     const headers = { "cache-control": "max-age=600" };
     await using upstream = startServer(() => new Response(bytes, { headers }));

@@ -2,6 +2,7 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { gunzipSync } from "node:zlib";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
@@ -20,7 +21,7 @@ function ask(proxy: ReverseProxy, url: string, headers = {}, hostname = "10.0.0.
   return proxy.fetch(new Request(url, { headers }), info);
 }
 
-Deno.test("a route requires a login, by password or bcrypt hash, and names the user", async () => {
+ifAllowed.test("a route requires a login, by password or bcrypt hash, and names the user", async () => {
   await using upstream = startServer(({ headers }) =>
     new Response(headers.get("x-user") ?? "nobody", { headers: { "cache-control": "max-age=60" } })
   );
@@ -41,7 +42,7 @@ Deno.test("a route requires a login, by password or bcrypt hash, and names the u
   assertEquals(await rig.text("/open", { headers: { "x-user": "ada" } }), "nobody");
 });
 
-Deno.test("no spelling of a path gets past its route's guard", async () => {
+ifAllowed.test("no spelling of a path gets past its route's guard", async () => {
   await using upstream = startServer(() => new Response("in"));
   await using rig = await startRig({
     upstreams: [upstream.url],
@@ -83,7 +84,7 @@ Deno.test("a rate limit is shared by hosts and heirs, and outlasts a reload", as
   assertEquals(await status("http://b.test/"), 200);
 });
 
-Deno.test("routes serve files, redirect and compress", async () => {
+ifAllowed.test("routes serve files, redirect and compress", async () => {
   using folder = temporaryFolder();
   const text = "body { color: red }\n".repeat(200);
   Deno.writeTextFileSync(`${folder.path}/a.css`, text);
@@ -110,7 +111,7 @@ Deno.test("routes serve files, redirect and compress", async () => {
   assertEquals(await location("http://a.test/old"), "/new/");
 });
 
-Deno.test("WebSockets pass a route's layers", async () => {
+ifAllowed.test("WebSockets pass a route's layers", async () => {
   const app = new App().ws("/", (socket) => socket.readable.pipeTo(socket.writable));
   await using upstream = startServer(app);
   await using rig = await startRig({
@@ -145,7 +146,7 @@ Deno.test("the proxy's own errors get `responseHeaders`, and count in its metric
   assertStringIncludes(text, 'upstream_failures_total{route="/api",upstream="127.0.0.1:1"} 1');
 });
 
-Deno.test("a route has its own cache rules, and is purged by itself", async () => {
+ifAllowed.test("a route has its own cache rules, and is purged by itself", async () => {
   let count = 0;
   const clock = new ManualClock();
   await using upstream = startServer(() => new Response(`${++count}`));
@@ -177,7 +178,7 @@ Deno.test("a route has its own cache rules, and is purged by itself", async () =
   assertEquals([await personal(), await personal()], ["9", "10"]);
 });
 
-Deno.test("a request for a new URL does not wait for one with another API key", async () => {
+ifAllowed.test("a request for a new URL does not wait for one with another API key", async () => {
   const held = Promise.withResolvers<Response>();
   await using upstream = startServer(({ headers }) =>
     headers.get("x-api-key") === "ada" ? held.promise : new Response("bob")
@@ -193,7 +194,7 @@ Deno.test("a request for a new URL does not wait for one with another API key", 
   assertEquals(await first, "ada");
 });
 
-Deno.test("reloads keep the connections to an upstream", async () => {
+ifAllowed.test("reloads keep the connections to an upstream", async () => {
   await using upstream = startServer((_, { remoteAddr }) => Response.json(remoteAddr));
   await using rig = await startRig({ upstreams: [upstream.url] });
   const first = await rig.text();
@@ -201,7 +202,7 @@ Deno.test("reloads keep the connections to an upstream", async () => {
   assertEquals(await rig.text(), first);
 });
 
-Deno.test("`ReverseProxy.check()` says what is wrong with a route", () => {
+ifAllowed.test("`ReverseProxy.check()` says what is wrong with a route", () => {
   const cases: [object, string][] = [
     [{ basicAuth: null }, '"basicAuth" is null'],
     [{ basicAuth: { users: {} } }, '"users" is empty'],

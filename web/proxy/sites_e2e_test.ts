@@ -6,6 +6,7 @@ import type { TLSSocket } from "node:tls";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { command } from "../_test_cli.ts";
 import { freePorts, hasPebble, PATIENTLY, Pebble } from "../../_internal/testing/pebble.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 const RELOADS = IS_SOAK ? 100 : 10;
@@ -50,7 +51,7 @@ function ask(port: number, host: string, agent: Agent | false, roots: string[] |
 
 const ignore = Deno.build.os === "windows" || !await hasPebble() || !await hasDjango();
 
-Deno.test({
+ifAllowed.test({
   name: "`proxy` keeps two sites up through an authority's outage, a renewal and reloads" +
     (ignore ? " (ignored: needs pebble, Django and SIGHUP)" : ""),
   ignore,

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   FixedWindow,
   RATE_LIMITERS,
@@ -34,7 +35,7 @@ Deno.test("`SharedMemoryRateLimitStore` displaces what expires first, and names 
   assertEquals(await daily.allow("key"), false);
 });
 
-Deno.test("Threads that share a buffer are allowed exactly the limit", async () => {
+ifAllowed.test("Threads that share a buffer are allowed exactly the limit", async () => {
   const url = new URL("../testdata/rate_limit_worker.ts", import.meta.url);
   const workers = [1, 2].map(() => new Worker(url, { type: "module" }));
   const replies = () =>

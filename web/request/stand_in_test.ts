@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
 import { serveConnection } from "../server/mod.ts";
 import { standInFailures } from "../testdata/stand_in_cases.ts";
 
-Deno.test("the platform accepts a request however it reaches a program", async () => {
+ifAllowed.test("the platform accepts a request however it reaches a program", async () => {
   assertEquals(await standInFailures(), []);
 });
 

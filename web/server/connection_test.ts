@@ -4,6 +4,7 @@ import { delay } from "@std/async";
 import { join } from "@std/path";
 import { gzipSync } from "node:zlib";
 import net from "node:net";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { type ByteStream, fromNodeSocket, streamPair } from "../../_internal/net/byte_stream.ts";
 import type { Handler, ProtocolHandler, UpgradedConnection } from "../handler.ts";
@@ -101,7 +102,7 @@ Deno.test("`serveConnection()` ends with its client, and when its signal aborts"
   }
 });
 
-Deno.test("`fromNodeSocket()` makes a connection of a socket of `node:net`", async () => {
+ifAllowed.test("`fromNodeSocket()` makes a connection of a socket of `node:net`", async () => {
   const ended: Promise<void>[] = [];
   const server = net.createServer({ allowHalfOpen: true }, (socket) => {
     const stream = fromNodeSocket(socket);
@@ -121,7 +122,7 @@ Deno.test("`fromNodeSocket()` makes a connection of a socket of `node:net`", asy
   await new Promise((resolve) => server.close(resolve));
 });
 
-Deno.test("A connection that begins as HTTP/2 goes to `http2` with all its bytes", async () => {
+ifAllowed.test("A connection that begins as HTTP/2 goes to `http2` with all its bytes", async () => {
   const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   const http2: ProtocolHandler = async (stream, host) => {
     const text = await readUntil(stream, "frames");
@@ -152,7 +153,7 @@ Deno.test("A connection that begins as HTTP/2 goes to `http2` with all its bytes
   assertStringIncludes(await readAll(other), " 505 ");
 });
 
-Deno.test("A bad first request gets its status from a server with `http2` too", async () => {
+ifAllowed.test("A bad first request gets its status from a server with `http2` too", async () => {
   const http2: ProtocolHandler = () => Promise.resolve();
   await using server = serve({ port: 0, http2 }, () => new Response("app"));
   for (const [target, status] of [[`/${"a".repeat(9_000)}`, 414], ["/a b", 400]]) {
@@ -162,7 +163,7 @@ Deno.test("A bad first request gets its status from a server with `http2` too", 
   }
 });
 
-Deno.test("A request with `Upgrade: h2c` goes to `http2` after 101", async () => {
+ifAllowed.test("A request with `Upgrade: h2c` goes to `http2` after 101", async () => {
   const http2: ProtocolHandler = async (stream, _host, first) => {
     const text = await readUntil(stream, "preface");
     const { settings, method, target, host, fields } = first!;
@@ -188,7 +189,7 @@ Deno.test("A request with `Upgrade: h2c` goes to `http2` after 101", async () =>
   assertStringIncludes(await ask(upgrade), "200 OK");
 });
 
-Deno.test("`connect` takes CONNECT requests, and the tunnel begins with the bytes that came early", async () => {
+ifAllowed.test("`connect` takes CONNECT requests, and the tunnel begins with the bytes that came early", async () => {
   const seen: string[] = [];
   const connectHandler: Handler = (request, info) => {
     seen.push(`${request.method} ${request.url}`);
@@ -217,7 +218,7 @@ Deno.test("`connect` takes CONNECT requests, and the tunnel begins with the byte
   assertStringIncludes(await readAll(refused), " 501 ");
 });
 
-Deno.test("A client that ended its sending half gets all of a stream", async () => {
+ifAllowed.test("A client that ended its sending half gets all of a stream", async () => {
   const app = new App();
   app.get("/", (c) =>
     c.stream(async (writer) => {
@@ -235,7 +236,7 @@ Deno.test("A client that ended its sending half gets all of a stream", async () 
   assertMatch(body, /^0*3\r\none\r\n0*3\r\ntwo\r\n0*5\r\nthree\r\n0+\r\n/);
 });
 
-Deno.test("A finished response does not wait for the next request of a pipeline", async () => {
+ifAllowed.test("A finished response does not wait for the next request of a pipeline", async () => {
   const slow = Promise.withResolvers<Response>();
   await using server = serve({ port: 0 }, (request) => {
     return request.url.endsWith("/slow") ? slow.promise : Promise.resolve(new Response("fast"));
@@ -249,7 +250,7 @@ Deno.test("A finished response does not wait for the next request of a pipeline"
   assertStringIncludes(await readAll(client), "slow");
 });
 
-Deno.test("A stream that fails after its first part has sent it, and is reported once", async () => {
+ifAllowed.test("A stream that fails after its first part has sent it, and is reported once", async () => {
   const errors: unknown[] = [];
   const app = new App({ logError: (error) => errors.push(error) });
   app.get("/", (c) =>
@@ -271,7 +272,7 @@ Deno.test("A stream that fails after its first part has sent it, and is reported
   assertEquals([errors.length, reported.length], [1, 0]);
 });
 
-Deno.test("HEAD is answered though the body cannot be cancelled", async () => {
+ifAllowed.test("HEAD is answered though the body cannot be cancelled", async () => {
   const handler = () =>
     new Response(new ReadableStream({ cancel: () => Promise.reject(new Error("no")) }));
   await using server = serve({ port: 0 }, handler);
@@ -279,7 +280,7 @@ Deno.test("HEAD is answered though the body cannot be cancelled", async () => {
   assertEquals(response.status, 200);
 });
 
-Deno.test("A shutdown answers what lies unread, and ends event streams at once", async () => {
+ifAllowed.test("A shutdown answers what lies unread, and ends event streams at once", async () => {
   const app = new App();
   app.get("/", (c) => c.text("late"));
   app.get("/events", (c) =>
@@ -302,7 +303,7 @@ Deno.test("A shutdown answers what lies unread, and ends event streams at once",
   await finished;
 });
 
-Deno.test("`trustedProxies` say who the client is, and nobody else does", async () => {
+ifAllowed.test("`trustedProxies` say who the client is, and nobody else does", async () => {
   const handler: Handler = (request, info) =>
     Response.json([(info.remoteAddr as Deno.NetAddr).hostname, info.secure, request.url]);
   const ask = async (trustedProxies: string[], headers: Record<string, string>) => {
@@ -341,7 +342,7 @@ Deno.test("`trustedProxies` say who the client is, and nobody else does", async 
   assertEquals(await readAll(client), '["10.1.2.3",true,"https://shop.example/p"]');
 });
 
-Deno.test("`return fetch(…)` sends on what a compressing upstream sent", async () => {
+ifAllowed.test("`return fetch(…)` sends on what a compressing upstream sent", async () => {
   const text = "hello ".repeat(1_000);
   await using upstream = serve({ port: 0 }, () =>
     new Response(new Uint8Array(gzipSync(text)), {
@@ -375,7 +376,7 @@ Deno.test("`return fetch(…)` sends on what a compressing upstream sent", async
   assertEquals(/content-encoding: gzip/i.test(await readAll(client)), "Deno" in globalThis);
 });
 
-Deno.test({
+ifAllowed.test({
   name: "`serve()` listens on a Unix socket, and removes it",
   ignore: Deno.build.os === "windows",
   async fn() {
@@ -394,7 +395,7 @@ Deno.test({
   },
 });
 
-Deno.test("A body below the least rate is answered with 408", async () => {
+ifAllowed.test("A body below the least rate is answered with 408", async () => {
   const limits = { bodyBytesPerSecond: 1_000_000, bodyTimeoutMs: 2_000 };
   await using server = serve({ port: 0, limits }, async (request) => {
     return new Response(await request.text());
@@ -410,7 +411,7 @@ Deno.test("A body below the least rate is answered with 408", async () => {
   assertStringIncludes(text, "came too slowly");
 });
 
-Deno.test("Deadlines are moved when the program itself was busy", async () => {
+ifAllowed.test("Deadlines are moved when the program itself was busy", async () => {
   const limits = { headTimeoutMs: 900 };
   await using server = serve({ port: 0, limits }, () => new Response("in time"));
   using client = await connect(server.addr.port);
@@ -424,7 +425,7 @@ Deno.test("Deadlines are moved when the program itself was busy", async () => {
   assertStringIncludes(await readUntil(client, "\r\n\r\n"), " 200 ");
 });
 
-Deno.test("A limit that is reached is told once a minute, and an error with its time", async () => {
+ifAllowed.test("A limit that is reached is told once a minute, and an error with its time", async () => {
   const entries: LogEntry[] = [];
   const limits = { connections: 1 };
   const log = (entry: LogEntry) => void entries.push(entry);

@@ -7,6 +7,7 @@ import { assertEquals } from "@std/assert";
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { serve } from "./http1.ts";
@@ -178,7 +179,7 @@ function makeRequest(pick: (below: number) => number, isLast: boolean): [Buffer,
   return [Buffer.concat([...parts, Buffer.from("0\r\n\r\n")]), method];
 }
 
-Deno.test(`\`serve()\` and \`Deno.serve()\` answer ${REQUESTS} seeded requests alike`, async () => {
+ifAllowed.test(`\`serve()\` and \`Deno.serve()\` answer ${REQUESTS} seeded requests alike`, async () => {
   const root = await Deno.makeTempDir();
   const path = join(root, "file.txt");
   await Deno.writeTextFile(path, "0123456789");

@@ -5,6 +5,7 @@
  * A fixture of a lenient mode shares its input with what strict mode refuses, so it has to be
  * refused too. Fixtures that say nothing about a server's parser are left out by name.
  */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { SUITES } from "../../_internal/testing/suites.ts";

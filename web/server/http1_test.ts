@@ -17,6 +17,7 @@ import { type HttpServer, ListenError, serve, type ServeOptions } from "./http1.
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
 import { readPublic, readResponse, readsSlots } from "./http1_response.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 const HOST = "Host: a.test\r\n";
@@ -104,7 +105,7 @@ function statuses(text: string): number[] {
   return [...text.matchAll(/HTTP\/1\.1 (\d{3}) /g)].map((match) => Number(match[1]));
 }
 
-Deno.test("`serve()` answers requests that come together, in order, on one connection", async () => {
+ifAllowed.test("`serve()` answers requests that come together, in order, on one connection", async () => {
   const answers = await exchange(
     `GET /1 HTTP/1.1\r\n${HOST}\r\nPOST /2 HTTP/1.1\r\n${HOST}Content-Length: 3\r\n\r\nabc` +
       `GET /3 HTTP/1.1\r\n${HOST}Connection: close\r\n\r\nGET /4 HTTP/1.1\r\n${HOST}\r\n`,
@@ -127,7 +128,7 @@ Deno.test("`serve()` answers requests that come together, in order, on one conne
   ]);
 });
 
-Deno.test("Pipelined requests of every size, cut at every place, are answered at once", async () => {
+ifAllowed.test("Pipelined requests of every size, cut at every place, are answered at once", async () => {
   // A server that lost count would wait for its limit of 15 s and answer 408.
   const limits = { headTimeoutMs: 60_000 };
   await using server = serve({ port: 0, limits }, (request) => new Response(request.url.slice(-1)));
@@ -158,7 +159,7 @@ Deno.test("Pipelined requests of every size, cut at every place, are answered at
   await Promise.all(runs);
 });
 
-Deno.test("`serve()` gives a request that passes for a real one", async () => {
+ifAllowed.test("`serve()` gives a request that passes for a real one", async () => {
   let seen: unknown[] = [];
   await using server = serve({ port: 0 }, async (request, info) => {
     const before = request.bodyUsed;
@@ -200,7 +201,7 @@ Deno.test("`serve()` gives a request that passes for a real one", async () => {
   ]);
 });
 
-Deno.test("A request's body is read in every form, and again in another", async () => {
+ifAllowed.test("A request's body is read in every form, and again in another", async () => {
   const read: Record<string, (request: Request) => Promise<unknown>> = {
     text: (request) => request.text(),
     json: (request) => request.json(),
@@ -237,7 +238,7 @@ Deno.test("A request's body is read in every form, and again in another", async 
   assertEquals(await response.text(), "ä");
 });
 
-Deno.test("Bodies stream both ways, larger than any buffer", async () => {
+ifAllowed.test("Bodies stream both ways, larger than any buffer", async () => {
   await using server = serve({ port: 0 }, (request) => new Response(request.body));
   const chunk = new Uint8Array(70_000).map((_, index) => index % 251);
   let sent = 0;
@@ -255,7 +256,7 @@ Deno.test("Bodies stream both ways, larger than any buffer", async () => {
   }
 });
 
-Deno.test("Chunked bodies arrive whole, their extensions dropped and their trailers apart", async () => {
+ifAllowed.test("Chunked bodies arrive whole, their extensions dropped and their trailers apart", async () => {
   let trailers: Headers | undefined;
   const answer = await exchange(
     `POST / HTTP/1.1\r\n${HOST}Transfer-Encoding: Chunked\r\n\r\n` +
@@ -270,7 +271,7 @@ Deno.test("Chunked bodies arrive whole, their extensions dropped and their trail
   assertEquals(trailers?.get("x-sum"), "7");
 });
 
-Deno.test("HEAD, 204 and 304 have no body, and HEAD keeps the length", async () => {
+ifAllowed.test("HEAD, 204 and 304 have no body, and HEAD keeps the length", async () => {
   const answers = await exchange(
     ["HEAD /", "GET /204", "GET /304", "HEAD /stream"]
       .map((line) => `${line} HTTP/1.1\r\n${HOST}\r\n`).join(""),
@@ -288,7 +289,7 @@ Deno.test("HEAD, 204 and 304 have no body, and HEAD keeps the length", async () 
   for (const head of heads.slice(1, 3)) assert(!head.toLowerCase().includes("content-length"));
 });
 
-Deno.test("HTTP/1.0 is answered and closed, or kept where it asks for that", async () => {
+ifAllowed.test("HTTP/1.0 is answered and closed, or kept where it asks for that", async () => {
   const stream = () => new Response(ReadableStream.from([new TextEncoder().encode("streamed")]));
   const closed = await exchange("GET / HTTP/1.0\r\n\r\nGET / HTTP/1.0\r\n\r\n", stream);
   assertEquals(statuses(closed), [200]);
@@ -299,7 +300,7 @@ Deno.test("HTTP/1.0 is answered and closed, or kept where it asks for that", asy
   assertEquals(statuses(kept), [200, 200]);
 });
 
-Deno.test("`Expect: 100-continue` is met when the body is read, and not before", async () => {
+ifAllowed.test("`Expect: 100-continue` is met when the body is read, and not before", async () => {
   await using server = serve({ port: 0 }, async (request) => {
     if (request.url.endsWith("/refuse")) return new Response("no", { status: 403 });
     return new Response(await request.text());
@@ -321,7 +322,7 @@ Deno.test("`Expect: 100-continue` is met when the body is read, and not before",
   assertEquals(statuses(await exchange(bodiless + bodiless)), [200, 200]);
 });
 
-Deno.test("Early hints and trailers are sent around the answer", async () => {
+ifAllowed.test("Early hints and trailers are sent around the answer", async () => {
   const answer = await exchange(`GET / HTTP/1.1\r\n${HOST}\r\n`, async (_, info) => {
     await info.earlyHints!({ link: "</a.css>; rel=preload" });
     info.sendTrailers!(() => ({ "x-sum": "42" }));
@@ -394,7 +395,7 @@ const REFUSED: [name: string, status: number, text: string][] = [
 ];
 
 for (const [name, status, text] of REFUSED) {
-  Deno.test(`\`serve()\` refuses ${name} with ${status}, and closes`, async () => {
+  ifAllowed.test(`\`serve()\` refuses ${name} with ${status}, and closes`, async () => {
     let handled = 0;
     const answer = await exchange(text + `GET /smuggled HTTP/1.1\r\n${HOST}\r\n`, () => {
       handled++;
@@ -426,7 +427,7 @@ const BROKEN_CHUNKS: [name: string, status: number, text: string][] = [
 ];
 
 for (const [name, status, text] of BROKEN_CHUNKS) {
-  Deno.test(`A chunked body with ${name} is answered with ${status}`, async () => {
+  ifAllowed.test(`A chunked body with ${name} is answered with ${status}`, async () => {
     const head = `POST / HTTP/1.1\r\n${HOST}Transfer-Encoding: chunked\r\n\r\n`;
     const answer = await exchange(
       head + text,
@@ -436,7 +437,7 @@ for (const [name, status, text] of BROKEN_CHUNKS) {
   });
 }
 
-Deno.test("A chunked body over the limit is answered with 413", async () => {
+ifAllowed.test("A chunked body over the limit is answered with 413", async () => {
   const head = `POST / HTTP/1.1\r\n${HOST}Transfer-Encoding: chunked\r\n\r\n`;
   const chunk = `10\r\n${"a".repeat(16)}\r\n`;
   const answer = await exchange(
@@ -447,7 +448,7 @@ Deno.test("A chunked body over the limit is answered with 413", async () => {
   assertEquals(statuses(answer), [413]);
 });
 
-Deno.test("A blank on the wire is a space or a tab, and nothing else", async () => {
+ifAllowed.test("A blank on the wire is a space or a tab, and nothing else", async () => {
   const post = (fields: string) => `POST / HTTP/1.1\r\n${HOST}${fields}\r\n0\r\n\r\n`;
   const coding = await exchange(post("Transfer-Encoding: \xa0chunked\r\n"));
   assertEquals(statuses(coding), [400]);
@@ -457,7 +458,7 @@ Deno.test("A blank on the wire is a space or a tab, and nothing else", async () 
   assertEquals(statuses(await exchange(request.repeat(2))), [200, 200]);
 });
 
-Deno.test("Absolute targets, `OPTIONS *` and leading empty lines are taken", async () => {
+ifAllowed.test("Absolute targets, `OPTIONS *` and leading empty lines are taken", async () => {
   const urls: string[] = [];
   const answers = await exchange(
     `\r\n\r\nGET http://other.test/a?b HTTP/1.1\r\n${HOST}\r\nOPTIONS * HTTP/1.1\r\n${HOST}\r\n` +
@@ -476,7 +477,7 @@ Deno.test("Absolute targets, `OPTIONS *` and leading empty lines are taken", asy
   assertMatch(urls[3]!, /^http:\/\/127\.0\.0\.1:\d+\/d$/);
 });
 
-Deno.test("A body that the handler leaves is drained, or ends the connection", async () => {
+ifAllowed.test("A body that the handler leaves is drained, or ends the connection", async () => {
   const post = (length: number) =>
     `POST / HTTP/1.1\r\n${HOST}Content-Length: ${length}\r\n\r\n${"x".repeat(length)}`;
   const get = `GET / HTTP/1.1\r\n${HOST}\r\n`;
@@ -485,7 +486,7 @@ Deno.test("A body that the handler leaves is drained, or ends the connection", a
   assertEquals(statuses(await exchange(post(50_000) + get, undefined, { limits })), [200]);
 });
 
-Deno.test("A handler that throws is answered by `onError`, before and never after the answer began", async () => {
+ifAllowed.test("A handler that throws is answered by `onError`, before and never after the answer began", async () => {
   const seen: unknown[] = [];
   const onError = (error: unknown) => {
     seen.push((error as Error).message);
@@ -523,7 +524,7 @@ Deno.test("A handler that throws is answered by `onError`, before and never afte
   );
 });
 
-Deno.test("What cannot be sent is answered by `onError`, and that with 500 if need be", async () => {
+ifAllowed.test("What cannot be sent is answered by `onError`, and that with 500 if need be", async () => {
   const used = new Response("used");
   await used.text();
   const cases: Record<string, () => unknown> = {
@@ -543,7 +544,7 @@ Deno.test("What cannot be sent is answered by `onError`, and that with 500 if ne
   }
 });
 
-Deno.test("A response that cannot be begun is answered by `onError`, and takes none with it", async () => {
+ifAllowed.test("A response that cannot be begun is answered by `onError`, and takes none with it", async () => {
   const answers = await exchange(
     ["/1", "/2", "/broken", "/4"].map((path) => `GET ${path} HTTP/1.1\r\n${HOST}\r\n`).join(""),
     (request) => {
@@ -558,7 +559,7 @@ Deno.test("A response that cannot be begun is answered by `onError`, and takes n
   assertEquals(statuses(answers), [200, 200, 500, 200]);
 });
 
-Deno.test("Answers that differ in status, type or length only are each their own", async () => {
+ifAllowed.test("Answers that differ in status, type or length only are each their own", async () => {
   const cases = [
     new Response("a"),
     new Response("bb", { status: 404 }),
@@ -591,7 +592,7 @@ Deno.test("Answers that differ in status, type or length only are each their own
   ]);
 });
 
-Deno.test("Fields that frame a message are refused in trailers and interim responses", async () => {
+ifAllowed.test("Fields that frame a message are refused in trailers and interim responses", async () => {
   const answer = await exchange(`GET / HTTP/1.1\r\n${HOST}\r\n`, async (_, info) => {
     await assertRejects(
       () => info.earlyHints!({ "content-length": "5" }),
@@ -604,7 +605,7 @@ Deno.test("Fields that frame a message are refused in trailers and interim respo
   assert(!answer.includes("\r\n0\r\n"), answer);
 });
 
-Deno.test("Early hints that nobody waits for still come before their answers", async () => {
+ifAllowed.test("Early hints that nobody waits for still come before their answers", async () => {
   let count = 0;
   const answers = await exchange(`GET / HTTP/1.1\r\n${HOST}\r\n`.repeat(3), (_, info) => {
     void info.earlyHints!({ link: `<${++count}>` });
@@ -620,7 +621,7 @@ Deno.test("Early hints that nobody waits for still come before their answers", a
   ]);
 });
 
-Deno.test("A lazy request can be sent on by `fetch()`", async () => {
+ifAllowed.test("A lazy request can be sent on by `fetch()`", async () => {
   await using origin = serve({ port: 0 }, async (request) => {
     return new Response(`${request.method} ${request.headers.get("x-a")} ${await request.text()}`);
   });
@@ -637,7 +638,7 @@ Deno.test("A lazy request can be sent on by `fetch()`", async () => {
   assertEquals(await response.text(), "POST b body");
 });
 
-Deno.test("A response shorter or longer than its Content-Length never looks complete", async () => {
+ifAllowed.test("A response shorter or longer than its Content-Length never looks complete", async () => {
   for (const length of ["3", "100"]) {
     for (const streamed of [true, false]) {
       const answer = await exchange(
@@ -656,7 +657,7 @@ Deno.test("A response shorter or longer than its Content-Length never looks comp
   }
 });
 
-Deno.test("`request.signal` aborts when the client leaves, and pipelined bytes are kept", async () => {
+ifAllowed.test("`request.signal` aborts when the client leaves, and pipelined bytes are kept", async () => {
   const aborted = Promise.withResolvers<unknown>();
   await using server = serve({ port: 0 }, async (request) => {
     if (request.url.endsWith("/next")) return new Response("next");
@@ -682,7 +683,7 @@ Deno.test("`request.signal` aborts when the client leaves, and pipelined bytes a
   assertInstanceOf(await aborted.promise, Error);
 });
 
-Deno.test("`request.signal` aborts when the client leaves after a body that came late", async () => {
+ifAllowed.test("`request.signal` aborts when the client leaves after a body that came late", async () => {
   const [started, read, aborted] = [1, 2, 3].map(() => Promise.withResolvers());
   await using server = serve({ port: 0 }, async (request) => {
     request.signal.addEventListener("abort", () => aborted.resolve(request.signal.reason));
@@ -700,7 +701,7 @@ Deno.test("`request.signal` aborts when the client leaves after a body that came
   assertInstanceOf(await aborted.promise, Error);
 });
 
-Deno.test("A streamed answer is cancelled when the client is gone", async () => {
+ifAllowed.test("A streamed answer is cancelled when the client is gone", async () => {
   const cancelled = Promise.withResolvers<void>();
   let pulling: Promise<void> | undefined;
   let gone = false;
@@ -726,7 +727,7 @@ Deno.test("A streamed answer is cancelled when the client is gone", async () => 
   await pulling;
 });
 
-Deno.test("`info.upgrade()` hands the connection over with the bytes that came early", async () => {
+ifAllowed.test("`info.upgrade()` hands the connection over with the bytes that came early", async () => {
   const upgrade: Handler = (_: Request, info: ConnectionInfo) =>
     info.upgrade!({ upgrade: "echo" }, async (connection) => {
       const buffer = new Uint8Array(100);
@@ -746,7 +747,7 @@ Deno.test("`info.upgrade()` hands the connection over with the bytes that came e
   assertEquals(statuses(refused), [500]);
 });
 
-Deno.test("A slow head is answered with 408, and an idle connection is closed", async () => {
+ifAllowed.test("A slow head is answered with 408, and an idle connection is closed", async () => {
   const limits = { headTimeoutMs: 300, idleTimeoutMs: 300 };
   await using server = serve({ port: 0, limits }, () => new Response("ok"));
   using slow = await Client.connect(server);
@@ -762,7 +763,7 @@ Deno.test("A slow head is answered with 408, and an idle connection is closed", 
   assertEquals(nothing, "");
 });
 
-Deno.test("What comes after 408 is not handled, though it would complete the head", async () => {
+ifAllowed.test("What comes after 408 is not handled, though it would complete the head", async () => {
   let handled = 0;
   await using server = serve({ port: 0, limits: { headTimeoutMs: 200 } }, () => {
     handled++;
@@ -778,7 +779,7 @@ Deno.test("What comes after 408 is not handled, though it would complete the hea
   assertEquals(handled, 0);
 });
 
-Deno.test("A body that stalls is answered with 408", async () => {
+ifAllowed.test("A body that stalls is answered with 408", async () => {
   const limits = { bodyTimeoutMs: 300 };
   await using server = serve(
     { port: 0, limits },
@@ -789,7 +790,7 @@ Deno.test("A body that stalls is answered with 408", async () => {
   assertEquals(statuses(await client.rest()), [408]);
 });
 
-Deno.test("A client that takes nothing is cut off", async () => {
+ifAllowed.test("A client that takes nothing is cut off", async () => {
   const ended = Promise.withResolvers<unknown>();
   const limits = { writeTimeoutMs: 300 };
   await using server = serve({ port: 0, limits, onError: report }, (_, info) => {
@@ -801,7 +802,7 @@ Deno.test("A client that takes nothing is cut off", async () => {
   assertInstanceOf(await ended.promise, Error);
 });
 
-Deno.test("`completed` may fail without anyone waiting for it", async () => {
+ifAllowed.test("`completed` may fail without anyone waiting for it", async () => {
   const asked = Promise.withResolvers<{ completed: Promise<void> }>();
   const left = Promise.withResolvers<unknown>();
   {
@@ -823,7 +824,7 @@ Deno.test("`completed` may fail without anyone waiting for it", async () => {
   await assertRejects(async () => await (await asked.promise).completed);
 });
 
-Deno.test("Connections beyond the limits are refused with 503", async () => {
+ifAllowed.test("Connections beyond the limits are refused with 503", async () => {
   for (const limits of [{ connections: 2 }, { connectionsPerAddress: 2 }]) {
     await using server = serve({ port: 0, limits }, () => new Response("ok"));
     const open = [await Client.connect(server), await Client.connect(server)];
@@ -838,7 +839,7 @@ Deno.test("Connections beyond the limits are refused with 503", async () => {
   }
 });
 
-Deno.test("`HttpServer.shutdown()` lets what runs finish and closes what idles", async () => {
+ifAllowed.test("`HttpServer.shutdown()` lets what runs finish and closes what idles", async () => {
   const started = Promise.withResolvers<void>();
   const server = serve({ port: 0 }, async () => {
     started.resolve();
@@ -858,7 +859,7 @@ Deno.test("`HttpServer.shutdown()` lets what runs finish and closes what idles",
   await assertRejects(() => Client.connect(server));
 });
 
-Deno.test("`HttpServer.shutdown()` cuts off what outlasts its time, and a signal starts it", async () => {
+ifAllowed.test("`HttpServer.shutdown()` cuts off what outlasts its time, and a signal starts it", async () => {
   const controller = new AbortController();
   const { promise, resolve } = Promise.withResolvers<Response>();
   const server = serve(
@@ -876,7 +877,7 @@ Deno.test("`HttpServer.shutdown()` cuts off what outlasts its time, and a signal
 
 const certificates = makeCertificates();
 
-Deno.test({
+ifAllowed.test({
   name: "`serve()` speaks TLS, and gives up on a handshake that does not come",
   async fn() {
     const { ca, cert, key } = certificates;
@@ -898,7 +899,7 @@ Deno.test({
   },
 });
 
-Deno.test("`serve()` names the port that is taken, and limits that are none", async () => {
+ifAllowed.test("`serve()` names the port that is taken, and limits that are none", async () => {
   await using server = serve({ port: 0 }, () => new Response());
   const { port } = server.addr;
   const error = assertThrows(() => serve({ port }, () => new Response()), ListenError);
@@ -911,7 +912,7 @@ Deno.test("`serve()` names the port that is taken, and limits that are none", as
   );
 });
 
-Deno.test("A field beyond ASCII is sent as Latin-1, a body as UTF-8", async () => {
+ifAllowed.test("A field beyond ASCII is sent as Latin-1, a body as UTF-8", async () => {
   const answer = await exchange(
     `GET / HTTP/1.1\r\n${HOST}X-Name: \xe4\r\n\r\n`,
     (request) => new Response("ö€😀", { headers: { "x-name": request.headers.get("x-name")! } }),
@@ -956,7 +957,7 @@ Deno.test("`readResponse()` says what the public interface says", async () => {
   assertThrows(() => readResponse(used), TypeError, "has been read");
 });
 
-Deno.test("Random mutations of valid requests neither crash the server nor leak a connection", async () => {
+ifAllowed.test("Random mutations of valid requests neither crash the server nor leak a connection", async () => {
   const seed = chooseSeed();
   const random = randomIntegers(seed);
   const valid = [
@@ -1008,7 +1009,7 @@ Deno.test("Random mutations of valid requests neither crash the server nor leak 
   assertEquals(server.stats().active, 0, `seed ${seed}`);
 });
 
-Deno.test("Many slow clients hold up no other, and all of them time out", async () => {
+ifAllowed.test("Many slow clients hold up no other, and all of them time out", async () => {
   for (const headTimeoutMs of [600_000, 1_000]) {
     await using server = serve({ port: 0, limits: { headTimeoutMs } }, () => new Response("ok"));
     using stack = new DisposableStack();

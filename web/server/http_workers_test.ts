@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "./http1.ts";
 
 const MODULE = new URL("../testdata/worker_app.ts", import.meta.url);
@@ -6,25 +7,29 @@ const MODULE = new URL("../testdata/worker_app.ts", import.meta.url);
 // Threads of the test run's own process: what they hold is not this test's.
 const options = { sanitizeOps: false, sanitizeResources: false };
 
-Deno.test("`serve({ workers })` serves from several threads on one port", options, async () => {
-  const workerData = new Int32Array(new SharedArrayBuffer(4));
-  await using server = await serve({ port: 0, workers: 2, workerData }, MODULE);
-  assertEquals(workerData[0], 2);
-  const ids = new Set<string>();
-  // The system spreads connections, not requests.
-  const headers = { connection: "close" };
-  for (let count = 0; count < 200 && ids.size < 2; count++) {
-    ids.add(await (await fetch(`${server.url}/id`, { headers })).text());
-  }
-  assertEquals(ids.size, Deno.build.os === "linux" ? 2 : ids.size);
-  const body = "x".repeat(300_000);
-  const response = await fetch(`${server.url}/echo`, { method: "POST", body });
-  assertEquals((await response.text()).length, body.length);
-  const { requests, active } = await server.stats();
-  assertEquals([requests >= 3, active], [true, 0]);
-});
+ifAllowed.test(
+  "`serve({ workers })` serves from several threads on one port",
+  options,
+  async () => {
+    const workerData = new Int32Array(new SharedArrayBuffer(4));
+    await using server = await serve({ port: 0, workers: 2, workerData }, MODULE);
+    assertEquals(workerData[0], 2);
+    const ids = new Set<string>();
+    // The system spreads connections, not requests.
+    const headers = { connection: "close" };
+    for (let count = 0; count < 200 && ids.size < 2; count++) {
+      ids.add(await (await fetch(`${server.url}/id`, { headers })).text());
+    }
+    assertEquals(ids.size, Deno.build.os === "linux" ? 2 : ids.size);
+    const body = "x".repeat(300_000);
+    const response = await fetch(`${server.url}/echo`, { method: "POST", body });
+    assertEquals((await response.text()).length, body.length);
+    const { requests, active } = await server.stats();
+    assertEquals([requests >= 3, active], [true, 0]);
+  },
+);
 
-Deno.test("A thread that dies is replaced", options, async () => {
+ifAllowed.test("A thread that dies is replaced", options, async () => {
   const original = console.error;
   console.error = () => {};
   try {
@@ -40,7 +45,7 @@ Deno.test("A thread that dies is replaced", options, async () => {
   }
 });
 
-Deno.test("`serve({ workers })` says why it cannot start", options, async () => {
+ifAllowed.test("`serve({ workers })` says why it cannot start", options, async () => {
   await assertRejects(
     () => serve({ port: 0, workers: 1 }, "data:text/javascript,"),
     Error,

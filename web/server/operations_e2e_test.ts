@@ -1,6 +1,7 @@
 /** A server as supervisors, containers and pipes treat it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { delay } from "@std/async";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 function argumentsFor(program: string): string[] {
   const map = new URL("../../.ci/std_npm.json", import.meta.url).href;
@@ -61,7 +62,7 @@ class Program implements AsyncDisposable {
   }
 }
 
-Deno.test("A log that nobody reads does not stop the server", async () => {
+ifAllowed.test("A log that nobody reads does not stop the server", async () => {
   await using program = await new Program().start();
   // More than a pipe holds.
   const path = "x".repeat(2_000);
@@ -71,7 +72,7 @@ Deno.test("A log that nobody reads does not stop the server", async () => {
   }
 });
 
-Deno.test({
+ifAllowed.test({
   name: "A signal that comes twice is one orderly stop",
   ignore: Deno.build.os === "windows",
   async fn() {
@@ -86,7 +87,7 @@ Deno.test({
   },
 });
 
-Deno.test("`drainOnUnhandled()` lets running requests finish, and ends with 1", async () => {
+ifAllowed.test("`drainOnUnhandled()` lets running requests finish, and ends with 1", async () => {
   await using program = await new Program().start();
   const running = fetch(`${program.url}/slow`);
   await delay(200);
@@ -96,7 +97,7 @@ Deno.test("`drainOnUnhandled()` lets running requests finish, and ends with 1", 
   await program.until("Unhandled error: Error: forgotten");
 });
 
-Deno.test("Relative paths survive `Deno.chdir()`, and a template may be UTF-16", async () => {
+ifAllowed.test("Relative paths survive `Deno.chdir()`, and a template may be UTF-16", async () => {
   const cwd = await Deno.makeTempDir();
   const args = argumentsFor("moving_program.ts");
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, cwd, stderr: "inherit" })

@@ -5,11 +5,12 @@ import { ListenError, serve } from "./http1.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import type { LogEntry } from "../../_internal/log.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { CertificateError } from "./mod.ts";
 
 const [first, second] = [makeCertificates(2), makeCertificates(2)];
 
-Deno.test({
+ifAllowed.test({
   name:
     "`serve()` reads changed certificates again, and keeps the old one while the new one is bad",
   async fn() {
@@ -50,7 +51,7 @@ Deno.test({
   },
 });
 
-Deno.test("`serve()` loses no waiting connection when it changes its certificate", async () => {
+ifAllowed.test("`serve()` loses no waiting connection when it changes its certificate", async () => {
   using folder = temporaryFolder();
   const file = join(folder.path, "site.pem");
   Deno.writeTextFileSync(file, first.cert + first.key);
@@ -75,7 +76,7 @@ Deno.test("`serve()` loses no waiting connection when it changes its certificate
   assertEquals(assertThrows(again, ListenError).code, "in_use");
 });
 
-Deno.test({
+ifAllowed.test({
   name: "`CertificateError` names the file that cannot be used",
   async fn() {
     const folder = await Deno.makeTempDir();

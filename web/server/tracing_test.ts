@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { http2, Http2Client } from "../http2/mod.ts";
 import { activeSpan, type FinishedSpan, HttpClient, type LogEntry, serve, Tracer } from "../mod.ts";
 
-Deno.test("`serve({ tracer })` continues the traces of `HttpClient` and `Http2Client`", async () => {
+ifAllowed.test("`serve({ tracer })` continues the traces of `HttpClient` and `Http2Client`", async () => {
   const spans: FinishedSpan[] = [];
   const tracer = new Tracer({ exporter: { export: (span) => spans.push(span) } });
   await using server = serve(
@@ -24,14 +25,14 @@ Deno.test("`serve({ tracer })` continues the traces of `HttpClient` and `Http2Cl
   }
 });
 
-Deno.test("`serve()` does not run requests in the trace in which it was started", async () => {
+ifAllowed.test("`serve()` does not run requests in the trace in which it was started", async () => {
   const handler = () => new Response(activeSpan()?.traceId ?? "none");
   await using server = await new Tracer().run("start", () => serve({ port: 0 }, handler));
   await using client = new HttpClient();
   assertEquals(await (await client.request(server.url)).text(), "none");
 });
 
-Deno.test("`serve({ clock })` dates its log and times HTTP/2 by that clock", async () => {
+ifAllowed.test("`serve({ clock })` dates its log and times HTTP/2 by that clock", async () => {
   const clock = new ManualClock(0);
   const entries: LogEntry[] = [];
   const log = (entry: LogEntry) => void entries.push(entry);

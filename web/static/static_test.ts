@@ -6,7 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { join } from "@std/path";
-import { IS_ALLOWED } from "../../_internal/testing/permissions.ts";
+import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/http1.ts";
@@ -59,7 +59,7 @@ class Site implements Disposable {
   }
 }
 
-Deno.test("`staticFiles()` sends a file with type, length and validators", async () => {
+ifAllowed.test("`staticFiles()` sends a file with type, length and validators", async () => {
   using site = new Site({ "index.html": "<h1>Hi</h1>" });
   const response = await site.get("/index.html");
   assertEquals(response.status, 200);
@@ -73,7 +73,7 @@ Deno.test("`staticFiles()` sends a file with type, length and validators", async
   assertEquals(await response.text(), "<h1>Hi</h1>");
 });
 
-Deno.test("`staticFiles()` picks content types by extension", async () => {
+ifAllowed.test("`staticFiles()` picks content types by extension", async () => {
   using site = new Site({
     "a.js": "",
     "b.svg": "",
@@ -90,7 +90,7 @@ Deno.test("`staticFiles()` picks content types by extension", async () => {
   assertEquals(own.headers.get("content-type"), "text/plain");
 });
 
-Deno.test("`staticFiles()` serves index files and redirects directories to the slash", async () => {
+ifAllowed.test("`staticFiles()` serves index files and redirects directories to the slash", async () => {
   using site = new Site({ "index.html": "root", "docs/index.html": "docs", "empty/x.txt": "" });
   assertEquals(await (await site.get("/")).text(), "root");
   assertEquals(await (await site.get("/docs/")).text(), "docs");
@@ -101,14 +101,14 @@ Deno.test("`staticFiles()` serves index files and redirects directories to the s
   assertEquals((await site.get("/index.html/")).status, 404);
 });
 
-Deno.test("`staticFiles()` never redirects to another host", async () => {
+ifAllowed.test("`staticFiles()` never redirects to another host", async () => {
   using site = new Site({ "evil.example/x": "" });
   const redirect = await site.get("//evil.example");
   const target = new URL(redirect.headers.get("location")!, "http://localhost//evil.example");
   assertEquals(target.host, "localhost");
 });
 
-Deno.test("`staticFiles()` strips its prefix", async () => {
+ifAllowed.test("`staticFiles()` strips its prefix", async () => {
   using site = new Site({ "a.txt": "a", "d/index.html": "d" });
   const options = { prefix: "/assets/" };
   assertEquals(await (await site.get("/assets/a.txt", {}, options)).text(), "a");
@@ -117,7 +117,7 @@ Deno.test("`staticFiles()` strips its prefix", async () => {
   assertEquals((await site.get("/assets", {}, options)).headers.get("location"), "./assets/");
 });
 
-Deno.test("`staticFiles()` refuses what is outside the root", async (t) => {
+ifAllowed.test("`staticFiles()` refuses what is outside the root", async (t) => {
   using site = new Site({ "a.txt": "a", "sub/b.txt": "b" });
   Deno.writeTextFileSync(join(site.base, "secret.txt"), "secret");
   Deno.mkdirSync(join(site.base, "public-other"));
@@ -158,7 +158,7 @@ Deno.test("`staticFiles()` refuses what is outside the root", async (t) => {
   }
 });
 
-Deno.test("`staticFiles()` does not let a raw target with dot segments out", async () => {
+ifAllowed.test("`staticFiles()` does not let a raw target with dot segments out", async () => {
   using site = new Site({ "a.txt": "a" });
   Deno.writeTextFileSync(join(site.base, "secret.txt"), "secret");
   // A server may hand over a URL that no URL parser has normalised.
@@ -167,7 +167,7 @@ Deno.test("`staticFiles()` does not let a raw target with dot segments out", asy
   assertEquals(response.status, 404);
 });
 
-Deno.test("`staticFiles()` never leaves the root whatever the path is made of", async () => {
+ifAllowed.test("`staticFiles()` never leaves the root whatever the path is made of", async () => {
   using site = new Site({ "a.txt": "inside", "d/b.txt": "inside" });
   for (const name of ["secret.txt", "a.txt", "b.txt"]) {
     Deno.writeTextFileSync(join(site.base, name), "secret");
@@ -217,7 +217,7 @@ Deno.test("`staticFiles()` never leaves the root whatever the path is made of", 
   }
 });
 
-Deno.test("`staticFiles()` hides dotfiles unless they are asked for", async () => {
+ifAllowed.test("`staticFiles()` hides dotfiles unless they are asked for", async () => {
   using site = new Site({ ".env": "KEY", ".git/config": "x", ".well-known/a": "ok" });
   assertEquals((await site.get("/.env")).status, 404);
   assertEquals((await site.get("/%2eenv")).status, 404);
@@ -225,7 +225,7 @@ Deno.test("`staticFiles()` hides dotfiles unless they are asked for", async () =
   assertEquals((await site.get("/.env", {}, { dotfiles: true })).status, 200);
 });
 
-Deno.test("`staticFiles()` answers HEAD without a body and refuses other methods", async () => {
+ifAllowed.test("`staticFiles()` answers HEAD without a body and refuses other methods", async () => {
   using site = new Site({ "a.txt": "hello" });
   const head = await site.get("/a.txt", { range: "bytes=0-1" }, {}, "HEAD");
   assertEquals([head.status, head.headers.get("content-length")], [200, "5"]);
@@ -248,7 +248,7 @@ Deno.test(
   },
 );
 
-Deno.test("`staticFiles()` does not open anything but regular files (e2e)", {
+ifAllowed.test("`staticFiles()` does not open anything but regular files (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   using site = new Site({ "a.txt": "" });
@@ -256,7 +256,7 @@ Deno.test("`staticFiles()` does not open anything but regular files (e2e)", {
   if (made.success) assertEquals((await site.get("/pipe")).status, 404);
 });
 
-Deno.test("`serveFile()` evaluates preconditions in the order of RFC 9110", async () => {
+ifAllowed.test("`serveFile()` evaluates preconditions in the order of RFC 9110", async () => {
   using site = new Site({ "a.txt": "hello" });
   const etag = (await site.get("/a.txt")).headers.get("etag")!;
   const status = async (headers: Record<string, string>) => {
@@ -292,7 +292,7 @@ Deno.test("`serveFile()` evaluates preconditions in the order of RFC 9110", asyn
   assertEquals(response.body, null);
 });
 
-Deno.test("`serveFile()` makes strong, weak and no tags", async () => {
+ifAllowed.test("`serveFile()` makes strong, weak and no tags", async () => {
   using site = new Site({ "a.txt": "hello" });
   const tag = async (options: Partial<StaticFilesOptions>) => {
     const response = await site.get("/a.txt", {}, options);
@@ -312,7 +312,7 @@ Deno.test("`serveFile()` makes strong, weak and no tags", async () => {
   assertMatch((await tag({}))!, /^W\/"/);
 });
 
-Deno.test("`serveFile()` sends one range", async () => {
+ifAllowed.test("`serveFile()` sends one range", async () => {
   using site = new Site({ "a.txt": "0123456789" });
   const rows: [string, number, string, string | null][] = [
     ["bytes=0-0", 206, "0", "bytes 0-0/10"],
@@ -344,7 +344,7 @@ Deno.test("`serveFile()` sends one range", async () => {
   }
 });
 
-Deno.test("`serveFile()` answers 416 for any range of an empty file", async () => {
+ifAllowed.test("`serveFile()` answers 416 for any range of an empty file", async () => {
   using site = new Site({ "empty.txt": "" });
   const response = await site.get("/empty.txt", { range: "bytes=0-" });
   assertEquals([response.status, response.headers.get("content-range")], [416, "bytes */0"]);
@@ -353,7 +353,7 @@ Deno.test("`serveFile()` answers 416 for any range of an empty file", async () =
   assertEquals(whole.headers.get("content-length"), "0");
 });
 
-Deno.test("`serveFile()` sends several ranges as multipart/byteranges", async () => {
+ifAllowed.test("`serveFile()` sends several ranges as multipart/byteranges", async () => {
   using site = new Site({ "a.txt": "0123456789" });
   const response = await site.get("/a.txt", { range: "bytes=0-1, -2, 4-4" });
   assertEquals(response.status, 206);
@@ -370,7 +370,7 @@ Deno.test("`serveFile()` sends several ranges as multipart/byteranges", async ()
   );
 });
 
-Deno.test("`serveFile()` sends everything when too many ranges are asked for", async () => {
+ifAllowed.test("`serveFile()` sends everything when too many ranges are asked for", async () => {
   using site = new Site({ "a.txt": "0123456789".repeat(10) });
   const many = (count: number) =>
     "bytes=" + Array.from({ length: count }, (_, i) => `${i * 2}-${i * 2}`).join(",");
@@ -384,7 +384,7 @@ Deno.test("`serveFile()` sends everything when too many ranges are asked for", a
   assertEquals(own.status, 200);
 });
 
-Deno.test("`serveFile()` applies a range only when If-Range matches strongly", async () => {
+ifAllowed.test("`serveFile()` applies a range only when If-Range matches strongly", async () => {
   using site = new Site({ "a.txt": "0123456789" });
   const etag = (await site.get("/a.txt")).headers.get("etag")!;
   const status = async (ifRange: string, options: Partial<StaticFilesOptions> = {}) => {
@@ -400,7 +400,7 @@ Deno.test("`serveFile()` applies a range only when If-Range matches strongly", a
   assertEquals(await status("W/" + etag, { etag: "weak" }), 200);
 });
 
-Deno.test("`serveFile()` prefers a precompressed variant, tagged by its coding", async () => {
+ifAllowed.test("`serveFile()` prefers a precompressed variant, tagged by its coding", async () => {
   using site = new Site({
     "a.js": "source",
     "a.js.br": "brotli",
@@ -445,7 +445,7 @@ Deno.test("`serveFile()` prefers a precompressed variant, tagged by its coding",
   assertEquals((await get("br")).body, "source");
 });
 
-Deno.test("`serveFile()` picks Cache-Control by rule", async () => {
+ifAllowed.test("`serveFile()` picks Cache-Control by rule", async () => {
   using site = new Site({ "app.3f2a9c1b.js": "", "app.js": "" });
   const value = async (path: string, options: Partial<StaticFilesOptions> = {}) => {
     const response = await site.get(path, {}, options);
@@ -486,7 +486,7 @@ Deno.test("`isHashedName()` knows hashes from words and dates", () => {
   }
 });
 
-Deno.test("`staticFiles()` lists directories with escaped names, and only when told to", async () => {
+ifAllowed.test("`staticFiles()` lists directories with escaped names, and only when told to", async () => {
   const hostile = `<img src=x onerror=alert(1)>"'&.txt`;
   using site = new Site({
     [`d/${hostile}`]: "x".repeat(2048),
@@ -519,7 +519,7 @@ Deno.test("`staticFiles()` lists directories with escaped names, and only when t
   assertEquals([head.status, await head.text()], [200, ""]);
 });
 
-Deno.test("`staticFiles()` hands a listing to the function that shows it", async () => {
+ifAllowed.test("`staticFiles()` hands a listing to the function that shows it", async () => {
   using site = new Site({ "a b/c.txt": "123", "a b/d/e": "" });
   const response = await site.get("/a%20b/", {}, {
     listing: ({ segments, entries, truncated }) =>
@@ -532,7 +532,7 @@ Deno.test("`staticFiles()` hands a listing to the function that shows it", async
   });
 });
 
-Deno.test("`staticFiles()` caps a listing", async () => {
+ifAllowed.test("`staticFiles()` caps a listing", async () => {
   using site = new Site(Object.fromEntries(Array.from({ length: 5 }, (_, i) => [`f${i}`, ""])));
   const html = await (await site.get("/", {}, { listing: true, maxListingEntries: 3 })).text();
   assertEquals(html.match(/<tr><td>/g)!.length, 3);
@@ -540,7 +540,7 @@ Deno.test("`staticFiles()` caps a listing", async () => {
   assertStringIncludes(html, "The first 3 entries; there are more.");
 });
 
-Deno.test("`serveFile()` streams in chunks of bounded size", async () => {
+ifAllowed.test("`serveFile()` streams in chunks of bounded size", async () => {
   const content = crypto.getRandomValues(new Uint8Array(65_536));
   const big = new Uint8Array(300_000);
   for (let at = 0; at < big.length; at += content.length) {
@@ -558,7 +558,7 @@ Deno.test("`serveFile()` streams in chunks of bounded size", async () => {
   assertEquals((await multi.bytes()).length, Number(multi.headers.get("content-length")));
 });
 
-Deno.test("`serveFile()` holds no file for a body that is cancelled or never read", async () => {
+ifAllowed.test("`serveFile()` holds no file for a body that is cancelled or never read", async () => {
   using site = new Site({ "big.bin": new Uint8Array(300_000) });
   await site.get("/big.bin"); // Dropped: the resource sanitizer would see an open file.
   const response = await site.get("/big.bin");
@@ -567,7 +567,7 @@ Deno.test("`serveFile()` holds no file for a body that is cancelled or never rea
   await reader.cancel();
 });
 
-Deno.test("`serveFile()` breaks the body of a file that shrinks or is replaced", async () => {
+ifAllowed.test("`serveFile()` breaks the body of a file that shrinks or is replaced", async () => {
   using site = new Site({ "big.bin": new Uint8Array(300_000) });
   const path = join(site.root, "big.bin");
   const shrinking = await site.get("/big.bin");
@@ -589,7 +589,7 @@ Deno.test("`serveFile()` breaks the body of a file that shrinks or is replaced",
   await assertRejects(() => replaced.bytes(), FileChangedError, "it was replaced");
 });
 
-Deno.test("`staticFiles()` on a server breaks the connection of a file that shrinks", async () => {
+ifAllowed.test("`staticFiles()` on a server breaks the connection of a file that shrinks", async () => {
   // Far more than the buffers of both ends hold.
   using site = new Site({ "big.bin": new Uint8Array(32 * 1024 * 1024) });
   const errors: unknown[] = [];
@@ -611,7 +611,7 @@ Deno.test("`staticFiles()` on a server breaks the connection of a file that shri
   assert(errors[0] instanceof FileChangedError, String(errors[0]));
 });
 
-Deno.test("`serveFile()` answers 404 for a missing file and a directory", async () => {
+ifAllowed.test("`serveFile()` answers 404 for a missing file and a directory", async () => {
   using site = new Site({ "a.txt": "" });
   const request = new Request("http://localhost/");
   assertEquals((await serveFile(request, join(site.root, "none"))).status, 404);
@@ -686,7 +686,7 @@ Deno.test("`parseRange()` survives a header made of commas", () => {
   assertEquals(parseRange("bytes=" + "9".repeat(100_000) + "-", 10, 16), "ignore");
 });
 
-Deno.test("`staticFiles()` is a route's handler, and a middleware that hands on", async () => {
+ifAllowed.test("`staticFiles()` is a route's handler, and a middleware that hands on", async () => {
   using site = new Site({ "a.txt": "a", "d/b.txt": "b", "index.html": "shell" });
   const { root } = site;
   const app = new App();
@@ -711,7 +711,7 @@ Deno.test("`staticFiles()` is a route's handler, and a middleware that hands on"
   assertEquals((await app.request("/m/route", { method: "POST" })).status, 405);
 });
 
-Deno.test("`staticFiles()` sends the page of an application that routes in the browser", async () => {
+ifAllowed.test("`staticFiles()` sends the page of an application that routes in the browser", async () => {
   using site = new Site({ "a.txt": "a", "index.html": "shell" });
   const app = new App();
   app.use(staticFiles({ root: site.root, fallback: "index.html" }));
@@ -733,7 +733,7 @@ Deno.test("`staticFiles()` sends the page of an application that routes in the b
   assertEquals((await ask("/cart", {}, "POST"))[0], 404);
 });
 
-Deno.test("`staticFiles()` goes by the name that was asked for, not by a link's target", async () => {
+ifAllowed.test("`staticFiles()` goes by the name that was asked for, not by a link's target", async () => {
   using site = new Site({ "app.3f2a9c1b.js": "js", "store/0a1b2c": "css" });
   Deno.symlinkSync("app.3f2a9c1b.js", join(site.root, "latest.js"));
   Deno.symlinkSync("store/0a1b2c", join(site.root, "style.css"));
@@ -744,7 +744,7 @@ Deno.test("`staticFiles()` goes by the name that was asked for, not by a link's 
   await style.body?.cancel();
 });
 
-Deno.test("`staticFiles()` serves `.well-known`, and `.git` only by a rule of yours", async () => {
+ifAllowed.test("`staticFiles()` serves `.well-known`, and `.git` only by a rule of yours", async () => {
   const names = [".well-known/acme", ".git/config", ".env", "a/.hidden"];
   using site = new Site(Object.fromEntries(names.map((name) => [name, ""])));
   const served = async (dotfiles: StaticFilesOptions["dotfiles"]) => {

@@ -7,6 +7,7 @@ import { INVALID_SPAN_CONTEXT, SpanStatusCode, trace as otel } from "npm:@opente
 import { BasicTracerProvider } from "npm:@opentelemetry/sdk-trace-base@2.12.2";
 import * as conventions from "npm:@opentelemetry/semantic-conventions@1.45.0";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
@@ -60,7 +61,7 @@ function asOurs(attributes = {}) {
   );
 }
 
-Deno.test("our span has each method of OpenTelemetry's, and records what its SDK does", () => {
+ifAllowed.test("our span has each method of OpenTelemetry's, and records what its SDK does", () => {
   const methods = Object.getOwnPropertyNames(
     Object.getPrototypeOf(otel.wrapSpanContext(INVALID_SPAN_CONTEXT)),
   );

@@ -11,6 +11,7 @@ import {
 import { AsyncLocalStorageContextManager } from "npm:@opentelemetry/context-async-hooks@2.12.2";
 import { BasicTracerProvider } from "npm:@opentelemetry/sdk-trace-base@2.12.2";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { inClientSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/mod.ts";
@@ -37,7 +38,7 @@ function startSdk() {
 
 const query = () => inClientSpan("SELECT", { rows: 1 }, () => Promise.resolve());
 
-Deno.test("OpenTelemetry's spans and ours nest in one trace", async () => {
+ifAllowed.test("OpenTelemetry's spans and ours nest in one trace", async () => {
   using sdk = startSdk();
   const spans = [];
   const app = new App().use(trace(new Tracer({ exporter: { export: (it) => spans.push(it) } })));
@@ -57,7 +58,7 @@ Deno.test("OpenTelemetry's spans and ours nest in one trace", async () => {
   assertEquals([server.name, server.attributes.user], ["home", "ada"]);
 });
 
-Deno.test("a client inside a span of OpenTelemetry records there", async () => {
+ifAllowed.test("a client inside a span of OpenTelemetry records there", async () => {
   using sdk = startSdk();
   await query();
   await sdk.run("job", async () => {
@@ -77,7 +78,7 @@ Deno.test("a client inside a span of OpenTelemetry records there", async () => {
   assertEquals(insert.events.map(({ name }) => name), ["exception"]);
 });
 
-Deno.test("`trace()` continues the host's span, but not the one in which its server started", async () => {
+ifAllowed.test("`trace()` continues the host's span, but not the one in which its server started", async () => {
   using sdk = startSdk();
   const app = new App().use(trace(new Tracer())).get("/", (c) => c.text(activeSpan().traceId));
   await sdk.run("host", async (span) => {
@@ -90,7 +91,7 @@ Deno.test("`trace()` continues the host's span, but not the one in which its ser
   assertEquals(sdk.spans.map(({ name }) => name), ["GET /", "GET /", "host"]);
 });
 
-Deno.test("`OTEL_DENO` gets requests with their routes and queries (e2e)", async () => {
+ifAllowed.test("`OTEL_DENO` gets requests with their routes and queries (e2e)", async () => {
   const spans = [];
   await using collector = serve({ port: 0 }, async (request) => {
     for (const { scopeSpans } of (await request.json()).resourceSpans ?? []) {
@@ -126,7 +127,7 @@ Deno.test("`OTEL_DENO` gets requests with their routes and queries (e2e)", async
   ]);
 });
 
-Deno.test("work in OpenTelemetry's root context begins a new trace", async () => {
+ifAllowed.test("work in OpenTelemetry's root context begins a new trace", async () => {
   using _sdk = startSdk();
   const tracer = new Tracer({ exporter: { export() {} } });
   await tracer.run("request", async ({ traceId }) => {

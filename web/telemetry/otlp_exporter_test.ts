@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Metrics, OtlpExporter, serve, Tracer } from "../mod.ts";
 
 /** A collector that responds with these statuses first, and with 200 after them. */
@@ -15,7 +16,7 @@ function startCollector(...statuses: number[]) {
   };
 }
 
-Deno.test("`OtlpExporter.close()` sends spans and metrics in OTLP's JSON", async () => {
+ifAllowed.test("`OtlpExporter.close()` sends spans and metrics in OTLP's JSON", async () => {
   await using collector = startCollector();
   const metrics = new Metrics();
   metrics.gauge("depth", { help: "Depth." }).set(Infinity);
@@ -44,7 +45,7 @@ Deno.test("`OtlpExporter.close()` sends spans and metrics in OTLP's JSON", async
   });
 });
 
-Deno.test("`OtlpExporter` retries 503 but not 400, and bounds its queue", async () => {
+ifAllowed.test("`OtlpExporter` retries 503 but not 400, and bounds its queue", async () => {
   await using collector = startCollector(503, 200, 400);
   const warnings: string[] = [];
   await using exporter = new OtlpExporter({
@@ -62,7 +63,7 @@ Deno.test("`OtlpExporter` retries 503 but not 400, and bounds its queue", async 
   assertEquals(warnings, ["Error: The collector responded with status 400"]);
 });
 
-Deno.test("`OtlpExporter` counts only the spans that the collector accepted", async () => {
+ifAllowed.test("`OtlpExporter` counts only the spans that the collector accepted", async () => {
   const partialSuccess = { rejectedSpans: "2", errorMessage: "too old" };
   const redirect = (status: number) => new Response(null, { status, headers: { location: "/to" } });
   const cases: [Response, exported: number, logged: string[]][] = [

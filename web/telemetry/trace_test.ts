@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   activeSpan,
   App,
@@ -42,7 +43,7 @@ Deno.test("`readTraceContext()` ignores invalid fields and reads later versions"
   assertEquals(read(traceparent, "a=1,B=2")?.traceState, "");
 });
 
-Deno.test("A trace goes through middleware, `tracedFetch()` and `client()`", async () => {
+ifAllowed.test("A trace goes through middleware, `tracedFetch()` and `client()`", async () => {
   const { spans, tracer } = recording();
   const back = new App().use(trace(tracer))
     .get("/state", (c) => c.json(c.req.headers.get("tracestate")));

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   loadTemplates,
@@ -406,7 +407,7 @@ Deno.test("`TemplateSet` never throws anything but `TemplateError` on damaged te
   }
 });
 
-Deno.test("`loadTemplates()` reads a folder, and again when it changes", () => {
+ifAllowed.test("`loadTemplates()` reads a folder, and again when it changes", () => {
   const folder = Deno.makeTempDirSync();
   try {
     Deno.mkdirSync(join(folder, "pages"));

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import type { Handler } from "../handler.ts";
 import { bearerAuth } from "../middleware/bearer_auth.ts";
@@ -21,7 +22,7 @@ function start(handler: Handler): { url: string } & AsyncDisposable {
   };
 }
 
-Deno.test("`app.ws()` echoes under `Deno.serve`, and tells how the socket closed (Deno)", async () => {
+ifAllowed.test("`app.ws()` echoes under `Deno.serve`, and tells how the socket closed (Deno)", async () => {
   const closed = Promise.withResolvers<WebSocketClosed>();
   const app = new App().ws("/", async (socket) => {
     for await (const message of socket) socket.send(message);
@@ -41,7 +42,7 @@ Deno.test("`app.ws()` echoes under `Deno.serve`, and tells how the socket closed
   assertEquals(await closed.promise, { code: 4000, reason: "done", wasClean: true });
 });
 
-Deno.test("`app.ws()` keeps its context under `Deno.serve`, also when mounted (Deno)", async () => {
+ifAllowed.test("`app.ws()` keeps its context under `Deno.serve`, also when mounted (Deno)", async () => {
   const inner = new App().ws("/:room", (socket, c) => {
     const { hostname } = c.info.remoteAddr as Deno.NetAddr;
     socket.send([c.param("room"), c.query("q"), c.cookie("a"), hostname, c.signal.aborted].join());
@@ -60,7 +61,7 @@ Deno.test("`app.ws()` keeps its context under `Deno.serve`, also when mounted (D
   assertEquals(await second.receive(), "blue,y,1,192.0.2.7,false");
 });
 
-Deno.test("`Deno.serve` goes on when middleware refuses a WebSocket, early or late (Deno)", async () => {
+ifAllowed.test("`Deno.serve` goes on when middleware refuses a WebSocket, early or late (Deno)", async () => {
   const app = new App()
     .use("/early", bearerAuth({ token: "secret" }))
     .use("/late/*", async (c, next) => {
@@ -82,7 +83,7 @@ Deno.test("`Deno.serve` goes on when middleware refuses a WebSocket, early or la
   assertEquals(await socket.receive(), "still there");
 });
 
-Deno.test("`app.ws()` keeps to its limits under `Deno.serve`, or refuses them (Deno)", async () => {
+ifAllowed.test("`app.ws()` keeps to its limits under `Deno.serve`, or refuses them (Deno)", async () => {
   const errors: string[] = [];
   const deaf = Promise.withResolvers<WebSocketClosed>();
   const app = new App({ logError: (error) => errors.push((error as Error).message) })
@@ -107,14 +108,14 @@ Deno.test("`app.ws()` keeps to its limits under `Deno.serve`, or refuses them (D
   assertEquals(errors.map((message) => message.endsWith("or use serve()")), [true, true]);
 });
 
-Deno.test("`upgradeWebSocket()` works under `Deno.serve` without an `App` (Deno)", async () => {
+ifAllowed.test("`upgradeWebSocket()` works under `Deno.serve` without an `App` (Deno)", async () => {
   await using server = start((request, info) => upgradeWebSocket(request, info, echo));
   await using socket = await connectWebSocket(server.url);
   socket.send("hello");
   assertEquals(await socket.receive(), "hello");
 });
 
-Deno.test("`app.ws()` sends middleware's headers with the handshake under `Deno.serve` (Deno)", async () => {
+ifAllowed.test("`app.ws()` sends middleware's headers with the handshake under `Deno.serve` (Deno)", async () => {
   const app = new App().use(requestId({ generate: () => "seven" })).ws("/", echo);
   await using server = start(app.fetch);
   using conn = await Deno.connect({

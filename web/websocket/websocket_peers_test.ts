@@ -1,4 +1,5 @@
 /** Other implementations at the far end, with compression. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { once } from "node:events";
 import { assertEquals } from "@std/assert";
 // deno-lint-ignore no-import-prefix

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { bearerAuth } from "../middleware/bearer_auth.ts";
 import { compress } from "../middleware/compress.ts";
@@ -21,7 +22,7 @@ const start = (app: App) => serve({ port: 0, http2: http2() }, app);
 for (const http2 of [false, true]) {
   const over = `over HTTP/${http2 ? 2 : 1.1}`;
 
-  Deno.test(`\`app.ws()\` echoes messages of every length in order ${over}`, async () => {
+  ifAllowed.test(`\`app.ws()\` echoes messages of every length in order ${over}`, async () => {
     await using server = start(
       new App().ws("/", echo, { compression: true, protocols: ["b", "a"] }),
     );
@@ -47,7 +48,7 @@ for (const http2 of [false, true]) {
     }
   });
 
-  Deno.test(`\`app.ws()\` runs behind middleware and checks the origin ${over}`, async () => {
+  ifAllowed.test(`\`app.ws()\` runs behind middleware and checks the origin ${over}`, async () => {
     const app = new App().use(compress(), etag(), bearerAuth({ token: "secret" }), (c, next) => {
       c.header("set-cookie", "seen=1");
       return next();
@@ -82,7 +83,7 @@ for (const http2 of [false, true]) {
     assertThrows(() => app.ws("/a", echo, { origins: "https://a.test" as "*" }), TypeError);
   });
 
-  Deno.test(`a WebSocket closes with 1011 if its handler fails, 1001 at a shutdown ${over}`, async () => {
+  ifAllowed.test(`a WebSocket closes with 1011 if its handler fails, 1001 at a shutdown ${over}`, async () => {
     const errors: unknown[] = [];
     const app = new App({ logError: (error) => errors.push(error) })
       .ws("/", (socket) => socket.onMessage((message) => Promise.reject(message)));
@@ -113,7 +114,7 @@ Deno.test("permessage-deflate is negotiated as RFC 7692 says", () => {
   assertEquals(acceptResponse({}, `${name}; client_max_window_bits`), undefined);
 });
 
-Deno.test("`connectWebSocket()` refuses a response that does not fit its key", async () => {
+ifAllowed.test("`connectWebSocket()` refuses a response that does not fit its key", async () => {
   await using server = serve(
     { port: 0 },
     (_, info) => info.upgrade!({ upgrade: "websocket" }, () => {}),
@@ -121,7 +122,7 @@ Deno.test("`connectWebSocket()` refuses a response that does not fit its key", a
   await assertRejects(() => connectWebSocket(server.url), WebSocketError, "Sec-WebSocket-Accept");
 });
 
-Deno.test("`WebSocketRooms` reaches the others in a room, and forgets who has left", async () => {
+ifAllowed.test("`WebSocketRooms` reaches the others in a room, and forgets who has left", async () => {
   const rooms = new WebSocketRooms();
   const server = start(new App().ws("/:room", async (socket, c) => {
     rooms.join(c.param("room"), socket);
@@ -142,7 +143,7 @@ Deno.test("`WebSocketRooms` reaches the others in a room, and forgets who has le
   assertEquals(rooms.names, []);
 });
 
-Deno.test("`ReconnectingWebSocket` backs off, keeps messages, and gives up on a refusal", async () => {
+ifAllowed.test("`ReconnectingWebSocket` backs off, keeps messages, and gives up on a refusal", async () => {
   const statuses = [503, 503, 101, 101, 401];
   const received: unknown[] = [];
   const app = new App().use((c, next) => {

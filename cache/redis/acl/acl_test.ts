@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { HAS_REDIS, startReal, WITHOUT_REDIS } from "../../redis_client/servers_test.ts";
 import { words } from "../_test_beside.ts";
 import { message, Wire } from "../_test_wire.ts";
@@ -86,7 +87,7 @@ Deno.test({
   },
 });
 
-Deno.test("the newest rule that concerns a command decides", () =>
+ifAllowed.test("the newest rule that concerns a command decides", () =>
   withUser("~* +@all -@string +get -config +config|get -select +select|1", async (app, admin) => {
     assertEquals(await ask(app, "get k"), null);
     assertEquals(await ask(app, "config get hz"), ["hz", "10"]);
@@ -104,7 +105,7 @@ Deno.test("the newest rule that concerns a command decides", () =>
     );
   }));
 
-Deno.test("keys in options are checked, whatever they are called", () =>
+ifAllowed.test("keys in options are checked, whatever they are called", () =>
   withUser("+@all ~k ~asc %W~w %R~r (+@all ~other)", async (app) => {
     for (
       const line of [
@@ -128,7 +129,7 @@ Deno.test("keys in options are checked, whatever they are called", () =>
     assertEquals(await ask(app, "get other"), null);
   }));
 
-Deno.test("scripts, functions and the debugger have the permissions of their caller", () =>
+ifAllowed.test("scripts, functions and the debugger have the permissions of their caller", () =>
   withUser("+@all ~k", async (app, admin) => {
     const read = "return redis.call('get', 'x')";
     await ask(admin, "set x hidden");
@@ -151,7 +152,7 @@ Deno.test("scripts, functions and the debugger have the permissions of their cal
     assertStringIncludes(message(await app.read()), "ACL failure");
   }));
 
-Deno.test("a change of rules reaches queued and blocked commands, and is logged", () =>
+ifAllowed.test("a change of rules reaches queued and blocked commands, and is logged", () =>
   withUser("+@all ~a ~b", async (app, admin) => {
     await ask(app, "multi");
     await ask(app, "set a 1");
@@ -179,7 +180,7 @@ Deno.test("a change of rules reaches queued and blocked commands, and is logged"
 for (
   const line of ["acl setuser app resetchannels &b", "acl deluser app", "client kill user app"]
 ) {
-  Deno.test(`\`${line}\` disconnects a subscriber`, () =>
+  ifAllowed.test(`\`${line}\` disconnects a subscriber`, () =>
     withUser("+@all &a*", async (app, admin) => {
       await assertRefused(app, "psubscribe ab*", "NOPERM No permissions to access a channel");
       assertEquals(await ask(app, "subscribe ab"), ["subscribe", "ab", 1]);
@@ -189,7 +190,7 @@ for (
     }));
 }
 
-Deno.test("`ACL SETUSER` applies all of its rules or none", () =>
+ifAllowed.test("`ACL SETUSER` applies all of its rules or none", () =>
   withUser("+ping", async (_, admin) => {
     const before = await ask(admin, "acl list");
     const many = Array.from({ length: 10_001 }, (_, i) => `&${i}`).join(" ");
@@ -212,7 +213,7 @@ Deno.test("`ACL SETUSER` applies all of its rules or none", () =>
     assertEquals(await ask(admin, "acl list"), before);
   }));
 
-Deno.test("`RESET` logs out; a disabled user cannot log in; SLOWLOG shows no password", () =>
+ifAllowed.test("`RESET` logs out; a disabled user cannot log in; SLOWLOG shows no password", () =>
   withUser("+@all", async (app, admin) => {
     await ask(admin, "config set slowlog-log-slower-than 0 requirepass hidden");
     await ask(admin, "acl setuser app off >hidden");
@@ -226,7 +227,7 @@ Deno.test("`RESET` logs out; a disabled user cannot log in; SLOWLOG shows no pas
     assert(slow.includes("setuser") && !slow.includes("hidden"), slow);
   }));
 
-Deno.test("users come back from CONFIG REWRITE and from ACL SAVE", async () => {
+ifAllowed.test("users come back from CONFIG REWRITE and from ACL SAVE", async () => {
   for (const save of ["config rewrite", "acl save"]) {
     await withFile(async (path) => {
       const options = () =>
@@ -253,7 +254,7 @@ Deno.test("users come back from CONFIG REWRITE and from ACL SAVE", async () => {
   }
 });
 
-Deno.test("a password that was given is not lost to a file of users", () =>
+ifAllowed.test("a password that was given is not lost to a file of users", () =>
   withFile(async (aclfile) => {
     const open = "user default on nopass +@all";
     for (
@@ -278,7 +279,7 @@ Deno.test("a password that was given is not lost to a file of users", () =>
     });
   }));
 
-Deno.test("a bad ACL file stops the start, and changes nothing in a running server", () =>
+ifAllowed.test("a bad ACL file stops the start, and changes nothing in a running server", () =>
   withFile(async (aclfile) => {
     await session({ parameters: { aclfile } }, async (wire) => {
       await Deno.writeTextFile(aclfile, "user a on\nuser b +nope\n");
@@ -290,7 +291,7 @@ Deno.test("a bad ACL file stops the start, and changes nothing in a running serv
     }
   }));
 
-Deno.test("a transaction runs to its end although its connection is closed half-way", () =>
+ifAllowed.test("a transaction runs to its end although its connection is closed half-way", () =>
   withUser("+@all ~*", async (app, admin) => {
     for (const line of ["multi", "incr n", "client kill user app skipme no", "incr n", "exec"]) {
       await ask(app, line);

@@ -4,13 +4,14 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { RedisClient, RedisCluster } from "../../redis_client/mod.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { assertInSync, field, startNode } from "../replication/_test_nodes.ts";
 import { RedisServer } from "../server.ts";
 import { ask, idOf, meet, session, tell, untilInfo, viewOf } from "./_test_cluster.ts";
 
 const CLUSTER = { "cluster-enabled": "yes" };
 
-Deno.test("nodes learn of each other by gossip, settle their epochs, and forget together", async () => {
+ifAllowed.test("nodes learn of each other by gossip, settle their epochs, and forget together", async () => {
   await using a = await startNode(CLUSTER);
   await using b = await startNode(CLUSTER);
   await using c = await startNode({ ...CLUSTER, "cluster-announce-hostname": "c.example" });
@@ -37,7 +38,7 @@ Deno.test("nodes learn of each other by gossip, settle their epochs, and forget 
   await untilInfo([a, b], "cluster_known_nodes:2");
 });
 
-Deno.test("a primary deletes the keys of a slot that a later epoch has given to another", async () => {
+ifAllowed.test("a primary deletes the keys of a slot that a later epoch has given to another", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 2 });
   const [loser, winner] = [cluster.primaryOf("bar"), cluster.primaryOf("foo")];
   await session(loser, "set bar 1", "set b 2");
@@ -49,7 +50,7 @@ Deno.test("a primary deletes the keys of a slot that a later epoch has given to 
   assertEquals(await ask(loser, "keys *"), ["b"]);
 });
 
-Deno.test("a replica is elected when its primary fails, which follows it after a restart", async () => {
+ifAllowed.test("a replica is elected when its primary fails, which follows it after a restart", async () => {
   using folder = temporaryFolder();
   const parameters = { "cluster-node-timeout": "300", "enable-debug-command": "yes" };
   await using cluster = await RedisServer.startCluster({ nodes: 2, parameters });
@@ -84,7 +85,7 @@ Deno.test("a replica is elected when its primary fails, which follows it after a
   );
 });
 
-Deno.test("a primary that is cut off from the majority stops serving, and nobody is elected", async () => {
+ifAllowed.test("a primary that is cut off from the majority stops serving, and nobody is elected", async () => {
   const parameters = { "cluster-node-timeout": "200" };
   await using cluster = await RedisServer.startCluster({ parameters });
   const [first, ...others] = cluster.primaries;
@@ -97,7 +98,7 @@ Deno.test("a primary that is cut off from the majority stops serving, and nobody
   assertEquals(await field(replica, "role"), "master");
 });
 
-Deno.test("a node fails when another answers at its address, as after a restart without files", async () => {
+ifAllowed.test("a node fails when another answers at its address, as after a restart without files", async () => {
   await using cluster = await RedisServer.startCluster({
     nodes: 3,
     parameters: { "cluster-node-timeout": "200" },
@@ -110,7 +111,7 @@ Deno.test("a node fails when another answers at its address, as after a restart 
   }
 });
 
-Deno.test("the bus closes a connection that does not speak its protocol", async () => {
+ifAllowed.test("the bus closes a connection that does not speak its protocol", async () => {
   await using node = await startNode(CLUSTER);
   const port = Number(/@(\d+)/.exec(String(await ask(node, "cluster nodes")))![1]);
   for (const text of ["POST / HTTP/1.1\r\n\r\n", "RCmb\x7f\0\0\0"]) {
@@ -121,7 +122,7 @@ Deno.test("the bus closes a connection that does not speak its protocol", async 
   assertMatch(String(await ask(node, "cluster info")), /cluster_known_nodes:1\r/);
 });
 
-Deno.test("with `tls-cluster`, the bus admits only the authority's nodes, and clients get ports of their kind", async () => {
+ifAllowed.test("with `tls-cluster`, the bus admits only the authority's nodes, and clients get ports of their kind", async () => {
   using folder = temporaryFolder();
   const [own, foreign] = [makeCertificates(), makeCertificates()];
   const warnings: string[] = [];

@@ -1,4 +1,5 @@
 /** The cluster clients of ioredis and node-redis, and BullMQ, working through reshards and failovers. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { Queue, Worker } from "npm:bullmq@6.2.0";
 import { Cluster } from "npm:ioredis@5.4.2";

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
 import { assertInSync, call, field, replicaOf, startNode } from "../replication/_test_nodes.ts";
 import { ask, session, tell } from "./_test_cluster.ts";
 
-Deno.test("`MIGRATE` moves keys with their TTLs, and the source's replica drops them too", async () => {
+ifAllowed.test("`MIGRATE` moves keys with their TTLs, and the source's replica drops them too", async () => {
   await using source = await startNode();
   await using replica = await startNode(replicaOf(source));
   await using target = await startNode();
@@ -33,7 +34,7 @@ Deno.test("`MIGRATE` moves keys with their TTLs, and the source's replica drops 
   await assertInSync(source, replica);
 });
 
-Deno.test("`MIGRATE` keeps each key that the target has not taken", async () => {
+ifAllowed.test("`MIGRATE` keeps each key that the target has not taken", async () => {
   await using source = await startNode({ "slowlog-log-slower-than": "0" });
   await using target = await startNode({}, { password: "secret" });
   using monitor = await Wire.to(source);
@@ -60,7 +61,7 @@ Deno.test("`MIGRATE` keeps each key that the target has not taken", async () => 
   assertEquals(await session(target, "auth secret", "mget a b"), ["OK", ["1", "2"]]);
 });
 
-Deno.test("`MIGRATE` to a target that does not answer times out, and does not hold up `close()`", async () => {
+ifAllowed.test("`MIGRATE` to a target that does not answer times out, and does not hold up `close()`", async () => {
   await using source = await startNode();
   await using target = await startNode();
   await tell(source, "set a 1");
@@ -81,7 +82,7 @@ Deno.test("`MIGRATE` to a target that does not answer times out, and does not ho
   await source.close();
 });
 
-Deno.test("`MIGRATE` to a closed port fails as it does in Redis", async () => {
+ifAllowed.test("`MIGRATE` to a closed port fails as it does in Redis", async () => {
   await using source = await startNode();
   const target = await startNode();
   await target.close();

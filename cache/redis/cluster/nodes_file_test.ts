@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { exposedPaths, temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { startNode } from "../replication/_test_nodes.ts";
 import { RedisServerError } from "../server.ts";
 import { ask, idOf, session, tell } from "./_test_cluster.ts";
@@ -48,7 +49,7 @@ Deno.test("`parseNodes()` names the line that is damaged", () => {
   ) assertThrows(() => parseNodes(text, false), Error, reason);
 });
 
-Deno.test("a node keeps its ID, slots and keys across a restart, in private files", async () => {
+ifAllowed.test("a node keeps its ID, slots and keys across a restart, in private files", async () => {
   using folder = temporaryFolder();
   const dir = `${folder.path}/node`;
   let id: string;
@@ -72,7 +73,7 @@ Deno.test("a node keeps its ID, slots and keys across a restart, in private file
   ]);
 });
 
-Deno.test("a server with data becomes a node that serves the slots of its keys", async () => {
+ifAllowed.test("a server with data becomes a node that serves the slots of its keys", async () => {
   using folder = temporaryFolder();
   {
     await using single = await startNode({}, { dir: folder.path });
@@ -82,7 +83,7 @@ Deno.test("a server with data becomes a node that serves the slots of its keys",
   assertStringIncludes(String(await ask(node, "cluster nodes")), " connected 12182\n");
 });
 
-Deno.test("a node refuses a damaged nodes.conf, and leaves it as it is", async () => {
+ifAllowed.test("a node refuses a damaged nodes.conf, and leaves it as it is", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/nodes.conf`;
   const text = ALONE.slice(0, -30);
@@ -95,7 +96,7 @@ Deno.test("a node refuses a damaged nodes.conf, and leaves it as it is", async (
   assertEquals([error.code, Deno.readTextFileSync(path)], ["ERR_LOAD", text]);
 });
 
-Deno.test("a node reads a nodes.conf with a byte order mark, in UTF-8 or UTF-16", async () => {
+ifAllowed.test("a node reads a nodes.conf with a byte order mark, in UTF-8 or UTF-16", async () => {
   const text = `\ufeff${ALONE.replaceAll("\n", "\r\n")}`;
   const units = Uint16Array.from(text, (char) => char.charCodeAt(0));
   for (const bytes of [new TextEncoder().encode(text), new Uint8Array(units.buffer)]) {

@@ -9,6 +9,7 @@ import {
   WITHOUT_REDIS,
 } from "../../redis_client/servers_test.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Wire } from "../_test_wire.ts";
 import { assertInSync, field, startNode } from "../replication/_test_nodes.ts";
 import { ask, idOf, meet, session, tell, untilInfo, viewOf } from "./_test_cluster.ts";
@@ -49,7 +50,7 @@ async function untilChecked(node: TestServer): Promise<void> {
 }
 
 for (const kinds of ["own own own", "own real own"]) {
-  Deno.test({
+  ifAllowed.test({
     name: `redis-cli creates, reshards, checks and fixes a cluster of ${kinds}${WITHOUT_REDIS}`,
     ignore: !HAS_REDIS,
     async fn() {
@@ -93,7 +94,7 @@ for (const kinds of ["own own own", "own real own"]) {
 
 // Each kind of node is a voter, and is elected by the other kind once.
 for (const [primaryKind, replicaKind] of [["real", "own"], ["own", "real"]] as const) {
-  Deno.test({
+  ifAllowed.test({
     name:
       `in a mixed cluster, a replica (${replicaKind}) replaces its primary (${primaryKind})${WITHOUT_REDIS}`,
     ignore: !HAS_REDIS,

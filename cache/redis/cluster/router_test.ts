@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
 import { assertInSync, field } from "../replication/_test_nodes.ts";
@@ -13,7 +14,7 @@ function to(kind: string, { port }: RedisServer): string {
   return `-${kind} 12182 127.0.0.1:${port}`;
 }
 
-Deno.test("a node redirects keys of other slots, and refuses what spans slots or databases", async () => {
+ifAllowed.test("a node redirects keys of other slots, and refuses what spans slots or databases", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 2 });
   const [foo, bar] = [cluster.primaryOf("foo"), cluster.primaryOf("bar")];
   const steps = {
@@ -45,7 +46,7 @@ Deno.test("a node redirects keys of other slots, and refuses what spans slots or
   ]);
 });
 
-Deno.test("a script stays on its node, and in one slot if it declares flags", async () => {
+ifAllowed.test("a script stays on its node, and in one slot if it declares flags", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 2 });
   const run = async (script: string) =>
     String(await ask(cluster.primaryOf("bar"), `eval "${script}" 1 bar`));
@@ -56,7 +57,7 @@ Deno.test("a script stays on its node, and in one slot if it declares flags", as
   assertMatch(await run("#!lua flags=no-cluster\nreturn 1"), /'no-cluster' flag is set/);
 });
 
-Deno.test("a slot that is moving answers with ASK and TRYAGAIN, and ASKING holds for one command", async () => {
+ifAllowed.test("a slot that is moving answers with ASK and TRYAGAIN, and ASKING holds for one command", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 2 });
   const [source, target] = [cluster.primaryOf("foo"), cluster.primaryOf("bar")];
   await tell(source, "mset {foo}1 1 {foo}2 2");
@@ -86,7 +87,7 @@ Deno.test("a slot that is moving answers with ASK and TRYAGAIN, and ASKING holds
   );
 });
 
-Deno.test("a replica serves reads after READONLY, and gets each message once", async () => {
+ifAllowed.test("a replica serves reads after READONLY, and gets each message once", async () => {
   await using cluster = await RedisServer.startCluster({
     nodes: 2,
     replicas: 1,
@@ -111,7 +112,7 @@ Deno.test("a replica serves reads after READONLY, and gets each message once", a
   );
 });
 
-Deno.test("clients that wait for a slot are told when it leaves, or when the cluster goes down", async () => {
+ifAllowed.test("clients that wait for a slot are told when it leaves, or when the cluster goes down", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 3 });
   const source = cluster.primaryOf("foo");
   using popper = await Wire.to(source);

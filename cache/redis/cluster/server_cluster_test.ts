@@ -1,11 +1,12 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { RedisCluster } from "../../redis_client/mod.ts";
 import { RedisServer } from "../server.ts";
 import { ask } from "./_test_cluster.ts";
 
-Deno.test("`startCluster()` resolves with slots and replicas in place on every node", async () => {
+ifAllowed.test("`startCluster()` resolves with slots and replicas in place on every node", async () => {
   await using cluster = await RedisServer.startCluster();
   const expected = [[0, 5461], [5462, 10_922], [10_923, 16_383]].map((range, at) => [
     ...range,
@@ -22,7 +23,7 @@ Deno.test("`startCluster()` resolves with slots and replicas in place on every n
   assertEquals(await ask(cluster.primaryOf("foo"), "set foo bar"), "OK");
 });
 
-Deno.test("a counter loses no increment through `moveSlot()` and `failover()`, and survives `stop()`", async () => {
+ifAllowed.test("a counter loses no increment through `moveSlot()` and `failover()`, and survives `stop()`", async () => {
   await using cluster = await RedisServer.startCluster({ password: "secret" });
   await using redis = await RedisCluster.connect(cluster.urls, { password: "secret" });
   await redis.mset(Object.fromEntries(Array.from({ length: 250 }, (_, i) => [`{counter}${i}`, i])));
@@ -53,7 +54,7 @@ Deno.test("a counter loses no increment through `moveSlot()` and `failover()`, a
   assertEquals(await redis.dbsize(), 251);
 });
 
-Deno.test("`startCluster()` and its methods refuse what cannot be done", async () => {
+ifAllowed.test("`startCluster()` and its methods refuse what cannot be done", async () => {
   await assertRejects(
     () => RedisServer.startCluster({ node: 3 } as object),
     Error,

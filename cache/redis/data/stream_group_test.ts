@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../redis_client/mod.ts";
 import { RedisServer } from "../mod.ts";
 
-Deno.test("the entries of a deleted consumer cannot be claimed", async () => {
+ifAllowed.test("the entries of a deleted consumer cannot be claimed", async () => {
   await using server = await RedisServer.start({ port: 0, version: 8 });
   await using redis = await RedisClient.connect(server.url);
   const send = (line: string) => redis.command(...line.split(" ") as [string]);

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { message, Wire } from "../_test_wire.ts";
 import { utf8 } from "../data/values.ts";
 import { startNode } from "../replication/_test_nodes.ts";
@@ -22,7 +23,7 @@ async function play(steps: Step[], config = "loadmodule rejson.so"): Promise<voi
   }
 }
 
-Deno.test("`JSON.SET` keeps the kinds of numbers, the order of members and all text", () =>
+ifAllowed.test("`JSON.SET` keeps the kinds of numbers, the order of members and all text", () =>
   play([
     ['JSON.SET k $ {"b":1.0,"2":1,"1":1E2,"__proto__":9007199254740993,"z":-0,"s":1e-7}', "OK"],
     ["JSON.GET k", '{"b":1.0,"2":1,"1":100.0,"__proto__":9007199254740993,"z":-0.0,"s":1e-7}'],
@@ -37,7 +38,7 @@ Deno.test("`JSON.SET` keeps the kinds of numbers, the order of members and all t
     ["JSON.STRLEN k", 8],
   ]));
 
-Deno.test("`JSON.SET` refuses malformed JSON with its line and column", () =>
+ifAllowed.test("`JSON.SET` refuses malformed JSON with its line and column", () =>
   play([
     ["JSON.SET k $ nope", "-expected ident at line 1 column 2"],
     ["JSON.SET k $ [1,\n]", "-trailing comma at line 2 column 1"],
@@ -51,7 +52,7 @@ Deno.test("`JSON.SET` refuses malformed JSON with its line and column", () =>
     ["EXISTS k", 0],
   ]));
 
-Deno.test("`JSON.SET`, `JSON.MSET` and `JSON.MERGE` add members only where an object is", () =>
+ifAllowed.test("`JSON.SET`, `JSON.MSET` and `JSON.MERGE` add members only where an object is", () =>
   play([
     ["JSON.SET k $.a 1", "-ERR new objects must be created at the root"],
     ["JSON.SET k $ {} XX", null],
@@ -73,7 +74,7 @@ Deno.test("`JSON.SET`, `JSON.MSET` and `JSON.MERGE` add members only where an ob
     ["GET k", "-WRONGTYPE Operation against a key holding the wrong kind of value"],
   ]));
 
-Deno.test("`JSON.GET` takes RedisJSON's JSONPath, legacy paths and a layout", () =>
+ifAllowed.test("`JSON.GET` takes RedisJSON's JSONPath, legacy paths and a layout", () =>
   play([
     ['JSON.SET k $ {"a-b":[{"n":1,"t":["x","Yz"]},{"n":2.5,"t":[]}],"max":2}', "OK"],
     ["JSON.GET k $.a-b[?(@.n<$.max)].n", "[1]"],
@@ -91,7 +92,7 @@ Deno.test("`JSON.GET` takes RedisJSON's JSONPath, legacy paths and a layout", ()
     ["JSON.GET none", null],
   ]));
 
-Deno.test("`JSON.*` commands change the values of their type, and give null for others", () =>
+ifAllowed.test("`JSON.*` commands change the values of their type, and give null for others", () =>
   play([
     ['JSON.SET k $ {"i":1,"f":1.5,"s":"a","b":true,"l":[1,[2]]}', "OK"],
     ["JSON.NUMINCRBY k $.* 2", "[3,3.5,null,null,null]"],
@@ -118,7 +119,7 @@ Deno.test("`JSON.*` commands change the values of their type, and give null for 
     ["JSON.ARRPOP k", "-ERR could not perform this operation on a key that doesn't exist"],
   ]));
 
-Deno.test("`JSON.*` commands of Redis Stack keep an empty document, and name paths in errors", () =>
+ifAllowed.test("`JSON.*` commands of Redis Stack keep an empty document, and name paths in errors", () =>
   play([
     ['JSON.SET k $ {"a":1}', "OK"],
     ["JSON.GET k .b", "-ERR Path '$.b' does not exist"],
@@ -128,7 +129,7 @@ Deno.test("`JSON.*` commands of Redis Stack keep an empty document, and name pat
     ["MODULE LIST", [["name", "ReJSON", "ver", 20_809, "path", "rejson.so", "args", []]]],
   ], STACK));
 
-Deno.test("`JSON.*` commands have replies of their own in RESP3", () =>
+ifAllowed.test("`JSON.*` commands have replies of their own in RESP3", () =>
   play([
     ["HELLO 3", undefined],
     ['JSON.SET k $ {"n":1,"l":[true,1.5,"s"]}', "OK"],
@@ -139,7 +140,7 @@ Deno.test("`JSON.*` commands have replies of their own in RESP3", () =>
     ["JSON.ARRPOP k FORMAT EXPAND1 $.l", ['"s"']],
   ]));
 
-Deno.test("JSON keys work with generic commands, transactions, scripts and ACLs", () =>
+ifAllowed.test("JSON keys work with generic commands, transactions, scripts and ACLs", () =>
   play([
     ['JSON.SET k $ {"n":1}', "OK"],
     ["TYPE k", "ReJSON-RL"],
@@ -159,7 +160,7 @@ Deno.test("JSON keys work with generic commands, transactions, scripts and ACLs"
     ["JSON.DEL k", "-NOPERM User u has no permissions to run the 'json.del' command"],
   ]));
 
-Deno.test("JSON is off by default, and with it the other modules are refused by name", async () => {
+ifAllowed.test("JSON is off by default, and with it the other modules are refused by name", async () => {
   await play([
     ["JSON.GET k", "-ERR unknown command 'JSON.GET', with args beginning with: 'k' "],
     ["FT._LIST", "-ERR unknown command 'FT._LIST', with args beginning with: "],
@@ -173,7 +174,7 @@ Deno.test("JSON is off by default, and with it the other modules are refused by 
   }
 });
 
-Deno.test("`JSON.*` commands send keyspace events and keep count of memory", async () => {
+ifAllowed.test("`JSON.*` commands send keyspace events and keep count of memory", async () => {
   await using server = await startNode({ "notify-keyspace-events": "Kd" }, { json: true });
   using wire = await Wire.to(server);
   using listener = await Wire.to(server);

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { toBytes, toByteString } from "../data/values.ts";
 import { readValue } from "../rdb/read_value.ts";
 import { RdbError, RdbReader } from "../rdb/reader.ts";
@@ -38,7 +39,7 @@ Deno.test("JSON documents are read from the CBOR of Redis 8.8", () => {
 });
 
 for (const appendonly of ["no", "yes"]) {
-  Deno.test(`JSON documents open without the setting, with appendonly ${appendonly}`, async () => {
+  ifAllowed.test(`JSON documents open without the setting, with appendonly ${appendonly}`, async () => {
     const dir = await Deno.makeTempDir();
     try {
       const parameters = { dir, appendonly, save: appendonly === "no" ? "3600 1" : "" };
@@ -56,7 +57,7 @@ for (const appendonly of ["no", "yes"]) {
   });
 }
 
-Deno.test("JSON documents reach replicas without the setting, and other keys by `DUMP`", async () => {
+ifAllowed.test("JSON documents reach replicas without the setting, and other keys by `DUMP`", async () => {
   await using primary = await startNode({}, { json: true });
   await using early = await startNode(replicaOf(primary));
   await assertInSync(primary, early);

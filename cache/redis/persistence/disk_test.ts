@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Client, type Transport } from "../_client.ts";
 import { registerCommands } from "../commands/register.ts";
 import { Config } from "../_config.ts";
@@ -73,7 +74,7 @@ async function withFolder(run: (dir: string) => Promise<void>): Promise<void> {
 }
 
 for (const appendfsync of ["everysec", "always"]) {
-  Deno.test(`a full disk stops writes only as long as it is full, with appendfsync ${appendfsync}`, async () => {
+  ifAllowed.test(`a full disk stops writes only as long as it is full, with appendfsync ${appendfsync}`, async () => {
     await withFolder(async (dir) => {
       const rig = new Rig(dir, { appendonly: "yes", appendfsync });
       assertEquals(rig.call("SET", "before", "1"), "+OK");
@@ -111,7 +112,7 @@ for (const appendfsync of ["everysec", "always"]) {
   });
 }
 
-Deno.test("after a failed sync nothing is written to that file, and a rewrite ends the state", async () => {
+ifAllowed.test("after a failed sync nothing is written to that file, and a rewrite ends the state", async () => {
   await withFolder(async (dir) => {
     const rig = new Rig(dir, { appendonly: "yes", appendfsync: "always" });
     rig.disk.syncFails = true;
@@ -132,7 +133,7 @@ Deno.test("after a failed sync nothing is written to that file, and a rewrite en
   });
 });
 
-Deno.test("INFO knows at once that a folder was moved back", async () => {
+ifAllowed.test("INFO knows at once that a folder was moved back", async () => {
   await withFolder(async (parent) => {
     const dir = `${parent}/data`;
     Deno.mkdirSync(dir);
@@ -147,7 +148,7 @@ Deno.test("INFO knows at once that a folder was moved back", async () => {
   });
 });
 
-Deno.test("a snapshot that fails leaves nothing, says why, and is tried again", async () => {
+ifAllowed.test("a snapshot that fails leaves nothing, says why, and is tried again", async () => {
   await withFolder(async (dir) => {
     const rig = new Rig(dir, { save: "1 1" });
     rig.call("SET", "k", "1");
@@ -174,7 +175,7 @@ Deno.test("a snapshot that fails leaves nothing, says why, and is tried again", 
   });
 });
 
-Deno.test("what a killed process left behind is removed at the next start, and nothing else", async () => {
+ifAllowed.test("what a killed process left behind is removed at the next start, and nothing else", async () => {
   await withFolder(async (dir) => {
     const folder = `${dir}/appendonlydir`;
     {
@@ -205,7 +206,7 @@ Deno.test("what a killed process left behind is removed at the next start, and n
   });
 });
 
-Deno.test("`WAITAOF` counts the file only when it is synced", async () => {
+ifAllowed.test("`WAITAOF` counts the file only when it is synced", async () => {
   await withFolder(async (dir) => {
     const rig = new Rig(dir, { appendonly: "yes", appendfsync: "no" });
     let syncs = 0;
@@ -219,7 +220,7 @@ Deno.test("`WAITAOF` counts the file only when it is synced", async () => {
   });
 });
 
-Deno.test("a tail that is cut off the append-only file is logged", async () => {
+ifAllowed.test("a tail that is cut off the append-only file is logged", async () => {
   await withFolder(async (dir) => {
     await new Rig(dir, { appendonly: "yes" }).end();
     await Deno.writeTextFile(`${dir}/appendonlydir/appendonly.aof.1.incr.aof`, "*3\r\n$3\r\nSE");

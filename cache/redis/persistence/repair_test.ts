@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { toBytes } from "../data/values.ts";
 import { RedisServer } from "../server.ts";
 import { AofManifest } from "./aof_manifest.ts";
@@ -20,7 +21,7 @@ function write(folder: string, files: Record<string, string>): void {
 const namesIn = (folder: string): string[] =>
   [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
 
-Deno.test("`AofManifest.read()` refuses each kind of bad line", () => {
+ifAllowed.test("`AofManifest.read()` refuses each kind of bad line", () => {
   using folder = temporaryFolder();
   const manifest = new AofManifest(SYSTEM_FILES, folder.path, "a");
   for (
@@ -41,7 +42,7 @@ Deno.test("`AofManifest.read()` refuses each kind of bad line", () => {
   assertThrows(() => manifest.read(), Error, "it lists no file");
 });
 
-Deno.test("`AofManifest` removes history and empty leftovers, and misses no file that holds data", () => {
+ifAllowed.test("`AofManifest` removes history and empty leftovers, and misses no file that holds data", () => {
   using folder = temporaryFolder();
   const listed = line("a.2.base.rdb", 2, "b") + line("a.4.incr.aof", 4, "i");
   write(folder.path, {
@@ -80,7 +81,7 @@ Deno.test("`AofManifest` removes history and empty leftovers, and misses no file
   }
 });
 
-Deno.test("`RedisServer.repair()` sets a damaged snapshot aside, under a name that is free", () => {
+ifAllowed.test("`RedisServer.repair()` sets a damaged snapshot aside, under a name that is free", () => {
   using folder = temporaryFolder();
   const dir = folder.path;
   const repair = (text: string) => {
@@ -98,7 +99,7 @@ Deno.test("`RedisServer.repair()` sets a damaged snapshot aside, under a name th
   assertThrows(() => RedisServer.repair({}), Error, "neither");
 });
 
-Deno.test("`RedisServer.repair()` lists the append-only files that are left", () => {
+ifAllowed.test("`RedisServer.repair()` lists the append-only files that are left", () => {
   using folder = temporaryFolder();
   const set = `${folder.path}/appendonlydir`;
   const listed = ["a.1.base.rdb", "a.1.incr.aof", "a.2.incr.aof", "a.3.incr.aof"];

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { readFileSync, writeFileSync } from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../redis_client/mod.ts";
 import { RedisServer } from "../server.ts";
 import { convertRdb, rdbVersionOf } from "./convert.ts";
@@ -47,7 +48,7 @@ async function run(lines: string[], file?: Uint8Array): Promise<[unknown[], Uint
   return [replies, readFileSync(`${folder.path}/dump.rdb`)];
 }
 
-Deno.test("`convertRdb()` keeps all data in each version that can hold it, and refuses earlier ones", async () => {
+ifAllowed.test("`convertRdb()` keeps all data in each version that can hold it, and refuses earlier ones", async () => {
   const cases: [commands: string[], firstVersion: number][] = [
     [PLAIN, 6],
     [[...PLAIN, ...STREAM], 9],

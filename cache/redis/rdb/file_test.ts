@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Wire } from "../_test_wire.ts";
 import { toBytes } from "../data/values.ts";
@@ -14,7 +15,7 @@ function contentsOf(read: (sink: RdbSink) => unknown): unknown[] {
   return keys;
 }
 
-Deno.test("`readRdbInParts()` reads the same wherever a file is split, and finds damage", async () => {
+ifAllowed.test("`readRdbInParts()` reads the same wherever a file is split, and finds damage", async () => {
   using folder = temporaryFolder();
   await using server = await RedisServer.start({ port: 0, dir: folder.path });
   using wire = await Wire.to(server);

@@ -1,4 +1,5 @@
 /** The Sentinel clients of ioredis and node-redis, writing through failovers of a replica set. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { Redis } from "npm:ioredis@5.4.2";
 import { createSentinel } from "npm:redis@6.3.1";

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
@@ -69,7 +70,7 @@ class ServerProcess implements AsyncDisposable {
   }
 }
 
-Deno.test(`a replica holds every write that WAIT counted, through ${FAULTS} faults`, async () => {
+ifAllowed.test(`a replica holds every write that WAIT counted, through ${FAULTS} faults`, async () => {
   const seed = chooseSeed();
   const random = randomIntegers(seed || 1);
   await using first = new ServerProcess();

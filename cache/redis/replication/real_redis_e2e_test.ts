@@ -7,8 +7,9 @@ import { RedisServer } from "../server.ts";
 import { assertInSync, call, field, type Node, replicaOf, startNode } from "./_test_nodes.ts";
 import { RedisClient } from "../../redis_client/mod.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
-Deno.test({
+ifAllowed.test({
   name: `a Redis that follows gets everything, also what changes meanwhile${WITHOUT_REDIS}`,
   ignore: !HAS_REDIS,
   async fn() {
@@ -87,7 +88,7 @@ async function writeAll(node: Node, round: number): Promise<void> {
 }
 
 for (const diskless of ["yes", "no"]) {
-  Deno.test({
+  ifAllowed.test({
     name: `data moves in from Redis and out again, repl-diskless-sync ${diskless}${WITHOUT_REDIS}`,
     ignore: !HAS_REDIS,
     async fn() {
@@ -114,7 +115,7 @@ for (const diskless of ["yes", "no"]) {
   });
 }
 
-Deno.test({
+ifAllowed.test({
   name: `Redis' Sentinel fails over when the primary stops, and the client follows${WITHOUT_REDIS}`,
   ignore: !HAS_REDIS,
   async fn() {

@@ -1,10 +1,11 @@
 import { assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { message } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
 import { call, replicaOf, startNode } from "./_test_nodes.ts";
 
-Deno.test("`failover()` of a replica set promotes the replica that it is given", async () => {
+ifAllowed.test("`failover()` of a replica set promotes the replica that it is given", async () => {
   await using set = await RedisServer.startReplicaSet();
   await using other = await startNode();
   const chosen = set.replicas[1]!;
@@ -15,7 +16,7 @@ Deno.test("`failover()` of a replica set promotes the replica that it is given",
   await assertRejects(() => set.failover(set.sentinel), Error, "is not a running replica");
 });
 
-Deno.test("a replica set goes on without servers that were closed directly", async () => {
+ifAllowed.test("a replica set goes on without servers that were closed directly", async () => {
   await using set = await RedisServer.startReplicaSet({ replicas: 3 });
   await call(set.primary, "set", "a", "1");
   await set.replicas[0]!.close();
@@ -26,14 +27,14 @@ Deno.test("a replica set goes on without servers that were closed directly", asy
   assertEquals(set.replicas.length, 1);
 });
 
-Deno.test("`startReplicaSet()` refuses the parameters that it sets itself", async () => {
+ifAllowed.test("`startReplicaSet()` refuses the parameters that it sets itself", async () => {
   await using other = await startNode();
   for (const parameters of [replicaOf(other), { "cluster-enabled": "yes" }]) {
     await assertRejects(() => RedisServer.startReplicaSet({ parameters }), TypeError, "itself");
   }
 });
 
-Deno.test("each way to start servers refuses a `Map` of parameters, and names a bad parameter", async () => {
+ifAllowed.test("each way to start servers refuses a `Map` of parameters, and names a bad parameter", async () => {
   for (
     const start of [
       (options: object) => RedisServer.start({ port: 0, ...options }),
@@ -47,7 +48,7 @@ Deno.test("each way to start servers refuses a `Map` of parameters, and names a 
   }
 });
 
-Deno.test("the Sentinel of a replica set describes its servers, and fails over on request", async () => {
+ifAllowed.test("the Sentinel of a replica set describes its servers, and fails over on request", async () => {
   await using set = await RedisServer.startReplicaSet({ replicas: 1 });
   const { name, primary, sentinel, replicas: [replica] } = set;
   const ask = (...args: string[]) => call(sentinel, "sentinel", ...args);

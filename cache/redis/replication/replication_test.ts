@@ -8,6 +8,7 @@ import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { RedisClient } from "../../redis_client/mod.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
 import { assertInSync, call, field, replicaOf, startNode } from "./_test_nodes.ts";
@@ -34,7 +35,7 @@ Deno.test("`History.since()` returns the stream's end while the ring grows, wrap
   assertEquals(history.since("a", history.offset - 3), undefined);
 });
 
-Deno.test("a chain of replicas continues after a cut, and refuses writes", async () => {
+ifAllowed.test("a chain of replicas continues after a cut, and refuses writes", async () => {
   await using primary = await startNode();
   using wire = await Wire.to(primary);
   await wire.call("debug", "populate", IS_SOAK ? "5000" : "100");
@@ -60,7 +61,7 @@ Deno.test("a chain of replicas continues after a cut, and refuses writes", async
   assertEquals(await wire.call("wait", "2", "1"), 1);
 });
 
-Deno.test("a replica hides an expired key, and keeps it for its primary's commands", async () => {
+ifAllowed.test("a replica hides an expired key, and keeps it for its primary's commands", async () => {
   const clock = new ManualClock(Date.now());
   await using primary = await startNode();
   await using replica = await startNode(replicaOf(primary), { clock });
@@ -74,7 +75,7 @@ Deno.test("a replica hides an expired key, and keeps it for its primary's comman
   assertEquals(await call(replica, "get", "n"), "2");
 });
 
-Deno.test("FAILOVER swaps the roles without a full resynchronization", async () => {
+ifAllowed.test("FAILOVER swaps the roles without a full resynchronization", async () => {
   await using first = await startNode();
   await using second = await startNode(replicaOf(first));
   await assertInSync(first, second);
@@ -91,7 +92,7 @@ Deno.test("FAILOVER swaps the roles without a full resynchronization", async () 
   assertEquals(await field(first, "master_failover_state"), "no-failover");
 });
 
-Deno.test("a replica continues after a restart, and WAITAOF counts one with a file", async () => {
+ifAllowed.test("a replica continues after a restart, and WAITAOF counts one with a file", async () => {
   using folder = temporaryFolder();
   await using primary = await startNode();
   const start = () => startNode(replicaOf(primary), { dir: folder.path });
@@ -110,7 +111,7 @@ Deno.test("a replica continues after a restart, and WAITAOF counts one with a fi
   assertEquals(await call(primary, "waitaof", "0", "1", "0"), [0, 1]);
 });
 
-Deno.test("a replica that lags past the output limit is dropped", async () => {
+ifAllowed.test("a replica that lags past the output limit is dropped", async () => {
   await using primary = await startNode({ "client-output-buffer-limit": "replica 1mb 0 0" });
   await using relay = await startRelay(primary.port);
   await using replica = await startNode(replicaOf(relay));
@@ -124,7 +125,7 @@ Deno.test("a replica that lags past the output limit is dropped", async () => {
   await assertInSync(primary, replica);
 });
 
-Deno.test("a replica logs in with masterauth, and may refuse reads until then", async () => {
+ifAllowed.test("a replica logs in with masterauth, and may refuse reads until then", async () => {
   await using primary = await startNode({ requirepass: "secret" });
   await using replica = await startNode({
     ...replicaOf(primary),
@@ -135,7 +136,7 @@ Deno.test("a replica logs in with masterauth, and may refuse reads until then", 
   await until("it serves", async () => await call(replica, "get", "a") === null);
 });
 
-Deno.test("tls-port checks client certificates, also those of replicas", async () => {
+ifAllowed.test("tls-port checks client certificates, also those of replicas", async () => {
   using folder = temporaryFolder();
   const authority = new TestAuthority();
   const own = authority.issue("redis", ["127.0.0.1"]);
@@ -177,7 +178,7 @@ Deno.test("tls-port checks client certificates, also those of replicas", async (
   }
 });
 
-Deno.test("a replica continues from a backlog that is larger than its output limit", async () => {
+ifAllowed.test("a replica continues from a backlog that is larger than its output limit", async () => {
   await using primary = await startNode({
     "repl-backlog-size": "4mb",
     "client-output-buffer-limit": "replica 100kb 0 0",
@@ -191,7 +192,7 @@ Deno.test("a replica continues from a backlog that is larger than its output lim
   assertEquals(await field(primary, "sync_full"), "1");
 });
 
-Deno.test("`rdb-key-save-delay` holds a snapshot back, and writes meanwhile follow it", async () => {
+ifAllowed.test("`rdb-key-save-delay` holds a snapshot back, and writes meanwhile follow it", async () => {
   await using primary = await startNode({ "rdb-key-save-delay": "1000000000" });
   await call(primary, "set", "before", "1");
   await using replica = await startNode(replicaOf(primary));
@@ -204,7 +205,7 @@ Deno.test("`rdb-key-save-delay` holds a snapshot back, and writes meanwhile foll
   assertEquals(await call(replica, "dbsize"), 2);
 });
 
-Deno.test("a Sentinel client follows `failover()` and `stop()` of a replica set", async () => {
+ifAllowed.test("a Sentinel client follows `failover()` and `stop()` of a replica set", async () => {
   await using set = await RedisServer.startReplicaSet({ password: "secret" });
   const nodes = [{ port: freePort() }, { port: set.sentinel.port }];
   await using redis = await RedisClient.connect({
@@ -226,7 +227,7 @@ Deno.test("a Sentinel client follows `failover()` and `stop()` of a replica set"
   await assertRejects(() => RedisClient.connect(unknown), Error, "does not know this name");
 });
 
-Deno.test("a Sentinel client leaves a primary that keeps its connections after +switch-master", async () => {
+ifAllowed.test("a Sentinel client leaves a primary that keeps its connections after +switch-master", async () => {
   await using set = await RedisServer.startReplicaSet({ replicas: 0 });
   const { name, sentinel, primary } = set;
   await using redis = await RedisClient.connect({
@@ -241,7 +242,7 @@ Deno.test("a Sentinel client leaves a primary that keeps its connections after +
   );
 });
 
-Deno.test("SLOWLOG leaves out the replay of the append-only file and the stack's own commands", async () => {
+ifAllowed.test("SLOWLOG leaves out the replay of the append-only file and the stack's own commands", async () => {
   using folder = temporaryFolder();
   const start = () =>
     startNode({ "slowlog-log-slower-than": "0", appendonly: "yes" }, { dir: folder.path });
@@ -257,7 +258,7 @@ Deno.test("SLOWLOG leaves out the replay of the append-only file and the stack's
   assertEquals(await stack.call("slowlog", "len"), 1);
 });
 
-Deno.test("CONFIG SET moves the port, unless the new one is taken", async () => {
+ifAllowed.test("CONFIG SET moves the port, unless the new one is taken", async () => {
   await using server = await startNode();
   await using other = await startNode();
   assertMatch(message(await call(server, "config", "set", "port", String(other.port))), /in use/);
@@ -267,7 +268,7 @@ Deno.test("CONFIG SET moves the port, unless the new one is taken", async () => 
   assertMatch(message(await call(server, "config", "set", "port", "0")), /not listen anywhere/);
 });
 
-Deno.test("a replica has the position that `XCLAIM LASTID` gives a group, and none from a refused one", async () => {
+ifAllowed.test("a replica has the position that `XCLAIM LASTID` gives a group, and none from a refused one", async () => {
   await using primary = await startNode();
   await using replica = await startNode(replicaOf(primary));
   await assertInSync(primary, replica);

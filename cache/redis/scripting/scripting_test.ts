@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { besideRedis } from "../_test_beside.ts";
 import { message, Wire } from "../_test_wire.ts";
@@ -147,7 +148,7 @@ async function untilBusy(wire: Wire): Promise<string> {
   }
 }
 
-Deno.test("a script that runs too long can be ended by others, unless it has written", async () => {
+ifAllowed.test("a script that runs too long can be ended by others, unless it has written", async () => {
   await using server = await RedisServer.start({
     port: 0,
     parameters: { "busy-reply-threshold": "20" },
@@ -174,7 +175,7 @@ Deno.test("a script that runs too long can be ended by others, unless it has wri
   await closing;
 });
 
-Deno.test("a script leaves nothing behind for the next one", async () => {
+ifAllowed.test("a script leaves nothing behind for the next one", async () => {
   await using server = await RedisServer.start({ port: 0, log: () => {} });
   using wire = await Wire.to(server);
   for (const script of ["getmetatable('').__index = {}", "setfenv(0, {x = 1})", "string.x = 1"]) {
@@ -183,7 +184,7 @@ Deno.test("a script leaves nothing behind for the next one", async () => {
   assertEquals(await wire.call(...evaluate("return type(('x'):len())")), "number");
 });
 
-Deno.test("a script in a transaction evicts nothing", async () => {
+ifAllowed.test("a script in a transaction evicts nothing", async () => {
   const parameters = { maxmemory: "3mb", "maxmemory-policy": "allkeys-random" };
   await using server = await RedisServer.start({ port: 0, parameters });
   using wire = await Wire.to(server);
@@ -193,7 +194,7 @@ Deno.test("a script in a transaction evicts nothing", async () => {
   assertEquals(await wire.call("exec"), [4_000_001, 1]);
 });
 
-Deno.test("nobody sees half of what a long script does", async () => {
+ifAllowed.test("nobody sees half of what a long script does", async () => {
   // On a busy machine the script outlasts the usual threshold, and others would get BUSY.
   const parameters = { "busy-reply-threshold": "600000" };
   await using server = await RedisServer.start({ port: 0, parameters, log: () => {} });
@@ -226,7 +227,7 @@ for (
     ["patterns", "return string.find(string.rep('a', 1e5), string.rep('(a', 40))", /captures/],
   ] as const
 ) {
-  Deno.test(`a script cannot take the server with it by ${what}`, async () => {
+  ifAllowed.test(`a script cannot take the server with it by ${what}`, async () => {
     await using server = await RedisServer.start({ port: 0, log: () => {} });
     using wire = await Wire.to(server);
     assertMatch(message(await wire.call("eval", script, "0")), reply);
@@ -247,7 +248,7 @@ Deno.test({
   },
 });
 
-Deno.test("a script that returns ever deeper tables gets an error", async () => {
+ifAllowed.test("a script that returns ever deeper tables gets an error", async () => {
   await using server = await RedisServer.start({ port: 0, log: () => {} });
   using wire = await Wire.to(server);
   await wire.send("eval", "local t = {} for i = 1, 1e5 do t = {t} end return t", "0");
@@ -258,7 +259,7 @@ Deno.test("a script that returns ever deeper tables gets an error", async () => 
   }
 });
 
-Deno.test("scripts in a transaction, and under CLIENT PAUSE WRITE", async () => {
+ifAllowed.test("scripts in a transaction, and under CLIENT PAUSE WRITE", async () => {
   await using server = await RedisServer.start({ port: 0, log: () => {} });
   using wire = await Wire.to(server);
   using other = await Wire.to(server);
@@ -276,7 +277,7 @@ Deno.test("scripts in a transaction, and under CLIENT PAUSE WRITE", async () => 
   assertEquals(await wire.read(), 3);
 });
 
-Deno.test("functions are there again after a restart, from a snapshot and from the log", async () => {
+ifAllowed.test("functions are there again after a restart, from a snapshot and from the log", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const load = (name: string) =>
@@ -299,7 +300,7 @@ Deno.test("functions are there again after a restart, from a snapshot and from t
   }
 });
 
-Deno.test("a server forgets scripts that EVAL brought, not those that were loaded", async () => {
+ifAllowed.test("a server forgets scripts that EVAL brought, not those that were loaded", async () => {
   await using server = await RedisServer.start({ port: 0, log: () => {} });
   using wire = await Wire.to(server);
   const hash = String(await wire.call("script", "load", "return 'kept'"));
@@ -312,7 +313,7 @@ Deno.test("a server forgets scripts that EVAL brought, not those that were loade
 });
 
 for (const isWritten of [false, true]) {
-  Deno.test(`a server can end while a script runs${isWritten ? " that has written" : ""}`, async () => {
+  ifAllowed.test(`a server can end while a script runs${isWritten ? " that has written" : ""}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
       const options = { port: 0, aof: `${folder}/log.aof`, log: () => {} };

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import process from "node:process";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { override } from "../../testing/projects.ts";
 import { choose, type ChooseOptions, WORKFLOW_FILE } from "./_test_plans.ts";
 
@@ -16,7 +17,7 @@ function withImage(image: string): string {
   return `services: { db: { image: "${image}", env: { POSTGRES_PASSWORD: x } } }`;
 }
 
-Deno.test("a command gets the variables of the step that resembles it", async () => {
+ifAllowed.test("a command gets the variables of the step that resembles it", async () => {
   const files = {
     "package.json": JSON.stringify({
       scripts: { test: "jest", "test:e2e": "playwright test", ci: "npm run migrate && npm test" },
@@ -48,12 +49,12 @@ Deno.test("a command gets the variables of the step that resembles it", async ()
   assertEquals((await choose(files, "pnpm test:e2e --ui")).variables, { MODE: "e2e" });
 });
 
-Deno.test("a step that is only a guess is called one", async () => {
+ifAllowed.test("a step that is only a guess is called one", async () => {
   const { lines } = await chooseJob("steps: [{ run: npm run test:db, env: { A: b } }]", "bash");
   assertEquals(lines[1], 'step: "npm run test:db", a guess, since no step has the command');
 });
 
-Deno.test("the matrix entry uses the service, unless --matrix chooses another", async () => {
+ifAllowed.test("the matrix entry uses the service, unless --matrix chooses another", async () => {
   const job = `strategy: { matrix: { db: [sqlite, postgres], node: [20, 22] } }
       env: { DIALECT: "\${{ matrix.db }}" }`;
   const { variables, lines } = await chooseJob(job);
@@ -68,7 +69,7 @@ Deno.test("the matrix entry uses the service, unless --matrix chooses another", 
   await assertRejects(() => withDb("mysql"), Error, "--matrix db=postgres --matrix node=22");
 });
 
-Deno.test("a step's `if` counts", async () => {
+ifAllowed.test("a step's `if` counts", async () => {
   const { variables } = await chooseJob(`strategy: { matrix: { db: [postgres, sqlite] } }
       steps:
         - { run: npm test, if: matrix.db == 'sqlite', env: { DB: sqlite } }
@@ -77,7 +78,7 @@ Deno.test("a step's `if` counts", async () => {
   assertEquals(variables, { DB: "postgres" });
 });
 
-Deno.test("`exclude` and every fitting `include` count", async () => {
+ifAllowed.test("`exclude` and every fitting `include` count", async () => {
   const { images, variables } = await chooseJob(`${withImage("postgres:${{ matrix.pg }}")}
       strategy:
         matrix: { pg: [14, 17], exclude: [{ pg: 14 }], include: [{ pg: 17, a: 1 }, { b: 2 }] }
@@ -85,7 +86,7 @@ Deno.test("`exclude` and every fitting `include` count", async () => {
   assertEquals([images, variables], [["postgres:17"], { BOTH: "12" }]);
 });
 
-Deno.test("expressions have GitHub's values, in variables and in images", async () => {
+ifAllowed.test("expressions have GitHub's values, in variables and in images", async () => {
   const image = "${{ matrix.db == 'postgres' && 'postgres:17' || '' }}";
   const { images, variables, lines } = await chooseJob(`${withImage(image)}
       strategy: { matrix: { db: [none, postgres], ssl: [false] } }
@@ -107,7 +108,7 @@ Deno.test("expressions have GitHub's values, in variables and in images", async 
   assertEquals(lines.at(-1), "using the workflow's defaults, since only CI knows secrets.KEY");
 });
 
-Deno.test("an input has its default, and an unknown tag never becomes the newest", async () => {
+ifAllowed.test("an input has its default, and an unknown tag never becomes the newest", async () => {
   const { images } = await choose({
     [WORKFLOW_FILE]: `on: { workflow_dispatch: { inputs: { pg: { default: 17 } } } }
 jobs: { test: { ${withImage("postgres:${{ inputs.pg }}")} } }`,
@@ -126,7 +127,7 @@ jobs: { test: { ${withImage("postgres:${{ inputs.pg }}")} } }`,
   assertEquals((await chooseJob(job)).ports, { db: 40_000 });
 });
 
-Deno.test("a reusable workflow has an entry for each of its caller's", async () => {
+ifAllowed.test("a reusable workflow has an entry for each of its caller's", async () => {
   const files = {
     [WORKFLOW_FILE]: `jobs:
       all:
@@ -140,7 +141,7 @@ Deno.test("a reusable workflow has an entry for each of its caller's", async () 
   assertEquals((await choose(files, "npm test", { matrix: { pg: "17" } })).images, ["postgres:17"]);
 });
 
-Deno.test("a job for tests and for pushes wins, and one that is switched off never does", async () => {
+ifAllowed.test("a job for tests and for pushes wins, and one that is switched off never does", async () => {
   const job = (image: string, more = "") =>
     `{ services: { db: "${image}" }, steps: [{ run: npm test }], ${more} }`;
   const { lines } = await choose({
@@ -153,7 +154,7 @@ Deno.test("a job for tests and for pushes wins, and one that is switched off nev
   assertStringIncludes(lines[0]!, "the job build in .github/workflows/b.yml");
 });
 
-Deno.test("jobs that differ only in variables need no question, and the others are named", async () => {
+ifAllowed.test("jobs that differ only in variables need no question, and the others are named", async () => {
   const job = (name: string) => `${name}: { services: { ${DB} }, env: { SUITE: ${name} } }`;
   const { variables, lines } = await choose({
     [WORKFLOW_FILE]: `jobs: { ${job("a")}, ${job("b")} }`,
@@ -162,7 +163,7 @@ Deno.test("jobs that differ only in variables need no question, and the others a
   assertEquals(lines[1], "other jobs suit the command as well: --job ci.yml:b");
 });
 
-Deno.test("a service that is refused does not stop the others", async () => {
+ifAllowed.test("a service that is refused does not stop the others", async () => {
   const { ports, lines } = await chooseJob(`services:
         ${DB}
         copy: { image: redis, command: redis-server --replicaof other 6379 }`);
@@ -170,7 +171,7 @@ Deno.test("a service that is refused does not stop the others", async () => {
   assertEquals(lines[1], "skipped copy (services.copy: a replica cannot run in memory)");
 });
 
-Deno.test("a service is read as `docker run` would, and a mistake is named with its key", async () => {
+ifAllowed.test("a service is read as `docker run` would, and a mistake is named with its key", async () => {
   const { ports, lines } = await choose({
     "conf/r.conf": "port 7000",
     [WORKFLOW_FILE]: `jobs:
@@ -195,7 +196,7 @@ Deno.test("a service is read as `docker run` would, and a mistake is named with 
   ]);
 });
 
-Deno.test("an image of PostgreSQL needs no password if it is older than that rule", async () => {
+ifAllowed.test("an image of PostgreSQL needs no password if it is older than that rule", async () => {
   const withTag = (tag: string) => chooseJob(`services: { db: "postgres:${tag}" }`);
   for (const tag of ["10.8", "9.6.16-alpine", "12.1"]) {
     assertEquals((await withTag(tag)).ports, { db: 40_000 });
@@ -205,7 +206,7 @@ Deno.test("an image of PostgreSQL needs no password if it is older than that rul
   }
 });
 
-Deno.test("a job whose image is unknown is named when the Compose file takes its place", async () => {
+ifAllowed.test("a job whose image is unknown is named when the Compose file takes its place", async () => {
   const { lines } = await choose({
     [WORKFLOW_FILE]: "jobs: { test: { services: { db: acme/db } } }",
     "compose.yaml": "services: { cache: { image: redis } }",
@@ -213,7 +214,7 @@ Deno.test("a job whose image is unknown is named when the Compose file takes its
   assertMatch(lines[1]!, /^the job test in .*no server for acme\/db.* --treat-as db=IMAGE$/);
 });
 
-Deno.test("variables that scripts set are set, or else named", async () => {
+ifAllowed.test("variables that scripts set are set, or else named", async () => {
   const { variables, lines } = await chooseJob(
     `steps:
         - name: Prepare
@@ -236,7 +237,7 @@ Deno.test("variables that scripts set are set, or else named", async () => {
   ]);
 });
 
-Deno.test("the steps before the tests are listed, without those that could do harm", async () => {
+ifAllowed.test("the steps before the tests are listed, without those that could do harm", async () => {
   const { preparation } = await chooseJob(`steps:
         - uses: actions/checkout@v4
         - run: npm ci && npm run lint
@@ -259,7 +260,7 @@ Deno.test("the steps before the tests are listed, without those that could do ha
   });
 });
 
-Deno.test("a step that starts a server in another way is named", async () => {
+ifAllowed.test("a step that starts a server in another way is named", async () => {
   const { lines } = await chooseJob(`steps:
         - run: sudo systemctl start mysql
         - uses: acme/dynamodb-action@v3
@@ -271,7 +272,7 @@ Deno.test("a step that starts a server in another way is named", async () => {
   ]);
 });
 
-Deno.test("the steps of the repository's own actions count", async () => {
+ifAllowed.test("the steps of the repository's own actions count", async () => {
   const { variables } = await choose({
     ".github/actions/test/action.yml": `
 inputs: { suite: { default: unit }, zone: { default: UTC } }
@@ -286,7 +287,7 @@ runs:
   assertEquals(variables, { A: "b", SUITE: "db", ZONE: "UTC" });
 });
 
-Deno.test("of two jobs that a script chains, the one whose services all run wins", async () => {
+ifAllowed.test("of two jobs that a script chains, the one whose services all run wins", async () => {
   const job = (name: string, service: string) =>
     `${name}: { services: { cache: redis, ${service} }, steps: [{ run: npm run test:${name} }] }`;
   const { lines } = await choose({
@@ -297,7 +298,7 @@ Deno.test("of two jobs that a script chains, the one whose services all run wins
   assertEquals(lines[2], "other jobs suit the command as well: --job ci.yml:my");
 });
 
-Deno.test("a job for the whole workspace wins over one for a single package", async () => {
+ifAllowed.test("a job for the whole workspace wins over one for a single package", async () => {
   const { lines } = await choose({
     [WORKFLOW_FILE]: `jobs:
       test-bun: { services: { cache: redis }, steps: [{ run: yarn workspace bun test }] }
@@ -306,7 +307,7 @@ Deno.test("a job for the whole workspace wins over one for a single package", as
   assertStringIncludes(lines[0]!, "the job build in");
 });
 
-Deno.test("a chain gets the variables of each of its steps, and says so", async () => {
+ifAllowed.test("a chain gets the variables of each of its steps, and says so", async () => {
   const { variables, lines } = await chooseJob(
     `steps:
         - { run: DROP=1 npm run migrate, env: { OWNER: a, MODE: owner }, name: Migrate }
@@ -321,7 +322,7 @@ Deno.test("a chain gets the variables of each of its steps, and says so", async 
   ]);
 });
 
-Deno.test("GitLab's `!reference` and matrices are read", async () => {
+ifAllowed.test("GitLab's `!reference` and matrices are read", async () => {
   const files = {
     ".gitlab-ci.yml": `
 .setup: { variables: { X: shared }, script: [export Y=1] }
@@ -338,7 +339,7 @@ test:
   assertEquals(lines[3], "not set, since only CI knows them: Z");
 });
 
-Deno.test("a job's variables follow a service whose ports are taken", async () => {
+ifAllowed.test("a job's variables follow a service whose ports are taken", async () => {
   const { variables, assumed } = await chooseJob(
     `services:
         ${DB}
@@ -363,7 +364,7 @@ Deno.test("a job's variables follow a service whose ports are taken", async () =
   assertEquals(assumed, [1_025, 5_672]);
 });
 
-Deno.test("a port that an expression gives follows its service once", async () => {
+ifAllowed.test("a port that an expression gives follows its service once", async () => {
   const port = "${{ job.services.db.ports[5432] }}";
   const job =
     `env: { URL: "postgres://localhost:${port}/a", DB_HOST: localhost, DB_PORT: "${port}" }`;
@@ -377,7 +378,7 @@ Deno.test("a port that an expression gives follows its service once", async () =
   assertEquals(assumed, []);
 });
 
-Deno.test("the variables of GitLab and of a dev container follow a taken port too", async () => {
+ifAllowed.test("the variables of GitLab and of a dev container follow a taken port too", async () => {
   const projects: Record<string, string>[] = [{
     ".gitlab-ci.yml": `test:
       services: [redis]

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { folderWith } from "../../testing/_test_folder.ts";
 import { findJob } from "./find_job.ts";
 import { variablesOfJob } from "./job_variables.ts";
@@ -55,7 +56,7 @@ test:
   script: [npm ci, npm test]
 `;
 
-Deno.test("`findJob()` reads the job of GitHub Actions that has the command, with its first matrix entry", async () => {
+ifAllowed.test("`findJob()` reads the job of GitHub Actions that has the command, with its first matrix entry", async () => {
   for (const text of [WORKFLOW, `\uFEFF${WORKFLOW.replaceAll("\n", "\r\n")}`]) {
     using folder = folderWith({ ".github/workflows/ci.yml": text, "api/index.js": "" });
     const job = (await findJob(`${folder.path}/api`, "npm test"))!;
@@ -78,7 +79,7 @@ Deno.test("`findJob()` reads the job of GitHub Actions that has the command, wit
   }
 });
 
-Deno.test("`findJob()` lists the jobs that could be meant, and takes a name", async () => {
+ifAllowed.test("`findJob()` lists the jobs that could be meant, and takes a name", async () => {
   using folder = folderWith({ ".github/workflows/ci.yml": WORKFLOW });
   await assertRejects(() => findJob(folder.path, "make check"), Error, "--job ci.yml:e2e  (redis)");
   await assertRejects(
@@ -91,7 +92,7 @@ Deno.test("`findJob()` lists the jobs that could be meant, and takes a name", as
   }
 });
 
-Deno.test("`findJob()` reads GitLab's jobs, whose hosts become this machine", async () => {
+ifAllowed.test("`findJob()` reads GitLab's jobs, whose hosts become this machine", async () => {
   using folder = folderWith({ ".gitlab-ci.yml": PIPELINE });
   const job = (await findJob(folder.path, "npm test"))!;
 
@@ -106,13 +107,13 @@ Deno.test("`findJob()` reads GitLab's jobs, whose hosts become this machine", as
   });
 });
 
-Deno.test("`findJob()` names the line of a mistake, and looks no further than the repository", async () => {
+ifAllowed.test("`findJob()` names the line of a mistake, and looks no further than the repository", async () => {
   using folder = folderWith({ ".gitlab-ci.yml": "a: b\nc: [", "inner/.git": "" });
   await assertRejects(() => findJob(folder.path, "npm test"), Error, ".gitlab-ci.yml:2");
   assertEquals(await findJob(`${folder.path}/inner`, "npm test"), undefined);
 });
 
-Deno.test("`findJob()` tells scripts apart by their names, and jobs by their folders", async () => {
+ifAllowed.test("`findJob()` tells scripts apart by their names, and jobs by their folders", async () => {
   const job = (image: string, script: string, folder = ".") =>
     `{ services: { db: { image: "${image}" } }, steps: [{ run: "${script}", working-directory: ${folder} }] }`;
   using folder = folderWith({
@@ -128,7 +129,7 @@ Deno.test("`findJob()` tells scripts apart by their names, and jobs by their fol
   assertEquals((await findJob(folder.path, "npm run test:slow"))!.id, "slow");
 });
 
-Deno.test("`findJob()` gives a reusable workflow the inputs of its caller", async () => {
+ifAllowed.test("`findJob()` gives a reusable workflow the inputs of its caller", async () => {
   using folder = folderWith({
     ".github/workflows/ci.yml":
       "jobs: { a: { uses: ./.github/workflows/b.yml, with: { pg: 16 } } }",
@@ -164,7 +165,7 @@ Deno.test("`variablesOfJob()` follows a service that has another port here", () 
   });
 });
 
-Deno.test("`findJob()` takes the variables of the first of several steps that run the same tests", async () => {
+ifAllowed.test("`findJob()` takes the variables of the first of several steps that run the same tests", async () => {
   using folder = folderWith({
     ".github/workflows/ci.yml": `jobs:
       test:

@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { choose, POSTGRES } from "./_test_plans.ts";
 
-Deno.test("`findTestPlan()` reads a dev container, and leaves out its own service", async () => {
+ifAllowed.test("`findTestPlan()` reads a dev container, and leaves out its own service", async () => {
   const { lines, ports, variables } = await choose({
     ".devcontainer/api/devcontainer.json": `{
       // Comments and a last comma are allowed.
@@ -37,7 +38,7 @@ Deno.test("`findTestPlan()` reads a dev container, and leaves out its own servic
   });
 });
 
-Deno.test("`findTestPlan()` passes over jobs and files without a server", async () => {
+ifAllowed.test("`findTestPlan()` passes over jobs and files without a server", async () => {
   const jobs = (images: string[]) =>
     `jobs:${
       images.map((image) => `\n  ${image}: { services: { db: { image: ${image} } } }`).join("")
@@ -58,7 +59,7 @@ Deno.test("`findTestPlan()` passes over jobs and files without a server", async 
   );
 });
 
-Deno.test("`findTestPlan()` starts a job's server whose password is a secret", async () => {
+ifAllowed.test("`findTestPlan()` starts a job's server whose password is a secret", async () => {
   const { ports, lines } = await choose({
     ".github/workflows/ci.yml": `jobs:
       test:
@@ -74,7 +75,7 @@ Deno.test("`findTestPlan()` starts a job's server whose password is a secret", a
   assertEquals(lines[1], "not set, since only CI knows them: POSTGRES_PASSWORD");
 });
 
-Deno.test("`findTestPlan()` says so if a published port is in use", async () => {
+ifAllowed.test("`findTestPlan()` says so if a published port is in use", async () => {
   const files = { "compose.yaml": `services: { cache: { image: redis, ports: ["7000:6379"] } }` };
   const { ports, lines } = await choose(files, "npm test", { taken: [7_000] });
 
@@ -82,7 +83,7 @@ Deno.test("`findTestPlan()` says so if a published port is in use", async () => 
   assertEquals(lines[1], "cache: port 7000 is in use, so it gets another");
 });
 
-Deno.test("`findTestPlan()` names what it cannot read", async () => {
+ifAllowed.test("`findTestPlan()` names what it cannot read", async () => {
   const remote = "jobs: { test: { uses: team/ci/.github/workflows/redis.yml@v1 } }";
   await assertRejects(
     () => choose({ ".github/workflows/ci.yml": remote }),
@@ -92,7 +93,7 @@ Deno.test("`findTestPlan()` names what it cannot read", async () => {
   await assertRejects(() => choose({ ".devcontainer.json": "{" }), Error, ".devcontainer.json: ");
 });
 
-Deno.test("`findTestPlan()` starts the servers of steps that use known actions", async () => {
+ifAllowed.test("`findTestPlan()` starts the servers of steps that use known actions", async () => {
   const { lines, ports, variables } = await choose({
     ".github/workflows/ci.yml": `jobs:
       test:
@@ -131,7 +132,7 @@ Deno.test("`findTestPlan()` starts the servers of steps that use known actions",
   });
 });
 
-Deno.test("`findTestPlan()` finds Compose files in usual folders and in scripts", async () => {
+ifAllowed.test("`findTestPlan()` finds Compose files in usual folders and in scripts", async () => {
   const file = "services: { cache: { image: redis } }";
   const first = async (files: Record<string, string>) => (await choose(files)).lines[0];
   const scripts = {
@@ -158,7 +159,7 @@ Deno.test("`findTestPlan()` finds Compose files in usual folders and in scripts"
   );
 });
 
-Deno.test("`findTestPlan()` warns of a container's host only where the tests would get it", async () => {
+ifAllowed.test("`findTestPlan()` warns of a container's host only where the tests would get it", async () => {
   const hints = async (file: string, name: string) => {
     const { lines } = await choose({
       ".github/workflows/ci.yml":

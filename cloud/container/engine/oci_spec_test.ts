@@ -1,3 +1,4 @@
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { ARCHITECTURE } from "../images/reference.ts";
 import { filterOf } from "./oci_spec.ts";

@@ -1,4 +1,5 @@
 // Needs Deno: system calls.
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { gzipSync, zstdCompressSync } from "node:zlib";

@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { Registry } from "./registry.ts";
 
-Deno.test("`Registry` asks for a token only if a bearer challenge names where", async () => {
+ifAllowed.test("`Registry` asks for a token only if a bearer challenge names where", async () => {
   let challenge = "", sent: string | null = null;
   await using server = serve({ port: 0, hostname: "127.0.0.1" }, ({ url, headers }) => {
     if (url.includes("/token")) return Response.json({ token: "t" });

@@ -1,4 +1,5 @@
 // Needs Deno: system calls.
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertThrows } from "@std/assert";
 import { FakeKernel, HAS_FAKE_KERNEL, putFile, replace } from "../_test_kernel.ts";
 import { rootlessMaps, writeIdMaps } from "./id_maps.ts";

@@ -4,6 +4,7 @@
  */
 import { assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { makeRootfs, obstacle, shell } from "../_test_sandbox.ts";
@@ -24,7 +25,7 @@ HOME=/tmp NO_COLOR=1 deno run -A --v8-flags=--single-threaded /guest.js
 poweroff -f
 `;
 
-Deno.test(`The runtime works with cgroups v2 and AppArmor${isPossible ? "" : NEEDS}`, {
+ifAllowed.test(`The runtime works with cgroups v2 and AppArmor${isPossible ? "" : NEEDS}`, {
   ignore: !isPossible,
 }, async () => {
   using folder = temporaryFolder();

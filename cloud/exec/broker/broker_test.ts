@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Broker, type BrokerOptions } from "../../../rpc/broker/mod.ts";
 import { run } from "../_test_run.ts";
 import { findUnsupported } from "../find_unsupported.ts";
@@ -32,7 +33,7 @@ async function start(options: BrokerOptions = {}) {
   return { broker, guest, output, [Symbol.asyncDispose]: () => broker.close() };
 }
 
-Deno.test("rabbitmqctl prepares a broker without a login, and lists as RabbitMQ does", async () => {
+ifAllowed.test("rabbitmqctl prepares a broker without a login, and lists as RabbitMQ does", async () => {
   await using mq = await start();
   const definitions = JSON.stringify({
     queues: [{ name: "jobs", vhost: "v", arguments: { "x-max-length": 5 } }],
@@ -82,7 +83,7 @@ Deno.test("rabbitmqctl prepares a broker without a login, and lists as RabbitMQ 
   }
 });
 
-Deno.test("the management API takes no other bearer token than the local secret", async () => {
+ifAllowed.test("the management API takes no other bearer token than the local secret", async () => {
   for (const [localSecret, status] of [["key", 200], ["other", 401], [undefined, 401]] as const) {
     await using broker = await Broker.start({ port: 0, localSecret });
     const headers = { authorization: "Bearer key" };
@@ -92,7 +93,7 @@ Deno.test("the management API takes no other bearer token than the local secret"
   }
 });
 
-Deno.test("rabbitmqadmin declares in the forms of both its versions", async () => {
+ifAllowed.test("rabbitmqadmin declares in the forms of both its versions", async () => {
   await using mq = await start();
   assertEquals(
     await mq.output(`rabbitmqadmin -H mq declare exchange name=events type=topic
@@ -115,7 +116,7 @@ Deno.test("rabbitmqadmin declares in the forms of both its versions", async () =
   assertEquals((await run("rabbitmqadmin delete queue name=none", mq.guest)).code, 1);
 });
 
-Deno.test("kafka-topics and rpk manage topics, with a login", async () => {
+ifAllowed.test("kafka-topics and rpk manage topics, with a login", async () => {
   await using mq = await start({ users: { app: "pw" } });
   const prelude = `printf '%s\\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN \\
       'sasl.jaas.config=x required username="app" password="pw";' > /tmp/client; cd /tmp
@@ -152,7 +153,7 @@ Deno.test("kafka-topics and rpk manage topics, with a login", async () => {
   }
 });
 
-Deno.test("a health check finds a topic only once it exists", async () => {
+ifAllowed.test("a health check finds a topic only once it exists", async () => {
   await using mq = await start();
   const script = "./kafka-topics.sh --bootstrap-server localhost:9092 --list | grep -q orders";
   const guest = { ...mq.guest, workingDir: "/opt/kafka/bin" };

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { runProject } from "../../parallel/_test_project.ts";
 
 const COMPOSE = `services:
@@ -15,7 +16,7 @@ const WHO_AM_I = `
   const response = await fetch(url, { headers: { authorization: "Basic " + btoa("app:pw") } });
   console.log(await response.text());`;
 
-Deno.test({
+ifAllowed.test({
   name: "a set-up container prepares RabbitMQ with rabbitmqctl",
   ignore: Deno.build.os === "windows",
   async fn() {

@@ -1,3 +1,4 @@
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { cluster, postgresTest } from "../../../orm/postgres/_test_cluster.ts";
 import { EVERYTHING, ROLES, startServer } from "./_test_server.ts";

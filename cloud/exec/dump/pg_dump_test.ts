@@ -1,4 +1,5 @@
 // Slow: it dumps, migrates or restores whole schemas.
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { EVERYTHING, ROLES, startServer } from "./_test_server.ts";

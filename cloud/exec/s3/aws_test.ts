@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { exchange } from "../../../kv/s3/_test_client.ts";
 import { S3Server } from "../../../kv/s3/mod.ts";
 import { run } from "../_test_run.ts";
@@ -14,7 +15,7 @@ async function startLocalStack() {
   });
 }
 
-Deno.test("`awslocal` reads back the settings that it has written", async () => {
+ifAllowed.test("`awslocal` reads back the settings that it has written", async () => {
   await using localStack = await startLocalStack();
   const Filter = { And: { Prefix: "a/", Tags: [{ Key: "k", Value: "1" }] } };
   const Transitions = [{ Days: 30, StorageClass: "GLACIER" }];
@@ -45,7 +46,7 @@ Deno.test("`awslocal` reads back the settings that it has written", async () => 
   }
 });
 
-Deno.test("`awslocal` sends regions and ACLs", async () => {
+ifAllowed.test("`awslocal` sends regions and ACLs", async () => {
   await using localStack = await startLocalStack();
   const { stdout } = await localStack.run(`
     aws configure set default.region eu-west-1; aws configure set output text
@@ -55,7 +56,7 @@ Deno.test("`awslocal` sends regions and ACLs", async () => {
   assertEquals(stdout, "make_bucket: far\neu-west-1\nREAD\n");
 });
 
-Deno.test("`aws` says why it fails", async () => {
+ifAllowed.test("`aws` says why it fails", async () => {
   await using localStack = await startLocalStack();
   await exchange(localStack.url, "PUT /box/../up", { body: "x" });
   const cases: [script: string, message: string][] = [
@@ -85,7 +86,7 @@ Deno.test("a script is checked for the commands that `aws` lacks", () => {
   assertEquals(check("awslocal s3 cp a s3://b --sse"), "awslocal s3 cp --sse is not supported");
 });
 
-Deno.test("`awslocal` has the exit codes of the AWS CLI 1.45.11", async () => {
+ifAllowed.test("`awslocal` has the exit codes of the AWS CLI 1.45.11", async () => {
   await using localStack = await startLocalStack();
   const codes = {
     "s3api head-bucket --bucket none": 255,
@@ -103,7 +104,7 @@ Deno.test("`awslocal` has the exit codes of the AWS CLI 1.45.11", async () => {
   }
 });
 
-Deno.test("a new bucket of LocalStack reports an access block and its ownership", async () => {
+ifAllowed.test("a new bucket of LocalStack reports an access block and its ownership", async () => {
   await using localStack = await startLocalStack();
   const read = async (name: string) =>
     await (await fetch(new URL(`/box?${name}`, localStack.url))).text();

@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { S3Server } from "../../../kv/s3/mod.ts";
 import { run } from "../_test_run.ts";
 import { findUnsupported } from "../find_unsupported.ts";
@@ -16,7 +17,7 @@ async function startMinio() {
   return Object.assign(server, { guest: { resolve: () => ({ hostname, port }) } });
 }
 
-Deno.test("`mc` copies files to buckets and back, and removes them", async () => {
+ifAllowed.test("`mc` copies files to buckets and back, and removes them", async () => {
   await using minio = await startMinio();
   const script = `set -e; ${LOGIN}
     mkdir seed seed/sub; echo one > seed/a.txt; echo two > "seed/sub/b c"
@@ -33,7 +34,7 @@ Deno.test("`mc` copies files to buckets and back, and removes them", async () =>
   });
 });
 
-Deno.test("`mc` fails for a wrong secret, an unknown alias and a bucket that exists", async () => {
+ifAllowed.test("`mc` fails for a wrong secret, an unknown alias and a bucket that exists", async () => {
   await using minio = await startMinio();
   const cases: [script: string, message: string][] = [
     ["mc alias set s http://minio:9000 app wrong", "signature"],
@@ -60,7 +61,7 @@ Deno.test("a script is checked for the commands that `mc` lacks", () => {
   }
 });
 
-Deno.test("`mc` takes the spellings of older versions", async () => {
+ifAllowed.test("`mc` takes the spellings of older versions", async () => {
   await using minio = await startMinio();
   const script = `set -e; {
       mc config host add --quiet s http://minio:9000 app a-long-secret S3v4

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import type { EtcdServer } from "../../../raft/etcd/server.ts";
 import { GrpcError, status } from "../../../rpc/grpc/mod.ts";
@@ -77,7 +78,7 @@ Deno.test("`moveEtcd()` changes the address of a member only if it is alone", as
   }
 });
 
-Deno.test("`enlist()` removes the learners that dead joins have left", async () => {
+ifAllowed.test("`enlist()` removes the learners that dead joins have left", async () => {
   const closed = Object.assign(new Error("closed"), { code: "closed" });
   const { etcd, calls } = etcdOf(["a", "?", "?", "?"], { memberAdd: closed });
   const members = { own: recordAt(2, "joining"), other: recordAt(3, "joining") };

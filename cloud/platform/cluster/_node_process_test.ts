@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import { readNodeFile } from "./folder.ts";
@@ -7,7 +8,7 @@ import { askToStop, runNode, stopNode } from "./_node_process.ts";
 import { localConnection } from "./connection.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 
-Deno.test("`runNode()` leaves the replicas after a failure, unless the node was removed or told to stop them", async () => {
+ifAllowed.test("`runNode()` leaves the replicas after a failure, unless the node was removed or told to stop them", async () => {
   await using etcd = await EtcdServer.start({ port: 0 });
   const cases = [
     ["stop", "stop", "stop"],
@@ -41,7 +42,7 @@ Deno.test("`runNode()` leaves the replicas after a failure, unless the node was 
   assertEquals(report, "node-1 was not running.");
 });
 
-Deno.test("`runNode()` follows signals, also during its start, and stops the replicas of an erased folder", async () => {
+ifAllowed.test("`runNode()` follows signals, also during its start, and stops the replicas of an erased folder", async () => {
   await using etcd = await EtcdServer.start({ port: 0 });
   using folder = memoryFolder();
   const signal = (name: "SIGINT" | "SIGTERM") => () => process.listeners(name).at(-1)!(name);

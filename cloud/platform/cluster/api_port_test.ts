@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { GrpcChannel } from "../../../rpc/grpc/mod.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -7,7 +8,7 @@ import { connectNode } from "./dial.ts";
 import { TestMembers } from "./_test_members.ts";
 import { connection } from "./connection.ts";
 
-Deno.test("the API port", async (t) => {
+ifAllowed.test("the API port", async (t) => {
   await using members = new TestMembers();
   const [member, stranger] = await Promise.all([members.open(), members.open()]);
   const { address, token, joinToken } = member;

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import process from "node:process";
 import { runCommands } from "../../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { capture, replace, setVariable } from "../_test_stubs.ts";
@@ -90,7 +91,7 @@ class Machine implements AsyncDisposable {
 
 const READY = ["API server: localhost:1", "etcd (raft): a:2", "Proxy: http://a:3", "Data: DATA"];
 
-Deno.test(
+ifAllowed.test(
   "`init --nodes` joins further nodes to the first, on free ports",
   { ignore },
   async () => {
@@ -119,31 +120,35 @@ Deno.test(
   },
 );
 
-Deno.test("`init` starts the nodes that are neither running nor removed", { ignore }, async () => {
-  await using machine = new Machine();
-  for (const number of [1, 2, 3]) machine.put(number);
-  machine.put(4, { members: { "node-3": { state: "removed" }, "node-2": { state: "joined" } } });
-  machine.occupy(4);
-  assertEquals(
-    (await machine.run("init --cpus=2 --http-port=0 --dns-port=0 --memory=1gb")).sort(),
-    ["Started node-1.", ...READY, "Started node-2"].sort(),
-  );
-  assertEquals([machine.optionsOf(1), machine.optionsOf(2)], [
-    { settings: { dnsPort: 0, memoryBytes: 2 ** 30 } },
-    { settings: { cpus: 2, memoryBytes: 2 ** 30 } },
-  ]);
-  machine.put(2, { members: { "node-1": { state: "removed" } } });
-  assertEquals(await machine.run("init"), ["Started node-2"]);
-  machine.occupy(1);
-  // A node that starts sets the timeout for all, so only one that runs alone has to stop for it.
-  assertEquals(await machine.run("init --node-timeout=5s"), [
-    "node-1 is running already.",
-    "Started node-2",
-  ]);
-  assertMatch((await machine.run("init --cpus=3"))[0]!, /The node of DATA is running/);
-});
+ifAllowed.test(
+  "`init` starts the nodes that are neither running nor removed",
+  { ignore },
+  async () => {
+    await using machine = new Machine();
+    for (const number of [1, 2, 3]) machine.put(number);
+    machine.put(4, { members: { "node-3": { state: "removed" }, "node-2": { state: "joined" } } });
+    machine.occupy(4);
+    assertEquals(
+      (await machine.run("init --cpus=2 --http-port=0 --dns-port=0 --memory=1gb")).sort(),
+      ["Started node-1.", ...READY, "Started node-2"].sort(),
+    );
+    assertEquals([machine.optionsOf(1), machine.optionsOf(2)], [
+      { settings: { dnsPort: 0, memoryBytes: 2 ** 30 } },
+      { settings: { cpus: 2, memoryBytes: 2 ** 30 } },
+    ]);
+    machine.put(2, { members: { "node-1": { state: "removed" } } });
+    assertEquals(await machine.run("init"), ["Started node-2"]);
+    machine.occupy(1);
+    // A node that starts sets the timeout for all, so only one that runs alone has to stop for it.
+    assertEquals(await machine.run("init --node-timeout=5s"), [
+      "node-1 is running already.",
+      "Started node-2",
+    ]);
+    assertMatch((await machine.run("init --cpus=3"))[0]!, /The node of DATA is running/);
+  },
+);
 
-Deno.test("`init --driver` first stops what another driver has left", { ignore }, async () => {
+ifAllowed.test("`init --driver` first stops what another driver has left", { ignore }, async () => {
   for (
     const [line, isRunning, isCleared] of [
       ["init", false, false],
@@ -164,7 +169,7 @@ Deno.test("`init --driver` first stops what another driver has left", { ignore }
   }
 });
 
-Deno.test(
+ifAllowed.test(
   "`join` hands over its token by a pipe, and not in the environment",
   { ignore },
   async () => {
@@ -178,7 +183,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "A node that ends while it starts is quoted, its last line first",
   { ignore },
   async () => {
@@ -196,7 +201,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "`stop` names each node, and gives up on one that does not respond",
   { ignore },
   async () => {
@@ -224,7 +229,7 @@ Deno.test(
   },
 );
 
-Deno.test("`install` prints this system's kind of service", { ignore }, async () => {
+ifAllowed.test("`install` prints this system's kind of service", { ignore }, async () => {
   await using machine = new Machine();
   machine.put(1);
   for (const [platform, text] of [["darwin", "<plist"], ["linux", "systemctl daemon-reload && "]]) {
@@ -233,7 +238,7 @@ Deno.test("`install` prints this system's kind of service", { ignore }, async ()
   }
 });
 
-Deno.test(
+ifAllowed.test(
   "A node that has ended before its report is read causes no uncaught error",
   { ignore },
   async () => {

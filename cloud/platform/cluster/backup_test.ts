@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { exposedPaths } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { loadBackup, readBackup, saveFile } from "./backup.ts";
 import { callNode, connectNode } from "./dial.ts";
@@ -28,7 +29,7 @@ async function restore(members: TestMembers, path: string): Promise<ClusterMembe
   });
 }
 
-Deno.test("a backup has the state, the keys and the artifacts of all nodes, and names what it lacks", async () => {
+ifAllowed.test("a backup has the state, the keys and the artifacts of all nodes, and names what it lacks", async () => {
   await using members = new TestMembers();
   const one = await members.open();
   const two = await members.join(one);

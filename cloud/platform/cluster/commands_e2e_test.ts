@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
 import { exposedPaths, temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
@@ -47,7 +48,7 @@ function needing(program: string, flag: string, name: string): { name: string; i
   return { name: ignore ? `${name} (needs ${program})` : name, ignore };
 }
 
-Deno.test("init starts a node that other programs can use, and stop ends it", async (t) => {
+ifAllowed.test("init starts a node that other programs can use, and stop ends it", async (t) => {
   await using work = workFolder();
   const data = `${work.path}/my cluster`;
   assertMatch(
@@ -94,7 +95,7 @@ Deno.test("init starts a node that other programs can use, and stop ends it", as
   assert(!log.includes(keys.token));
 });
 
-Deno.test({
+ifAllowed.test({
   name: "replicas outlive an upgrade and a kill, and come back from a backup (soak)",
   ignore: !IS_SOAK,
 }, async () => {
@@ -136,45 +137,49 @@ Deno.test({
   assertEquals([name, greeting], ["shop-1", "hello"]);
 });
 
-Deno.test("init --nodes 3 starts the dead ones again (soak)", { ignore: !IS_SOAK }, async () => {
-  await using work = workFolder();
-  const data = `${work.path}/three`;
-  assertMatch(
-    await platform("init", "--data", data, "--nodes=3", ...FREE_PORTS),
-    /node-2.*node-3/s,
-  );
-  await platform("node", "failure", "node-1", "--data", data);
-  await eventually(() => !isRunning(data));
-  const states = async () => {
-    await using client = await PlatformClient.connect({ data });
-    return (await client.status()).nodes.map(({ state }) => state).join();
-  };
-  assertEquals(await states(), "lost,healthy,healthy");
-  assertMatch(await platform("init", "--data", data), /^Started node-1\.\n/);
-  await eventually(async () => await states() === "healthy,healthy,healthy");
-  const { settings } = readNodeFile(data)!;
-  Deno.kill(pidOf(`${data}/node-3`), "SIGKILL");
-  await eventually(() => !isRunning(`${data}/node-3`));
-  assertMatch(
-    await platform("init", "--data", data, "--nodes=3", ...FREE_PORTS),
-    /^node-1 is running already\.\nStarted node-3/,
-  );
-  assertMatch(await platform("stop", "--data", data), /^(?:Stopped node-\d\.\n){3}$/);
-  await platform("init", "--data", data, ...FREE_PORTS);
-  assertEquals(readNodeFile(data)!.settings, settings);
-  await eventually(async () => await states() === "healthy,healthy,healthy");
+ifAllowed.test(
+  "init --nodes 3 starts the dead ones again (soak)",
+  { ignore: !IS_SOAK },
+  async () => {
+    await using work = workFolder();
+    const data = `${work.path}/three`;
+    assertMatch(
+      await platform("init", "--data", data, "--nodes=3", ...FREE_PORTS),
+      /node-2.*node-3/s,
+    );
+    await platform("node", "failure", "node-1", "--data", data);
+    await eventually(() => !isRunning(data));
+    const states = async () => {
+      await using client = await PlatformClient.connect({ data });
+      return (await client.status()).nodes.map(({ state }) => state).join();
+    };
+    assertEquals(await states(), "lost,healthy,healthy");
+    assertMatch(await platform("init", "--data", data), /^Started node-1\.\n/);
+    await eventually(async () => await states() === "healthy,healthy,healthy");
+    const { settings } = readNodeFile(data)!;
+    Deno.kill(pidOf(`${data}/node-3`), "SIGKILL");
+    await eventually(() => !isRunning(`${data}/node-3`));
+    assertMatch(
+      await platform("init", "--data", data, "--nodes=3", ...FREE_PORTS),
+      /^node-1 is running already\.\nStarted node-3/,
+    );
+    assertMatch(await platform("stop", "--data", data), /^(?:Stopped node-\d\.\n){3}$/);
+    await platform("init", "--data", data, ...FREE_PORTS);
+    assertEquals(readNodeFile(data)!.settings, settings);
+    await eventually(async () => await states() === "healthy,healthy,healthy");
 
-  await platform("node", "drain", "node-1", "--data", data);
-  await platform("node", "remove", "node-1", "--data", data);
-  await eventually(() => !isRunning(data));
-  await platform("stop", "--data", data);
-  await platform("init", "--data", data);
-  await eventually(async () => await states() === "healthy,healthy");
-});
+    await platform("node", "drain", "node-1", "--data", data);
+    await platform("node", "remove", "node-1", "--data", data);
+    await eventually(() => !isRunning(data));
+    await platform("stop", "--data", data);
+    await platform("init", "--data", data);
+    await eventually(async () => await states() === "healthy,healthy");
+  },
+);
 
 const WITH_ETCD = needing("etcd", "--version", "nodes keep their state in a real etcd");
 
-Deno.test({ ...WITH_ETCD, ignore: WITH_ETCD.ignore || !IS_SOAK }, async () => {
+ifAllowed.test({ ...WITH_ETCD, ignore: WITH_ETCD.ignore || !IS_SOAK }, async () => {
   const ports = [0, 0].map((port) => listenSync({ port }, () => {}));
   const [url, peerUrl] = ports.map(({ port }) => `http://127.0.0.1:${port}`);
   await Promise.all(ports.map((listener) => listener.close()));
@@ -210,7 +215,7 @@ Deno.test({ ...WITH_ETCD, ignore: WITH_ETCD.ignore || !IS_SOAK }, async () => {
   assertEquals([apps[0].ready, fs.existsSync(`${one}/etcd`)], [2, false]);
 });
 
-Deno.test({
+ifAllowed.test({
   name:
     "exec passes streams on, and volumes and secrets come back from a backup with new keys (soak)",
   ignore: Deno.build.os === "windows",

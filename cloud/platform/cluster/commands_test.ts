@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { UsageError } from "../../../_internal/cli/command_line.ts";
 import type { Given } from "../../../_internal/cli/commands.ts";
 import { readCommand } from "../../../_internal/cli/run_commands.ts";
@@ -13,7 +14,7 @@ function parse(line: string): Given {
   return readCommand(COMMANDS[name!]!, args) as Given;
 }
 
-Deno.test("readNodeOptions() returns only the options that are given", () => {
+ifAllowed.test("readNodeOptions() returns only the options that are given", () => {
   const read = (line: string) => ({ ...readNodeOptions(parse(line)), folder: "" });
   assertEquals(read("init --data a"), { folder: "", settings: {} });
   assertEquals(
@@ -59,7 +60,7 @@ Deno.test("readNodeOptions() returns only the options that are given", () => {
   ) assertThrows(() => read(`init --data a ${wrong}`), UsageError, "--");
 });
 
-Deno.test("the cluster's commands refuse options that contradict each other", async () => {
+ifAllowed.test("the cluster's commands refuse options that contradict each other", async () => {
   for (
     const [line, message] of [
       ["init --data a --nodes 11", "from 1 to 10"],
@@ -80,7 +81,7 @@ Deno.test("the cluster's commands refuse options that contradict each other", as
   }
 });
 
-Deno.test("service definitions quote their folder, and leave replicas running", () => {
+ifAllowed.test("service definitions quote their folder, and leave replicas running", () => {
   const folder = "/srv/R&D 100%";
   const command = ["deno", "--data", folder];
   const unit = systemdUnit(folder, command);

@@ -3,6 +3,7 @@ import process from "node:process";
 import { UsageError } from "../../../_internal/cli/command_line.ts";
 import { ListenError } from "../../../_internal/net/listen_error.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { setVariable } from "../_test_stubs.ts";
 import { namesIn, textOf } from "../host/files.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -11,7 +12,7 @@ import { diskProblem, type NodeFile, ownFolder, readNodeFile, writeIfChanged } f
 import { onLastingPort } from "./lasting_ports.ts";
 import { folderOf, localConnection, tokenOf } from "./connection.ts";
 
-Deno.test("`ownFolder()` clears what a process that was cut short has left, and names a holder", () => {
+ifAllowed.test("`ownFolder()` clears what a process that was cut short has left, and names a holder", () => {
   using folder = temporaryFolder(), stack = new DisposableStack();
   const { path } = folder;
   for (const name of ["unfinished", "etcd", "restore.temp", "token"]) {
@@ -42,7 +43,7 @@ Deno.test("`onLastingPort()` moves on only from a port that is taken, and at mos
   }
 });
 
-Deno.test("A command finds its node by options, variables or the node's file", () => {
+ifAllowed.test("A command finds its node by options, variables or the node's file", () => {
   using stack = new DisposableStack();
   assertEquals(["a", "https://[::1]:9/"].map(parseServer), [
     { hostname: "a", port: 8_443 },

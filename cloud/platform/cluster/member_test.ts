@@ -8,6 +8,7 @@ import {
   fillDisk,
   onSmallDisk,
 } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
@@ -31,7 +32,7 @@ async function refused(promise: Promise<unknown>, code: string, text: string): P
   assertEquals((await assertRejects(() => promise, PlatformError, text)).code, code);
 }
 
-Deno.test("openMember() remembers a node in a private folder, and refuses what contradicts it", async () => {
+ifAllowed.test("openMember() remembers a node in a private folder, and refuses what contradicts it", async () => {
   await using members = new TestMembers();
   const first = await members.open({ settings: { driver: "process", httpPort: 0 } });
   const { folder } = first;
@@ -68,7 +69,7 @@ Deno.test("openMember() remembers a node in a private folder, and refuses what c
   await refused(members.open({ folder }), "unsupported", "newer version");
 });
 
-Deno.test("openMember() begins again after a first start that did not finish", async () => {
+ifAllowed.test("openMember() begins again after a first start that did not finish", async () => {
   await using members = new TestMembers();
   const keys = createKeys();
   const folder = members.newFolder();
@@ -80,7 +81,7 @@ Deno.test("openMember() begins again after a first start that did not finish", a
   assertEquals(await (await members.open({ folder })).etcd.get("half"), undefined);
 });
 
-Deno.test("members join, vote from the third on, outlive the first and can be removed", async () => {
+ifAllowed.test("members join, vote from the third on, outlive the first and can be removed", async () => {
   await using members = new TestMembers();
   const one = await members.open();
   const two = await members.join(one);
@@ -123,7 +124,7 @@ Deno.test("members join, vote from the third on, outlive the first and can be re
   assertEquals((await alone.etcd.get("by", { serializable: true }))?.text(), "a learner");
 });
 
-Deno.test("a join that dies gives way to its next attempt, and the eleventh node is refused", async () => {
+ifAllowed.test("a join that dies gives way to its next attempt, and the eleventh node is refused", async () => {
   await using members = new TestMembers();
   const one = await members.open();
   await using client = (await connectNode(one.address, { authorities: [one.tls.ca] })).client;
@@ -147,7 +148,7 @@ Deno.test("a join that dies gives way to its next attempt, and the eleventh node
   await one.etcd.put("quorum", "kept");
 });
 
-Deno.test("discoveryEnv reads registrations and nothing else", async () => {
+ifAllowed.test("discoveryEnv reads registrations and nothing else", async () => {
   await using members = new TestMembers();
   const { etcd, prefix, discoveryEnv: env, folder } = await members.open();
   await using _instance = await etcd.register("shop", "tcp://127.0.0.1:9000");
@@ -177,7 +178,7 @@ Deno.test("discoveryEnv reads registrations and nothing else", async () => {
   assertStringIncludes(new TextDecoder().decode(response), " 403");
 });
 
-Deno.test("members keep their state in an existing etcd, and open while it is down", async () => {
+ifAllowed.test("members keep their state in an existing etcd, and open while it is down", async () => {
   await using members = new TestMembers();
   const server = await EtcdServer.start({ port: 0 });
   const etcd = { urls: [server.url] };
@@ -261,7 +262,7 @@ Deno.test(
     }),
 );
 
-Deno.test("A token that is rotated is replaced on every node, also on one that was down", async () => {
+ifAllowed.test("A token that is rotated is replaced on every node, also on one that was down", async () => {
   await using members = new TestMembers();
   const first = await members.open();
   const second = await members.join(first);

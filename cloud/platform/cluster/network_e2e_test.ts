@@ -1,6 +1,7 @@
 import { assertStringIncludes } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { output } from "./_test_commands.ts";
@@ -8,7 +9,7 @@ import { output } from "./_test_commands.ts";
 const UNSHARE = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const IS_POSSIBLE = IS_SOAK && succeeds("unshare", ...UNSHARE, "ip", "link", "add", "type", "veth");
 
-Deno.test({
+ifAllowed.test({
   name:
     "three nodes in network namespaces survive failures, cut cables, a pause and a lost quorum" +
     (IS_POSSIBLE ? "" : " (needs GROUNDWORK_SOAK, root, unshare and ip)"),

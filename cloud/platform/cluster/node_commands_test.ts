@@ -2,6 +2,7 @@
 /** The commands of the command line against whole nodes in this process, whose replicas are shell commands. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { runCommands } from "../../../_internal/cli/run_commands.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { PlatformNode } from "../_node.ts";
 import { capture, memoryFolder, replace, setVariable } from "../_test_stubs.ts";
@@ -30,7 +31,7 @@ async function serve(...words: string[]): Promise<{ text: string; ended: Promise
   return { text: await Promise.race([printed.promise, ended.then(String)]), ended };
 }
 
-Deno.test("A node is served, used, saved, stopped and restored", { ignore }, async () => {
+ifAllowed.test("A node is served, used, saved, stopped and restored", { ignore }, async () => {
   using folder = memoryFolder(), stack = new DisposableStack();
   const { path } = folder, data = `--data=${path}/node`, restored = `--data=${path}/restored`;
   await using _stop = {
@@ -169,7 +170,7 @@ Deno.test("A node is served, used, saved, stopped and restored", { ignore }, asy
   assertEquals([await command("stop", restored), await second.ended], ["Stopped node-1.", 0]);
 });
 
-Deno.test(
+ifAllowed.test(
   "`Platform` runs commands, and replaces the replicas of a node that fails",
   { ignore },
   async () => {
@@ -205,7 +206,7 @@ Deno.test(
   },
 );
 
-Deno.test("`serve` refuses a setting that no node starts with, before the folder remembers it", async () => {
+ifAllowed.test("`serve` refuses a setting that no node starts with, before the folder remembers it", async () => {
   using folder = memoryFolder();
   for (
     const [option, word] of [["--label=name=a", "labels"], ["--node-timeout=2h", "nodeTimeoutMs"], [

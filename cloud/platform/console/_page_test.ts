@@ -1,5 +1,6 @@
 /** The page's script on a document that has just enough for it. The browser test checks what it looks like. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { immediate } from "../../../_internal/time.ts";
 import { browserCode } from "../../console/internal.ts";
 
@@ -121,7 +122,7 @@ function load(hash: string, respond: (url: string) => Response) {
   return { $, document, addresses, asked, settle, texts, shown };
 }
 
-Deno.test("The page lists the cluster, keeps rows that have not changed, and reports a silent node", async () => {
+ifAllowed.test("The page lists the cluster, keeps rows that have not changed, and reports a silent node", async () => {
   let respond = () => Response.json(VIEW);
   const { $, document, addresses, asked, settle, texts, shown } = load("#token=t", () => respond());
   await settle();
@@ -155,7 +156,7 @@ Deno.test("The page lists the cluster, keeps rows that have not changed, and rep
   assertEquals([asked.length, load("", respond).asked], [3, []]);
 });
 
-Deno.test("The page shows an application with its last 1,000 lines, or says that there is none", async () => {
+ifAllowed.test("The page shows an application with its last 1,000 lines, or says that there is none", async () => {
   const lines = Array.from(
     { length: 1_001 },
     (_, text) => `${JSON.stringify({ replica: "shop-1", text })}\n`,

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
 import type { AppReport, NodeReport } from "../api.ts";
 import { DEFAULT_SETTINGS } from "../spec.ts";
@@ -19,7 +20,7 @@ const app: AppReport = {
   replicas: [{ ...replica, state: "backoff", failures: 2, reason: MARKUP }],
 };
 
-Deno.test(
+ifAllowed.test(
   "the platform's console shows the cluster as text, and follows logs (needs Chromium)",
   // The WebSocket to the browser ends with the browser.
   { ignore: executable === undefined, sanitizeOps: false },

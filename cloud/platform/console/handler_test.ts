@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { VirtualTime } from "../_test_stubs.ts";
 import type { LogOptions, PlatformApi } from "../api.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -10,7 +11,7 @@ function consoleOf(api: object): (path: string, method?: string) => Promise<Resp
     await handle(new Request(`http://node${path}`, { method }));
 }
 
-Deno.test("`consoleHandler()` serves its files, and a view without the settings of releases", async () => {
+ifAllowed.test("`consoleHandler()` serves its files, and a view without the settings of releases", async () => {
   const api = {
     status: () => Promise.resolve({ apps: [{ name: "shop" }] }),
     events: (app?: string) => Promise.resolve(["old", app ?? "all"]),
@@ -44,7 +45,7 @@ Deno.test("`consoleHandler()` serves its files, and a view without the settings 
   await assertRejects(() => get("/console-api/view"), TypeError);
 });
 
-Deno.test("`consoleHandler()` streams lines without colours, notices and signs of life", async () => {
+ifAllowed.test("`consoleHandler()` streams lines without colours, notices and signs of life", async () => {
   using time = new VirtualTime();
   const gate = Promise.withResolvers<void>();
   const get = consoleOf({
@@ -61,7 +62,7 @@ Deno.test("`consoleHandler()` streams lines without colours, notices and signs o
   assertEquals(await text, '\n{"text":"red"}\n\n{"text":"away"}\n{"text":"lost"}\n');
 });
 
-Deno.test("`consoleHandler()` ends its stream with the logs", async () => {
+ifAllowed.test("`consoleHandler()` ends its stream with the logs", async () => {
   using time = new VirtualTime();
   const get = consoleOf({ logs: () => ReadableStream.from([{ text: "last" }]) });
   const text = (await get("/console-api/logs?app=shop")).text();

@@ -1,12 +1,13 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { createHash } from "node:crypto";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
 import type { Peers } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { Artifacts } from "./_artifacts.ts";
 import { namesIn } from "./files.ts";
 
-Deno.test("`Artifacts` goes on to the next node after a damaged copy, and names each failure", async () => {
+ifAllowed.test("`Artifacts` goes on to the next node after a damaged copy, and names each failure", async () => {
   using folder = memoryFolder();
   const copies: Record<string, string | undefined> = { a: "damaged", b: undefined };
   const fetch = (node: string) =>
@@ -28,7 +29,7 @@ Deno.test("`Artifacts` goes on to the next node after a damaged copy, and names 
   assertEquals(namesIn(folder.path), []);
 });
 
-Deno.test("`Artifacts` refuses an empty release, and names a full disk", async () => {
+ifAllowed.test("`Artifacts` refuses an empty release, and names a full disk", async () => {
   using folder = memoryFolder(), stack = new DisposableStack();
   Deno.writeTextFileSync(`${folder.path}/left.part`, "");
   const peers = { name: "here", others: () => ["a", "b"], fetch: () => new Response("x") };
@@ -52,7 +53,7 @@ Deno.test("`Artifacts` refuses an empty release, and names a full disk", async (
   ]);
 });
 
-Deno.test("`Artifacts` gives up on a node after ten silent seconds", async () => {
+ifAllowed.test("`Artifacts` gives up on a node after ten silent seconds", async () => {
   using folder = memoryFolder(), time = new VirtualTime();
   const fetch = (_: string, path: string, { signal }: { signal: AbortSignal }) =>
     new Promise((resolve, reject) => {

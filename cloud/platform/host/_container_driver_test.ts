@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertObjectMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import {
   type CallOptions,
   ContainerError,
@@ -112,7 +113,7 @@ class Engine implements Disposable {
   }
 }
 
-Deno.test("A container of an image gets the release's variables, limits, ports and mounts", {
+ifAllowed.test("A container of an image gets the release's variables, limits, ports and mounts", {
   ignore,
 }, async () => {
   using engine = new Engine();
@@ -169,7 +170,7 @@ Deno.test("A container of an image gets the release's variables, limits, ports a
   assertEquals(run.health, { command: ["ok"], intervalMs: 30_000, timeoutMs: 30_000 });
 });
 
-Deno.test(
+ifAllowed.test(
   "A folder runs in /app among the machine's programs, and a root file system runs /start",
   { ignore },
   async () => {
@@ -207,7 +208,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "A container's run has the engine's ports, signals, usage and exit",
   { ignore },
   async () => {
@@ -277,7 +278,7 @@ Deno.test(
   },
 );
 
-Deno.test("A command in a container passes on its streams, and is killed if its call fails", {
+ifAllowed.test("A command in a container passes on its streams, and is killed if its call fails", {
   ignore,
 }, async () => {
   using engine = new Engine();
@@ -312,42 +313,48 @@ Deno.test("A command in a container passes on its streams, and is killed if its 
   assertEquals(seen, [undefined, 5_000_000, undefined]);
 });
 
-Deno.test("`Bridge` takes the first free subnet but the default network's, and reuses addresses", {
-  ignore,
-}, async () => {
-  using engine = new Engine(), time = new VirtualTime();
-  const { answers } = engine, bridge = new Bridge(engine.folder, "192.0.2.1"), tried: string[] = [];
-  delete answers["GET /networks/net"];
-  answers["GET /info"] = { DefaultAddressPools: [{ Base: "198.18.0.0/27", Size: 29 }] };
-  answers["POST /networks/create"] = refuse("denied");
-  await assertRejects(() => bridge.client(), ContainerError, "refused");
-  answers["POST /networks/create"] = ({ json }: Described) => {
-    if (tried.push(json.IPAM.Config[0].IPRange) === 1) refuse("in_use")();
-    answers["GET /networks/net"] = json;
-  };
-  const addresses = [];
-  for (const app of ["a", "b", "a", "c", "d"]) {
-    addresses.push(await bridge.addressFor(app, ["b", "c", "d"]));
-  }
-  assertEquals(addresses, [20, 21, 20, 22, 20].map((last) => `198.18.0.${last}`));
-  assertEquals([tried, bridge.range, bridge.replicaHost], [
-    ["198.18.0.8/30", "198.18.0.16/30"],
-    "198.18.0.16/29",
-    undefined,
-  ]);
-  await assertRejects(
-    () => bridge.addressFor("e", ["b", "c", "d"]),
-    Error,
-    "room for 3 applications",
-  );
-  engine.calls.length = 0;
-  engine.disconnect();
-  await time.pass();
-  engine.took("GET /networks/net", "POST /groundwork/networks/net/addresses address=198.18.0.17");
-  await bridge.close(false);
-  engine.took("DELETE /networks/net");
-  await assertRejects(() => bridge.client(), Error, "The node is stopping");
-});
+ifAllowed.test(
+  "`Bridge` takes the first free subnet but the default network's, and reuses addresses",
+  {
+    ignore,
+  },
+  async () => {
+    using engine = new Engine(), time = new VirtualTime();
+    const { answers } = engine,
+      bridge = new Bridge(engine.folder, "192.0.2.1"),
+      tried: string[] = [];
+    delete answers["GET /networks/net"];
+    answers["GET /info"] = { DefaultAddressPools: [{ Base: "198.18.0.0/27", Size: 29 }] };
+    answers["POST /networks/create"] = refuse("denied");
+    await assertRejects(() => bridge.client(), ContainerError, "refused");
+    answers["POST /networks/create"] = ({ json }: Described) => {
+      if (tried.push(json.IPAM.Config[0].IPRange) === 1) refuse("in_use")();
+      answers["GET /networks/net"] = json;
+    };
+    const addresses = [];
+    for (const app of ["a", "b", "a", "c", "d"]) {
+      addresses.push(await bridge.addressFor(app, ["b", "c", "d"]));
+    }
+    assertEquals(addresses, [20, 21, 20, 22, 20].map((last) => `198.18.0.${last}`));
+    assertEquals([tried, bridge.range, bridge.replicaHost], [
+      ["198.18.0.8/30", "198.18.0.16/30"],
+      "198.18.0.16/29",
+      undefined,
+    ]);
+    await assertRejects(
+      () => bridge.addressFor("e", ["b", "c", "d"]),
+      Error,
+      "room for 3 applications",
+    );
+    engine.calls.length = 0;
+    engine.disconnect();
+    await time.pass();
+    engine.took("GET /networks/net", "POST /groundwork/networks/net/addresses address=198.18.0.17");
+    await bridge.close(false);
+    engine.took("DELETE /networks/net");
+    await assertRejects(() => bridge.client(), Error, "The node is stopping");
+  },
+);
 
 Deno.test("`healthOf()` reads an image's HEALTHCHECK", () => {
   assertEquals([healthOf({}), healthOf({ Healthcheck: { Test: ["NONE"] } })], [
@@ -362,7 +369,7 @@ Deno.test("`healthOf()` reads an image's HEALTHCHECK", () => {
   );
 });
 
-Deno.test(
+ifAllowed.test(
   "`storeImage()` asks the registry again only for a tag that came from it",
   { ignore },
   async () => {
@@ -439,7 +446,7 @@ Deno.test(
   },
 );
 
-Deno.test("A new volume starts with what the image has at its path", { ignore }, async () => {
+ifAllowed.test("A new volume starts with what the image has at its path", { ignore }, async () => {
   using engine = new Engine();
   const Source = Deno.makeTempDirSync({ dir: engine.folder });
   Deno.writeTextFileSync(`${Source}/seed`, "");

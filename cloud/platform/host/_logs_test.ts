@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { EPOCH_MS, memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
@@ -29,7 +30,7 @@ function setUp(stack: DisposableStack, checkFolder = () => {}) {
   };
 }
 
-Deno.test("`Logs` stores each line once, whatever a restart finds of its position", async () => {
+ifAllowed.test("`Logs` stores each line once, whatever a restart finds of its position", async () => {
   using stack = new DisposableStack();
   const { path, logs, collect, append, read, warnings } = setUp(stack);
   assertEquals([await read(), namesIn(path)], [[], ["output"]]);
@@ -64,7 +65,7 @@ Deno.test("`Logs` stores each line once, whatever a restart finds of its positio
   assertEquals(warnings, []);
 });
 
-Deno.test("`Logs` follows new lines from a cursor", async () => {
+ifAllowed.test("`Logs` follows new lines from a cursor", async () => {
   using stack = new DisposableStack();
   const { logs, collect, append } = setUp(stack), collector = collect();
   append("0", "old\n");
@@ -82,7 +83,7 @@ Deno.test("`Logs` follows new lines from a cursor", async () => {
   await logs.close();
 });
 
-Deno.test("`Logs` warns once while it cannot store, and polls until it can", async () => {
+ifAllowed.test("`Logs` warns once while it cannot store, and polls until it can", async () => {
   using stack = new DisposableStack();
   const { after } = systemClock;
   replace(
@@ -203,7 +204,7 @@ Deno.test("`mergeLogs()` asks for at most 100,000 lines, and ends at once when i
   assertEquals([few.asked, few.seen, none.seen], [["a,100000,,"], ["a1", "end"], ["end"]]);
 });
 
-Deno.test("`Logs` polls ten times as often while there is output, and pauses after a flood", async () => {
+ifAllowed.test("`Logs` polls ten times as often while there is output, and pauses after a flood", async () => {
   using stack = new DisposableStack();
   const { logs, collect, append, read, path } = setUp(stack), { after } = systemClock;
   const polls: { delayMs: number; run(): void }[] = [];

@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { type Position, readOutput } from "./_output.ts";
 
 const START: Position = { run: 1, file: 0, offset: 0, rest: "", timeMs: 0 };
 
-Deno.test("`readOutput()` gives the same lines wherever writes and files end", () => {
+ifAllowed.test("`readOutput()` gives the same lines wherever writes and files end", () => {
   const bytes = Buffer.from("one\r\n\n😀 two\nlast");
   for (let step = 1; step <= bytes.length; step++) {
     using folder = memoryFolder();
@@ -29,7 +30,7 @@ Deno.test("`readOutput()` gives the same lines wherever writes and files end", (
   }
 });
 
-Deno.test("`readOutput()` splits long lines, keeps the end of a flood, and counts what is gone", () => {
+ifAllowed.test("`readOutput()` splits long lines, keeps the end of a flood, and counts what is gone", () => {
   using folder = memoryFolder();
   const files = { folder: folder.path, prefix: "" };
   Deno.writeTextFileSync(`${folder.path}/2`, `${"€".repeat(6_000)}\n`);
@@ -45,7 +46,7 @@ Deno.test("`readOutput()` splits long lines, keeps the end of a flood, and count
   assertEquals([lines.map(({ line }) => line), droppedBytes, missedFiles], [["b"], 18_005, 2]);
 });
 
-Deno.test("`readOutput()` reads a backlog in steps, and skips whole records of a flood", () => {
+ifAllowed.test("`readOutput()` reads a backlog in steps, and skips whole records of a flood", () => {
   using folder = memoryFolder();
   // Each record is a time of one byte and a line of 99.
   const decode = (bytes: Uint8Array): [{ timeMs: number; bytes: Uint8Array }[], number] => [

@@ -2,6 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { pretendPlatform, replace } from "../_test_stubs.ts";
@@ -52,7 +53,7 @@ async function start(
   return { driver, run, path, stubs, output: () => until(() => textOf(`${path}/output/0`)) };
 }
 
-Deno.test(
+ifAllowed.test(
   "A process over its memory limit is killed, and one below it is left alone",
   { ignore },
   async () => {
@@ -73,7 +74,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "A shielded process listens on loopback, with the next port for the mesh",
   { ignore },
   async () => {
@@ -120,7 +121,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "An adopted process is told from another of its ID, and can be let go of",
   { ignore },
   async () => {
@@ -145,7 +146,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "The keeper for Windows copies the output and writes the exit code",
   { ignore },
   async () => {
@@ -175,21 +176,28 @@ Deno.test(
   },
 );
 
-Deno.test("A run's output goes on in a next file, and its end ends children that left its group", {
-  ignore,
-}, async () => {
-  await using stack = new AsyncDisposableStack();
-  const script =
-    `: > ../output/-31; setsid sh -c 'echo $$ > ../child; exec sleep 600' >/dev/null 2>&1 &
+ifAllowed.test(
+  "A run's output goes on in a next file, and its end ends children that left its group",
+  {
+    ignore,
+  },
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const script =
+      `: > ../output/-31; setsid sh -c 'echo $$ > ../child; exec sleep 600' >/dev/null 2>&1 &
     until [ -s ../child ]; do sleep 0.01; done; head -c 4194305 /dev/zero; exit 3`;
-  const { run, path } = await start(stack, script, { worker: true });
-  assertEquals((await run.wait()).code, 3);
-  // The keeper keeps 32 files, so with the second it removes the one of this number.
-  assertEquals(["-31", "1"].map((name) => namesIn(`${path}/output`).includes(name)), [false, true]);
-  assertEquals(textOf(`/proc/${textOf(`${path}/child`).trim()}/environ`), "");
-});
+    const { run, path } = await start(stack, script, { worker: true });
+    assertEquals((await run.wait()).code, 3);
+    // The keeper keeps 32 files, so with the second it removes the one of this number.
+    assertEquals(["-31", "1"].map((name) => namesIn(`${path}/output`).includes(name)), [
+      false,
+      true,
+    ]);
+    assertEquals(textOf(`/proc/${textOf(`${path}/child`).trim()}/environ`), "");
+  },
+);
 
-Deno.test(
+ifAllowed.test(
   "A client that leaves after its command has exited causes no uncaught error",
   { ignore },
   async () => {

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { memoryFolder, VirtualTime } from "../_test_stubs.ts";
 import type { Assignment } from "../contract.ts";
@@ -89,7 +90,7 @@ class Bench implements Disposable {
   }
 }
 
-Deno.test("A replica restarts at once, then with a backoff, and at once again after a stable run", async () => {
+ifAllowed.test("A replica restarts at once, then with a backoff, and at once again after a stable run", async () => {
   using bench = new Bench({});
   await bench.begin("start at 0", "ready");
   assertEquals(bench.replica.status, { state: "ready", listeners: [], failures: 0 });
@@ -123,7 +124,7 @@ Deno.test("A replica restarts at once, then with a backoff, and at once again af
   );
 });
 
-Deno.test("A replica's policy decides whether an exit is a failure, and whether it is the last", async () => {
+ifAllowed.test("A replica's policy decides whether an exit is a failure, and whether it is the last", async () => {
   for (
     const [restart, isJob, code, state, failures] of [
       ["on-failure", false, 0, "exited", 0],
@@ -145,7 +146,7 @@ Deno.test("A replica's policy decides whether an exit is a failure, and whether 
   }
 });
 
-Deno.test("Failed checks count after the start period, and only in a row", async () => {
+ifAllowed.test("Failed checks count after the start period, and only in a row", async () => {
   using bench = new Bench({ health: { ...CHECK, startPeriodMs: 5_000 }, restart: "on-failure" });
   const problem = "the health check exited with code 1", reason = `1 unhealthy: ${problem}`;
   bench.checkCode = 1;
@@ -172,7 +173,7 @@ Deno.test("Failed checks count after the start period, and only in a row", async
   assertEquals(bench.replica.status.failures, 2);
 });
 
-Deno.test("An image's check applies unless the release has its own or leaves it out", async () => {
+ifAllowed.test("An image's check applies unless the release has its own or leaves it out", async () => {
   for (
     const [health, state] of [[{}, "starting"], [{ ignoresImage: true }, "ready"], [
       { path: "/" },
@@ -190,7 +191,7 @@ Deno.test("An image's check applies unless the release has its own or leaves it 
   }
 });
 
-Deno.test("`stop()` sends SIGTERM, then SIGKILL, and counts no failure", async () => {
+ifAllowed.test("`stop()` sends SIGTERM, then SIGKILL, and counts no failure", async () => {
   using bench = new Bench({ stopTimeoutMs: 3_000 });
   bench.isStubborn = true;
   await bench.begin("start at 0", "ready");
@@ -201,7 +202,7 @@ Deno.test("`stop()` sends SIGTERM, then SIGKILL, and counts no failure", async (
   assertEquals(bench.stored.exitCode, 143);
 });
 
-Deno.test("`close()` leaves, stops or kills the run, and only a job is over then", async () => {
+ifAllowed.test("`close()` leaves, stops or kills the run, and only a job is over then", async () => {
   for (
     const [how, isJob, ...events] of [
       ["leave", false, "detach", "detach", "keep"],
@@ -219,7 +220,7 @@ Deno.test("`close()` leaves, stops or kills the run, and only a job is over then
   }
 });
 
-Deno.test("A start that fails is a failure, and a folder that has vanished is a warning", async () => {
+ifAllowed.test("A start that fails is a failure, and a folder that has vanished is a warning", async () => {
   for (const [step, ...events] of [["prepare"], ["start", "start at 0", "remove"]] as const) {
     using bench = new Bench({ restart: "no" });
     bench.failure = step;
@@ -232,13 +233,13 @@ Deno.test("A start that fails is a failure, and a folder that has vanished is a 
   await bench.begin("Cannot record the state of app-1: no folder", "exited");
 });
 
-Deno.test("An adopted run is thawed and checked before `begin()` resolves", async () => {
+ifAllowed.test("An adopted run is thawed and checked before `begin()` resolves", async () => {
   using bench = new Bench({ health: CHECK }, { handle: {}, isPaused: true, runs: 1 });
   await bench.replica.begin();
   assertEquals([bench.events, bench.replica.holdsVolumes], [["resume", "ready"], true]);
 });
 
-Deno.test("An adopted run that has ended, or was being stopped, is never ready", async () => {
+ifAllowed.test("An adopted run that has ended, or was being stopped, is never ready", async () => {
   {
     using bench = new Bench({ restart: "no" }, { handle: {} });
     bench.extra = { hasEnded: true, wait: () => Promise.resolve({ code: 7 }) };
@@ -248,7 +249,7 @@ Deno.test("An adopted run that has ended, or was being stopped, is never ready",
   await bench.begin("SIGTERM", "flush", "remove", "exited stopped");
 });
 
-Deno.test("Checks that fail while a replica is paused do not count", async () => {
+ifAllowed.test("Checks that fail while a replica is paused do not count", async () => {
   using bench = new Bench({ health: CHECK });
   await assertRejects(() => bench.replica.whilePaused(async () => {}), Error, "app-1 is busy");
   await bench.begin("start at 0", "ready");
@@ -263,7 +264,7 @@ Deno.test("Checks that fail while a replica is paused do not count", async () =>
   assertEquals(bench.replica.status.failures, 1);
 });
 
-Deno.test("Ports that a program opens later join its status, if it is to find them", async () => {
+ifAllowed.test("Ports that a program opens later join its status, if it is to find them", async () => {
   for (const findsPorts of [true, false]) {
     using bench = new Bench({}, { findsPorts });
     const found = { address: "a", targets: [80] };
@@ -276,7 +277,7 @@ Deno.test("Ports that a program opens later join its status, if it is to find th
   }
 });
 
-Deno.test("`usage()` averages the CPU time of the last two seconds", async () => {
+ifAllowed.test("`usage()` averages the CPU time of the last two seconds", async () => {
   using bench = new Bench({});
   const cpuMs = () => Math.min(3_000, systemClock.monotonic()) / 2;
   bench.extra = { sample: () => Promise.resolve({ cpuMs: cpuMs(), memoryBytes: 9 }) };
@@ -288,7 +289,7 @@ Deno.test("`usage()` averages the CPU time of the last two seconds", async () =>
   }
 });
 
-Deno.test("A run is reviewed once, when it first passes its check", async () => {
+ifAllowed.test("A run is reviewed once, when it first passes its check", async () => {
   using bench = new Bench({ health: CHECK }, { findsPorts: true });
   bench.extra = { review: () => Promise.resolve(void bench.events.push("review")) };
   bench.checkCode = 1;

@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { Rig } from "../mesh/_test_rig.ts";
 import { DEFAULT_SETTINGS, type ReleaseSettings } from "../spec.ts";
 import type { Run } from "./driver.ts";
 import { checkHealth, originOf } from "./health.ts";
 
-Deno.test("`checkHealth()` asks as clients do, so that a framework's guards hide no failure", async () => {
+ifAllowed.test("`checkHealth()` asks as clients do, so that a framework's guards hide no failure", async () => {
   const seen: string[] = [];
   // Django with ALLOWED_HOSTS, SECURE_SSL_REDIRECT and SECURE_PROXY_SSL_HEADER.
   await using django = serve({ port: 0, log() {} }, ({ url, headers }) => {
@@ -46,7 +47,7 @@ Deno.test("`checkHealth()` asks as clients do, so that a framework's guards hide
   assertEquals(await check("/up", {}), ["GET /up returned 400", `http://127.0.0.1:${django.port}`]);
 });
 
-Deno.test("`checkHealth()` takes another of the image's ports for one that was guessed, but not for a path", async () => {
+ifAllowed.test("`checkHealth()` takes another of the image's ports for one that was guessed, but not for a path", async () => {
   await using server = serve({ port: 0, log() {} }, () => new Response());
   await using rig = new Rig();
   const local = `127.0.0.1:${await rig.deadPort()}`;
@@ -66,7 +67,7 @@ Deno.test("`checkHealth()` takes another of the image's ports for one that was g
   assertEquals(await check([server.port], { path: "/" }), refusal);
 });
 
-Deno.test("`checkHealth()` asks no port of a replica that has a command, or no port", async () => {
+ifAllowed.test("`checkHealth()` asks no port of a replica that has a command, or no port", async () => {
   await using rig = new Rig();
   const listeners = [{ local: `127.0.0.1:${await rig.deadPort()}` }];
   const check = (health: object, run: object) =>

@@ -7,6 +7,7 @@ import {
   onSmallDisk,
   temporaryFolder,
 } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { send } from "./process_table.ts";
 import { namesIn, statOf, textOf } from "./files.ts";
@@ -25,7 +26,7 @@ Deno.serve({ port: +Deno.env.get("PORT"), hostname: Deno.env.get("HOST"), onList
 });`;
 const server = { command: [Deno.execPath(), "run", "-A", "--no-config", "main.js"] };
 
-Deno.test(
+ifAllowed.test(
   "A process gets its variables, secrets and volumes, and none of the node's",
   { ignore },
   async () => {
@@ -56,7 +57,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "A server becomes ready, is adopted, and is restarted when it is unhealthy",
   { ignore },
   async () => {
@@ -83,7 +84,7 @@ Deno.test(
   },
 );
 
-Deno.test("A health check names the application's domain", { ignore }, async () => {
+ifAllowed.test("A health check names the application's domain", { ignore }, async () => {
   await using hosts = new TestHosts();
   const host = await hosts.open();
   const main = `require("http").createServer(({ headers }, response) =>
@@ -99,26 +100,30 @@ Deno.test("A health check names the application's domain", { ignore }, async () 
   assertEquals(status().state, "ready");
 });
 
-Deno.test("A replica ends with its children, also those that ignore SIGTERM or leave its group", {
-  ignore,
-}, async () => {
-  await using hosts = new TestHosts();
-  const host = await hosts.open(), artifact = await hosts.store(host);
-  const script = `trap '' TERM; sleep 600 & echo $!; setsid sleep 600 & echo $!; wait`;
-  host.run(assignment("app-1", artifact, { ...sh(script), stopTimeoutMs: 50 }));
-  await until(async () => (await linesOf(host, "app")).length === 2);
-  const pids = await linesOf(host, "app");
-  assertEquals(pids.map(runs), [true, true]);
-  host.stop("app-1");
-  assertEquals((await reaches(host, "app-1", "exited")).failures, 0);
-  assertEquals(pids.map(runs), [false, false]);
-  host.stop("unknown");
-  assertEquals(host.statuses.get("unknown")!.state, "exited");
-  for (const id of ["app-1", "unknown"]) host.forget(id);
-  assertEquals(host.statuses.size, 0);
-});
+ifAllowed.test(
+  "A replica ends with its children, also those that ignore SIGTERM or leave its group",
+  {
+    ignore,
+  },
+  async () => {
+    await using hosts = new TestHosts();
+    const host = await hosts.open(), artifact = await hosts.store(host);
+    const script = `trap '' TERM; sleep 600 & echo $!; setsid sleep 600 & echo $!; wait`;
+    host.run(assignment("app-1", artifact, { ...sh(script), stopTimeoutMs: 50 }));
+    await until(async () => (await linesOf(host, "app")).length === 2);
+    const pids = await linesOf(host, "app");
+    assertEquals(pids.map(runs), [true, true]);
+    host.stop("app-1");
+    assertEquals((await reaches(host, "app-1", "exited")).failures, 0);
+    assertEquals(pids.map(runs), [false, false]);
+    host.stop("unknown");
+    assertEquals(host.statuses.get("unknown")!.state, "exited");
+    for (const id of ["app-1", "unknown"]) host.forget(id);
+    assertEquals(host.statuses.size, 0);
+  },
+);
 
-Deno.test("A job runs once, and keeps its exit code and each line while the node is away", {
+ifAllowed.test("A job runs once, and keeps its exit code and each line while the node is away", {
   ignore,
 }, async () => {
   await using hosts = new TestHosts();
@@ -160,7 +165,7 @@ Deno.test("A job runs once, and keeps its exit code and each line while the node
   assertEquals((await other.status).signal, "SIGINT");
 });
 
-Deno.test(
+ifAllowed.test(
   "Restart policies, a missing program and the memory limit show in the status",
   { ignore },
   async () => {
@@ -181,7 +186,7 @@ Deno.test(
   },
 );
 
-Deno.test("Two replicas never run on one volume", { ignore }, async () => {
+ifAllowed.test("Two replicas never run on one volume", { ignore }, async () => {
   await using hosts = new TestHosts();
   const host = await hosts.open(), artifact = await hosts.store(host);
   const volumes = [{ name: "data", target: "data" }];
@@ -193,7 +198,7 @@ Deno.test("Two replicas never run on one volume", { ignore }, async () => {
   await assertRejects(() => host.removeVolume("one", "data"), Error, "c uses it");
 });
 
-Deno.test("A flood is cut down to its last lines, with a note", { ignore }, async () => {
+ifAllowed.test("A flood is cut down to its last lines, with a note", { ignore }, async () => {
   await using hosts = new TestHosts();
   const host = await hosts.open(), artifact = await hosts.store(host);
   const script = `yes ${"x".repeat(999)} | head -n 30000; echo last words`;
@@ -210,7 +215,7 @@ Deno.test("A flood is cut down to its last lines, with a note", { ignore }, asyn
   assertEquals(lines.at(-1), "last words");
 });
 
-Deno.test(
+ifAllowed.test(
   "`logs()` merges nodes, follows, and picks up a node that comes later",
   { ignore },
   async () => {
@@ -243,7 +248,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "A program never starts if its node dies before it has recorded the run",
   { ignore },
   async () => {
@@ -264,7 +269,7 @@ Deno.test(
 );
 
 const FULL = "A full disk fails no write of a replica, and its log says what happened";
-Deno.test(
+ifAllowed.test(
   FULL,
   { ignore: ignore || !canMountSmallDisk() },
   () =>

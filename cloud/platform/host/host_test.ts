@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { frame, unframe } from "../../container/internal.ts";
 import { replace } from "../_test_stubs.ts";
@@ -16,7 +17,7 @@ const ignore = Deno.build.os !== "linux", NEVER = new AbortController().signal;
 const sh = (script: string) => ({ command: ["sh", "-c", script], worker: true });
 const JOB = { isJob: true };
 
-Deno.test(
+ifAllowed.test(
   "A process has its variables and files, and a warning for each setting that it cannot have",
   { ignore },
   async () => {
@@ -102,7 +103,7 @@ Deno.test(
   },
 );
 
-Deno.test("A process is ready when its port accepts, is adopted, and runs attended commands", {
+ifAllowed.test("A process is ready when its port accepts, is adopted, and runs attended commands", {
   ignore,
 }, async () => {
   await using hosts = new TestHosts();
@@ -150,7 +151,7 @@ Deno.test("A process is ready when its port accepts, is adopted, and runs attend
   assertEquals((await reaches(host, "web-1", "exited")).exitCode, 143);
 });
 
-Deno.test("A replica that cannot start says why, and a root file system runs its own /start", {
+ifAllowed.test("A replica that cannot start says why, and a root file system runs its own /start", {
   ignore,
 }, async () => {
   await using hosts = new TestHosts();
@@ -230,7 +231,7 @@ Deno.test("`listeningPorts()` leaves out the UDP sockets of clients", () => {
   assertEquals([listeningPorts(table, "udp"), listeningPorts(table, "tcp")], [["53/udp"], []]);
 });
 
-Deno.test(
+ifAllowed.test(
   "`writeSecrets()` lets any user of a container read them, whatever the umask",
   { ignore },
   async () => {
@@ -244,7 +245,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "A host finds a replica that is just starting by its address, and passes on a terminal's size",
   { ignore },
   async () => {

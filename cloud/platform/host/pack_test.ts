@@ -1,6 +1,7 @@
 import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { tarEnd, type TarHeader, tarHeader, TarReader } from "../../../_internal/tar.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { PlatformError } from "../platform_error.ts";
 import { namesIn } from "./files.ts";
 import { TestHosts } from "./_test_hosts.ts";
@@ -20,7 +21,7 @@ async function pathsOf(archive: AsyncIterable<Uint8Array>): Promise<string[]> {
   return paths;
 }
 
-Deno.test("`pack()` gives the same bytes for the same files, and keeps modes and links", async () => {
+ifAllowed.test("`pack()` gives the same bytes for the same files, and keeps modes and links", async () => {
   using folder = temporaryFolder();
   const [a, b] = [`${folder.path}/a`, `${folder.path}/b`];
   write(a, { "z 😀": "x".repeat(600_000), [`${"long/".repeat(30)}file`]: "", "run": "#!/bin/sh" });
@@ -39,7 +40,7 @@ Deno.test("`pack()` gives the same bytes for the same files, and keeps modes and
   assertNotEquals(await bytesOf(b), await bytesOf(a));
 });
 
-Deno.test("`pack()` leaves out .git and what .dockerignore lists, but not of a root file system", async () => {
+ifAllowed.test("`pack()` leaves out .git and what .dockerignore lists, but not of a root file system", async () => {
   using folder = temporaryFolder();
   const ignored = "\ufeffDockerfile\r\ntmp\r\n!tmp/keep\r\n";
   write(folder.path, {
@@ -56,7 +57,7 @@ Deno.test("`pack()` leaves out .git and what .dockerignore lists, but not of a r
   assertEquals((await pathsOf(pack(folder.path, "rootfs"))).length, 7);
 });
 
-Deno.test("`pack()` refuses a folder that is missing, empty or too large before its first byte", async () => {
+ifAllowed.test("`pack()` refuses a folder that is missing, empty or too large before its first byte", async () => {
   using folder = temporaryFolder();
   const codeOf = async (path: string) =>
     (await assertRejects(() => pack(path, "folder")[Symbol.asyncIterator]().next(), PlatformError))
@@ -68,7 +69,7 @@ Deno.test("`pack()` refuses a folder that is missing, empty or too large before 
   assertEquals(await codeOf(folder.path), "too_large");
 });
 
-Deno.test("`unpack()` writes nothing outside its folder", async () => {
+ifAllowed.test("`unpack()` writes nothing outside its folder", async () => {
   using folder = temporaryFolder();
   const outside = `${folder.path}/outside`;
   write(outside, { kept: "" });
@@ -92,7 +93,7 @@ Deno.test("`unpack()` writes nothing outside its folder", async () => {
   }
 });
 
-Deno.test("`copyTo()` passes over a damaged copy, and `prune()` keeps what is listed or recent", async () => {
+ifAllowed.test("`copyTo()` passes over a damaged copy, and `prune()` keeps what is listed or recent", async () => {
   await using hosts = new TestHosts();
   const [one, , three] = [await hosts.open(), await hosts.open("two"), await hosts.open("three")];
   const artifact = await hosts.store(one), other = await hosts.store(three, { other: "" });
@@ -112,7 +113,7 @@ Deno.test("`copyTo()` passes over a damaged copy, and `prune()` keeps what is li
   await assertRejects(() => three.copyTo("one", other), PlatformError, "no node has them");
 });
 
-Deno.test("`pack()` takes a file, an empty folder or all of a folder for a mount", async () => {
+ifAllowed.test("`pack()` takes a file, an empty folder or all of a folder for a mount", async () => {
   using folder = temporaryFolder();
   write(folder.path, { "a/.dockerignore": "b", "a/b": "", "a/.git/HEAD": "" });
   Deno.mkdirSync(`${folder.path}/empty`);
@@ -122,7 +123,7 @@ Deno.test("`pack()` takes a file, an empty folder or all of a folder for a mount
   assertEquals([await paths("a/b"), await paths("empty")], [["mounted"], ["mounted"]]);
 });
 
-Deno.test("`pack()` has hard links only in a root file system, and owners only in a mount", async () => {
+ifAllowed.test("`pack()` has hard links only in a root file system, and owners only in a mount", async () => {
   using folder = temporaryFolder();
   write(folder.path, { a: "text", c: "", d: "" });
   Deno.linkSync(`${folder.path}/a`, `${folder.path}/b`);

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { tarEnd, type TarHeader, tarHeader } from "../../../_internal/tar.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { readProfile } from "../../profile/mod.ts";
@@ -34,7 +35,7 @@ Deno.test("`checkDriver()` allows containers only to root on Linux", () => {
   }
 });
 
-Deno.test("On Windows, the table of processes comes from PowerShell", { ignore }, async () => {
+ifAllowed.test("On Windows, the table of processes comes from PowerShell", { ignore }, async () => {
   using stack = new DisposableStack();
   const { path } = stack.use(temporaryFolder());
   const script = "#!/bin/sh\nprintf '7 1 0 2 1:30 mark\\r\\n\\r\\n8 7 0 1 2 mark\\n9 1 0 0 0\\n'";
@@ -62,7 +63,7 @@ function archiveOf(...entries: Partial<TarHeader>[]): ReadableStream<Uint8Array>
   ]);
 }
 
-Deno.test(
+ifAllowed.test(
   "On Windows, `unpack()` copies what a link leads to inside the release",
   { ignore },
   async () => {
@@ -91,49 +92,57 @@ Deno.test(
   },
 );
 
-Deno.test("`unpack()` keeps owners and set-user-ID bits only for a container, and links volumes", {
-  ignore,
-}, async () => {
-  using stack = new DisposableStack();
-  const { path } = stack.use(temporaryFolder()), owned: unknown[] = [];
-  replace(stack, Deno, "chownSync", (...args: unknown[]) => owned.push(args));
-  const entries = [
-    { path: "./", kind: "folder", mode: 0o700 },
-    { path: "own", mode: 0o4755, uid: 7, gid: 8 },
-    { path: "root" },
-    { path: "data/old" },
-  ] as const;
-  await unpack(archiveOf(...entries), `${path}/a`, { mounts: new Map([["data", path]]) });
-  await unpack(archiveOf(...entries), `${path}/b`, { isRoot: true });
-  const modes = ["a", "a/own", "b/own"].map((name) =>
-    Deno.statSync(`${path}/${name}`).mode! & 0o7777
-  );
-  assertEquals([modes, owned], [[0o755, 0o755, 0o4755], [[`${path}/b/own`, 7, 8]]]);
-  assertEquals(Deno.readLinkSync(`${path}/a/data`), path);
-});
+ifAllowed.test(
+  "`unpack()` keeps owners and set-user-ID bits only for a container, and links volumes",
+  {
+    ignore,
+  },
+  async () => {
+    using stack = new DisposableStack();
+    const { path } = stack.use(temporaryFolder()), owned: unknown[] = [];
+    replace(stack, Deno, "chownSync", (...args: unknown[]) => owned.push(args));
+    const entries = [
+      { path: "./", kind: "folder", mode: 0o700 },
+      { path: "own", mode: 0o4755, uid: 7, gid: 8 },
+      { path: "root" },
+      { path: "data/old" },
+    ] as const;
+    await unpack(archiveOf(...entries), `${path}/a`, { mounts: new Map([["data", path]]) });
+    await unpack(archiveOf(...entries), `${path}/b`, { isRoot: true });
+    const modes = ["a", "a/own", "b/own"].map((name) =>
+      Deno.statSync(`${path}/${name}`).mode! & 0o7777
+    );
+    assertEquals([modes, owned], [[0o755, 0o755, 0o4755], [[`${path}/b/own`, 7, 8]]]);
+    assertEquals(Deno.readLinkSync(`${path}/a/data`), path);
+  },
+);
 
-Deno.test("`removeTree()` unlocks folders and only those, and `runTool()` quotes a complaint", {
-  ignore,
-}, async () => {
-  using stack = new DisposableStack();
-  const { path } = stack.use(temporaryFolder()), { remove } = Deno, unlocked: string[] = [];
-  Deno.mkdirSync(`${path}/a/b`, { recursive: true });
-  Deno.writeTextFileSync(`${path}/a/b/file`, "123");
-  assertEquals(await sizeOfTree(path), 3);
-  replace(stack, Deno, "chmodSync", (one: string) => unlocked.push(one.slice(path.length)));
-  replace(
-    stack,
-    Deno,
-    "remove",
-    (...args: Parameters<typeof remove>) =>
-      unlocked.length > 0 ? remove(...args) : Promise.reject(new Deno.errors.PermissionDenied()),
-  );
-  await removeTree(`${path}/a`);
-  assertEquals([unlocked, namesIn(path)], [["/a", "/a/b"], []]);
-  await assertRejects(() => runTool("sh", ["-c", "echo 'one\ntwo' >&2; exit 1"]), Error, "one");
-});
+ifAllowed.test(
+  "`removeTree()` unlocks folders and only those, and `runTool()` quotes a complaint",
+  {
+    ignore,
+  },
+  async () => {
+    using stack = new DisposableStack();
+    const { path } = stack.use(temporaryFolder()), { remove } = Deno, unlocked: string[] = [];
+    Deno.mkdirSync(`${path}/a/b`, { recursive: true });
+    Deno.writeTextFileSync(`${path}/a/b/file`, "123");
+    assertEquals(await sizeOfTree(path), 3);
+    replace(stack, Deno, "chmodSync", (one: string) => unlocked.push(one.slice(path.length)));
+    replace(
+      stack,
+      Deno,
+      "remove",
+      (...args: Parameters<typeof remove>) =>
+        unlocked.length > 0 ? remove(...args) : Promise.reject(new Deno.errors.PermissionDenied()),
+    );
+    await removeTree(`${path}/a`);
+    assertEquals([unlocked, namesIn(path)], [["/a", "/a/b"], []]);
+    await assertRejects(() => runTool("sh", ["-c", "echo 'one\ntwo' >&2; exit 1"]), Error, "one");
+  },
+);
 
-Deno.test(
+ifAllowed.test(
   "`recordProfile()` signals Deno, records, and has the inspector closed",
   { ignore },
   async () => {

@@ -1,3 +1,4 @@
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { fromFileUrl, resolve } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";

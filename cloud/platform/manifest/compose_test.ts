@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { SourcedDeployment } from "../spec.ts";
@@ -17,7 +18,7 @@ async function mistakeOf(tree: Tree): Promise<string> {
   return (await assertRejects(() => read(tree), PlatformError)).message;
 }
 
-Deno.test("`readCompose()` makes a deployment of each service", async () => {
+ifAllowed.test("`readCompose()` makes a deployment of each service", async () => {
   const [site, mailer, db] = await read(PROJECTS["a shop with a database and a worker"]!);
   assertEquals([site!.port, site!.worker, site!.replicas, site!.source!.kind], [
     3000,
@@ -51,7 +52,7 @@ Deno.test("`readCompose()` makes a deployment of each service", async () => {
   });
 });
 
-Deno.test("`readCompose()` names the project as Compose does: by the variable, the file or the folder", async () => {
+ifAllowed.test("`readCompose()` names the project as Compose does: by the variable, the file or the folder", async () => {
   using folder = memoryFolder();
   const path = join(folder.path, "shop"), services = "services: { web: { image: web } }";
   const projectOf = async (text: string, env = {}) => {
@@ -66,7 +67,7 @@ Deno.test("`readCompose()` names the project as Compose does: by the variable, t
   );
 });
 
-Deno.test("`readCompose()` keeps the digits of numbers, also through anchors and merges", async () => {
+ifAllowed.test("`readCompose()` keeps the digits of numbers, also through anchors and merges", async () => {
   const [{ env, command }] = await read({
     "compose.yaml": `
 x-shared: &shared { VERSION: 1.10, PRICE: 10.0 }
@@ -85,7 +86,7 @@ services:
   assertEquals(command, ["serve", "3.10"]);
 });
 
-Deno.test("`readCompose()` reads `x-platform`, whose folder wins over the image", async () => {
+ifAllowed.test("`readCompose()` reads `x-platform`, whose folder wins over the image", async () => {
   const [{ source, ...one }] = await read({
     ...web(`
 command: deno task start
@@ -118,7 +119,7 @@ x-platform:
   }
 });
 
-Deno.test("`readCompose()` replaces variables from `env` and `.env` alone, and warns of the unset", async () => {
+ifAllowed.test("`readCompose()` replaces variables from `env` and `.env` alone, and warns of the unset", async () => {
   const warnings: string[] = [];
   const [one] = await read({
     ...web(
@@ -130,7 +131,7 @@ Deno.test("`readCompose()` replaces variables from `env` and `.env` alone, and w
   assertEquals(warnings.map((line) => line.split(" ")[2]), ["PATH", "constructor"]);
 });
 
-Deno.test("`readCompose()` reads files as Windows saves them", async () => {
+ifAllowed.test("`readCompose()` reads files as Windows saves them", async () => {
   const text = web("command: |\n  say 'é 🌱'\nenvironment: [A]")["compose.yaml"];
   const save = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");
   const [one] = await read({ "compose.yaml": save(text), ".env": save("A=1\n") });
@@ -232,7 +233,7 @@ services:
   ],
 ];
 
-Deno.test("`readCompose()` names file, line and key of each mistake", async () => {
+ifAllowed.test("`readCompose()` names file, line and key of each mistake", async () => {
   for (const [tree, place, words] of MISTAKES) {
     const message = await mistakeOf(tree);
     assert(message.startsWith(`compose.yaml:${place}`), `${message}, not at ${place}`);
@@ -242,14 +243,14 @@ Deno.test("`readCompose()` names file, line and key of each mistake", async () =
   assertStringIncludes(await mistakeOf({}), "has no compose.yaml");
 });
 
-Deno.test("`readCompose()` keeps the values of variables out of its messages", async () => {
+ifAllowed.test("`readCompose()` keeps the values of variables out of its messages", async () => {
   for (const value of ["[hunter2", "hunter2${", '"hunter2\\0"', "[hunter2]"]) {
     const message = await mistakeOf(web(`environment:\n  A: ${value}`));
     assert(!message.includes("hunter2"), message);
   }
 });
 
-Deno.test("`readCompose()` lets no path or link lead out of `root`", async () => {
+ifAllowed.test("`readCompose()` lets no path or link lead out of `root`", async () => {
   using folder = memoryFolder();
   const root = join(folder.path, "root"), outside = join(folder.path, "root-2");
   writeTree(outside, { "a": "A=1", "Dockerfile": "" });
@@ -279,7 +280,7 @@ Deno.test("`readCompose()` lets no path or link lead out of `root`", async () =>
   await refuses(web(""));
 });
 
-Deno.test("`readCompose()` names all keys that it cannot honour at once", async () => {
+ifAllowed.test("`readCompose()` names all keys that it cannot honour at once", async () => {
   const message = await mistakeOf(web(
     "network_mode: host\npid: host\nipc: host\nports: [1/sctp]",
     "  db: { image: a, runtime: kata }\nnetworks: { a: { ipam: {} } }",
@@ -294,7 +295,7 @@ Deno.test("`readCompose()` names all keys that it cannot honour at once", async 
   ]);
 });
 
-Deno.test("`readCompose()` gives a service its networks and all its names", async () => {
+ifAllowed.test("`readCompose()` gives a service its networks and all its names", async () => {
   const [one, other] = await read({
     "compose.yaml": `
 name: Shop
@@ -321,7 +322,7 @@ networks: { back: , shared: { external: true }, named: { name: elsewhere } }`,
   assertEquals([one.ports, one.udpPorts], [[], [{ published: 53, target: 5353 }]]);
 });
 
-Deno.test("`readCompose()` tells files that travel from data and from the node's paths", async () => {
+ifAllowed.test("`readCompose()` tells files that travel from data and from the node's paths", async () => {
   using folder = memoryFolder();
   const volumes =
     `[./a.conf:/a:ro, "${folder.path}/src:/src:z", ./data:/var/data, /srv:/srv, /scratch]`;
@@ -341,7 +342,7 @@ Deno.test("`readCompose()` tells files that travel from data and from the node's
   assertEquals(warnings.map((line) => /\[(\d)\]/.exec(line)![1]), ["1", "2", "3"]);
 });
 
-Deno.test("`readCompose()` follows profiles, `extends`, `include` and further files", async () => {
+ifAllowed.test("`readCompose()` follows profiles, `extends`, `include` and further files", async () => {
   using folder = memoryFolder();
   writeTree(folder.path, {
     "compose.yaml": `
@@ -367,7 +368,7 @@ configs: { conf: { content: text } }`,
   }]);
 });
 
-Deno.test("`readCompose()` reads tests, restart policies, flags and the options of a build", async () => {
+ifAllowed.test("`readCompose()` reads tests, restart policies, flags and the options of a build", async () => {
   const only = async (lines: string, files = {}) => (await read({ ...web(lines), ...files }))[0]!;
   const one = await only(
     `healthcheck: { test: [CMD, a, b] }

@@ -9,6 +9,7 @@ import type { SourcedDeployment } from "../spec.ts";
 import { type Tree, web, writeTree } from "./_test_projects.ts";
 import { createGitOps } from "./gitops.ts";
 import { fixEnvironment } from "../../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -74,7 +75,7 @@ class Site implements AsyncDisposable {
   }
 }
 
-Deno.test(`a push deploys the compose file, else the Dockerfile, else the start task${note}`, {
+ifAllowed.test(`a push deploys the compose file, else the Dockerfile, else the start task${note}`, {
   ignore,
 }, async () => {
   await using site = new Site();
@@ -104,7 +105,7 @@ Deno.test(`a push deploys the compose file, else the Dockerfile, else the start 
   assert(!exposed.some((line) => /repositories \d+$/.test(line)));
 });
 
-Deno.test(
+ifAllowed.test(
   `a failed deploy fails the push, and the same push then works${note}`,
   { ignore },
   async () => {
@@ -119,7 +120,7 @@ Deno.test(
   },
 );
 
-Deno.test(`only the default branch is deployed${note}`, { ignore }, async () => {
+ifAllowed.test(`only the default branch is deployed${note}`, { ignore }, async () => {
   await using site = new Site();
   await site.commit(START);
   await site.push(true, "Deploying", "main:trunk");
@@ -132,7 +133,7 @@ Deno.test(`only the default branch is deployed${note}`, { ignore }, async () => 
   assert(!isOk && output.includes("lower-case letters"), output);
 });
 
-Deno.test(
+ifAllowed.test(
   `progress shows while a deploy runs, and a second push waits for it${note}`,
   { ignore },
   async () => {
@@ -158,7 +159,7 @@ Deno.test(
   },
 );
 
-Deno.test(`a push completes when its client leaves, and fails when the node stops${note}`, {
+ifAllowed.test(`a push completes when its client leaves, and fails when the node stops${note}`, {
   ignore,
 }, async () => {
   await using site = new Site();
@@ -190,7 +191,7 @@ Deno.test(`a push completes when its client leaves, and fails when the node stop
   await site.push(false, "The node is stopping");
 });
 
-Deno.test(`a checkout has modes, links and large files, and reads nothing outside${note}`, {
+ifAllowed.test(`a checkout has modes, links and large files, and reads nothing outside${note}`, {
   ignore,
 }, async () => {
   await using site = new Site();

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { deflateSync } from "node:zlib";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { SourcedDeployment } from "../spec.ts";
@@ -97,7 +98,7 @@ class Site implements AsyncDisposable {
   }
 }
 
-Deno.test("`createGitOps()` deploys the default branch, by the first file that says how", async () => {
+ifAllowed.test("`createGitOps()` deploys the default branch, by the first file that says how", async () => {
   await using site = new Site();
   const npm = (more: string) => ({
     "100644 package.json": `{"scripts":{"start":"node ."}${more}}`,
@@ -145,7 +146,7 @@ Deno.test("`createGitOps()` deploys the default branch, by the first file that s
   assertEquals(site.logged, Array(4).fill("Deployed a push"));
 });
 
-Deno.test("`createGitOps()` fails a push whose deploy fails, or that another has overtaken", async () => {
+ifAllowed.test("`createGitOps()` fails a push whose deploy fails, or that another has overtaken", async () => {
   await using site = new Site();
   for (const error of [new PlatformError("failed", "one\ntwo"), new Error("one\ntwo")]) {
     site.onDeploy = () => Promise.reject(error);
@@ -167,7 +168,7 @@ Deno.test("`createGitOps()` fails a push whose deploy fails, or that another has
   assertEquals((await site.fetch("shop.git/info/refs")).status, 503);
 });
 
-Deno.test("A checkout has modes, links and large files, and no submodules", {
+ifAllowed.test("A checkout has modes, links and large files, and no submodules", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using site = new Site();

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { generateKeyPairSync } from "node:crypto";
 import { freePort } from "../../../_internal/testing/free_port.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { sleep } from "../../../_internal/time.ts";
@@ -16,7 +17,7 @@ const obstacle = !IS_SOAK
   ? undefined
   : "kube-apiserver or kubectl is not in PATH";
 
-Deno.test(
+ifAllowed.test(
   `kube-apiserver accepts every export${obstacle ? ` (ignored: ${obstacle})` : ""}`,
   { ignore: obstacle !== undefined },
   async () => {

@@ -3,13 +3,14 @@ import { assertEquals } from "@std/assert";
 import { X509Certificate } from "node:crypto";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { AcmeClient } from "../../../web/http2/mod.ts";
 import { replace, VirtualTime } from "../_test_stubs.ts";
 import type { Member } from "../contract.ts";
 import { Certificates } from "./_certificates.ts";
 
-Deno.test("`Certificates` waits for etcd, and takes a kept certificate until its renewal is due", async () => {
+ifAllowed.test("`Certificates` waits for etcd, and takes a kept certificate until its renewal is due", async () => {
   using stack = new DisposableStack();
   const time = stack.use(new VirtualTime()), events: string[] = [];
   const kept = new TestAuthority().issue("a.example", ["a.example"]);

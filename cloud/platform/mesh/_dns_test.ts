@@ -3,6 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import type { Socket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { replace, VirtualTime } from "../_test_stubs.ts";
 import type { Endpoint } from "../contract.ts";
 import { readQuestion, TYPES, writeAnswer } from "../../../_internal/net/dns.ts";
@@ -39,7 +40,7 @@ async function start(options: Partial<Parameters<typeof DnsServer.start>[0]> = {
   return { resolver, port: server.port, [Symbol.asyncDispose]: () => server.close() };
 }
 
-Deno.test("DNS lists the ready replicas, and refuses the names of others", async () => {
+ifAllowed.test("DNS lists the ready replicas, and refuses the names of others", async () => {
   await using dns = await start();
   const { resolver } = dns;
   assertEquals((await resolver.resolve4("Shop.local")).sort(), ["10.0.0.1", "10.0.0.2"]);
@@ -63,7 +64,7 @@ Deno.test("an application's name hides no domain that ends in it", () => {
   assertEquals(lookUp({ name: "shop", type: TYPES.aaaa }, zone), { code: 0, records: [] });
 });
 
-Deno.test("DNS for containers gives the application's address, and passes on other names for them only", async () => {
+ifAllowed.test("DNS for containers gives the application's address, and passes on other names for them only", async () => {
   await using machine = await start({
     zone: { routeOf: (app) => app === "outside" ? shop : undefined },
   });
@@ -118,7 +119,7 @@ Deno.test("a query that is cut off or changed anywhere is ignored or answered wi
   assertEquals(writeAnswer(question, lookUp(question, large)!, 512, false)[2]! & 2, 2);
 });
 
-Deno.test("A server that is closing asks no further resolver", async () => {
+ifAllowed.test("A server that is closing asks no further resolver", async () => {
   const hostname = "127.0.0.1", [silent, client] = [socketFor(hostname), socketFor(hostname)];
   await once(silent.bind(0, hostname), "listening");
   const resolver = { hostname, port: silent.address().port };
@@ -138,7 +139,7 @@ Deno.test("A server that is closing asks no further resolver", async () => {
   assertEquals(`${next}`, "end");
 });
 
-Deno.test("DNS answers by TCP, also a query that arrives in parts, and hangs up on what is none", async () => {
+ifAllowed.test("DNS answers by TCP, also a query that arrives in parts, and hangs up on what is none", async () => {
   await using server = await start();
   using connection = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
   const name = [4, ...new TextEncoder().encode("shop"), 5, ...new TextEncoder().encode("local"), 0];
@@ -151,7 +152,7 @@ Deno.test("DNS answers by TCP, also a query that arrives in parts, and hangs up 
   assertEquals([reply[1], reply[3], reply[9]], [reply.length - 2, 7, 2]);
 });
 
-Deno.test("DNS passes on a question by TCP as it came, and fails if no resolver answers", async () => {
+ifAllowed.test("DNS passes on a question by TCP as it came, and fails if no resolver answers", async () => {
   await using machine = await start({ zone: { routeOf: (app) => app === "a" ? shop : undefined } });
   let resolvers = [{ hostname: "127.0.0.1", port: machine.port }];
   await using server = await start({ resolversFor: () => resolvers });
@@ -172,7 +173,7 @@ Deno.test("DNS passes on a question by TCP as it came, and fails if no resolver 
   assertEquals(await ask("a"), [0, 5, 0]);
 });
 
-Deno.test("DNS takes only the reply that has the question's ID and comes from the resolver", async () => {
+ifAllowed.test("DNS takes only the reply that has the question's ID and comes from the resolver", async () => {
   const hostname = "127.0.0.1", sockets = [1, 2, 3].map(() => socketFor(hostname));
   const [resolver, stranger, client] = sockets as [Socket, Socket, Socket];
   await using _ = {

@@ -17,6 +17,7 @@ import { splice } from "../../../_internal/net/splice.ts";
 import { readSome, unread } from "./_streams.ts";
 import { Rig, routeOf } from "./_test_rig.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 const hostname = "127.0.0.1";
 
@@ -116,7 +117,7 @@ Deno.test("`Service` tries a replica that has refused last for five seconds, and
   assertEquals(service.members.map(({ active }) => active), [0, 0, 0]);
 });
 
-Deno.test("`Gates` lead to their own replica, for the cluster's machines and containers only", async () => {
+ifAllowed.test("`Gates` lead to their own replica, for the cluster's machines and containers only", async () => {
   await using rig = new Rig();
   await rig.open("node-1");
   let isContainer = false;
@@ -137,7 +138,7 @@ Deno.test("`Gates` lead to their own replica, for the cluster's machines and con
   assertEquals(await greeting(), [2]);
 });
 
-Deno.test("`Ports` gives a port to the first application that wants it, and closes what is not wanted", async () => {
+ifAllowed.test("`Ports` gives a port to the first application that wants it, and closes what is not wanted", async () => {
   const ports = new Ports(() => Promise.resolve()), port = freePort();
   await ports.set(["a", "a", "b"].map((app) => ({ hostname, port, app, target: undefined })));
   await ports.set(["a", "b"].map((app) => ({ hostname, port, app, target: undefined })));
@@ -164,7 +165,7 @@ Deno.test("`ContainerAddresses` forwards declared ports, and found ones of a pro
   assertEquals(addresses.problems, ["Containers have no address for full: no room"]);
 });
 
-Deno.test("`listenUdp()` has one stream for each sender, and sends a datagram once it is whole", async () => {
+ifAllowed.test("`listenUdp()` has one stream for each sender, and sends a datagram once it is whole", async () => {
   const [one, two] = [socketFor(hostname), socketFor(hostname)],
     flows: ByteStream[] = [],
     port = freePort();
@@ -185,7 +186,7 @@ Deno.test("`listenUdp()` has one stream for each sender, and sends a datagram on
   }
 });
 
-Deno.test("`LoopbackAddresses` remembers the ports of removed applications, the newest 400", async () => {
+ifAllowed.test("`LoopbackAddresses` remembers the ports of removed applications, the newest 400", async () => {
   using folder = memoryFolder();
   const path = `${folder.path}/ports.json`;
   const old = Array.from({ length: 400 }, (_, index) => [`old${index}`, index + 1]);
@@ -199,7 +200,7 @@ Deno.test("`LoopbackAddresses` remembers the ports of removed applications, the 
   assertEquals([names.length, names[0], names[1], names.at(-1)], [400, "old0", "old2", "old0:81"]);
 });
 
-Deno.test("`Ports` keeps a port that stays open, and closes connections to one without a purpose", async () => {
+ifAllowed.test("`Ports` keeps a port that stays open, and closes connections to one without a purpose", async () => {
   let served = 0;
   const ports = new Ports(() => Promise.resolve(void served++)), port = freePort();
   await using _ = { [Symbol.asyncDispose]: () => ports.close() };

@@ -2,12 +2,13 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { HopClient, HopServer } from "./_hop.ts";
 import { readSome } from "./_streams.ts";
 import { portOf, Rig, routeOf } from "./_test_rig.ts";
 
-Deno.test("a node that falls silent is avoided, then its tunnels are closed, until it is back", async () => {
+ifAllowed.test("a node that falls silent is avoided, then its tunnels are closed, until it is back", async () => {
   await using rig = await Rig.start(1);
   const replica = await rig.tcpReplica("node-1", readSome);
   rig.update([routeOf("app", [replica])]);
@@ -46,7 +47,7 @@ Deno.test("a node that falls silent is avoided, then its tunnels are closed, unt
   }
 });
 
-Deno.test("the mesh port returns every ping, and a client refuses a server that is not a node", async () => {
+ifAllowed.test("the mesh port returns every ping, and a client refuses a server that is not a node", async () => {
   const authority = new TestAuthority();
   const tls = { ...authority.issue("node-1", ["127.0.0.1"]), ca: authority.cert };
   const server = new HopServer({ host: "127.0.0.1", tls, isNode: () => true });

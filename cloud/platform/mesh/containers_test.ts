@@ -6,9 +6,10 @@ import { replace } from "../_test_stubs.ts";
 import { type DnsOptions, DnsServer } from "./_dns_server.ts";
 import { Rig, routeOf } from "./_test_rig.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { resolverOf } from "./mesh.ts";
 
-Deno.test("A container reaches and looks up only the applications of its networks", async () => {
+ifAllowed.test("A container reaches and looks up only the applications of its networks", async () => {
   await using rig = new Rig();
   using stack = new DisposableStack();
   const { start } = DnsServer, address = "127.0.0.1";

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { eventually, until } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
@@ -47,7 +48,7 @@ function open(stack: AsyncDisposableStack, more: Partial<Options>) {
   };
 }
 
-Deno.test("Strangers reach NAME.local only if the application is open to them anyway", async () => {
+ifAllowed.test("Strangers reach NAME.local only if the application is open to them anyway", async () => {
   await using stack = new AsyncDisposableStack();
   const { ingress, options, port, route, get } = open(stack, {});
   // It has bound its port, and from here on takes itself to listen on all addresses.
@@ -81,7 +82,7 @@ Deno.test("Strangers reach NAME.local only if the application is open to them an
   assertEquals([ingress.adopt([inner, other]), await get("any")], [[other], "a"]);
 });
 
-Deno.test("One node orders a domain's certificate, all use it, and a failure is retried later", async () => {
+ifAllowed.test("One node orders a domain's certificate, all use it, and a failure is retried later", async () => {
   await using stack = new AsyncDisposableStack();
   const stubs = stack.use(new DisposableStack()), folder = stack.use(memoryFolder()).path;
   const etcd = stack.use(
@@ -140,7 +141,7 @@ Deno.test("One node orders a domain's certificate, all use it, and a failure is 
   assertEquals(ordered.slice(2), ["bad.example", "a.example"]);
 });
 
-Deno.test("A certificate's file is read again every tenth tick, and one that is damaged stays in use", async () => {
+ifAllowed.test("A certificate's file is read again every tenth tick, and one that is damaged stays in use", async () => {
   await using stack = new AsyncDisposableStack();
   const path = `${stack.use(memoryFolder()).path}/own.pem`, authority = new TestAuthority();
   const write = (domain: string) => {

@@ -14,6 +14,7 @@ import { Service } from "./_service.ts";
 import { readSome } from "./_streams.ts";
 import { portOf, Rig, routeOf } from "./_test_rig.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 const NEVER = new AbortController().signal;
 const say = (text: string) => () => new Response(text);
@@ -36,7 +37,7 @@ function idleOf(rig: Rig, id: string): { isIdle: boolean; done: Promise<unknown>
   return state;
 }
 
-Deno.test("the mesh finds an application by any of its hosts", async () => {
+ifAllowed.test("the mesh finds an application by any of its hosts", async () => {
   await using rig = await Rig.start(1);
   rig.update([
     routeOf("shop", [rig.httpReplica("node-1", say("shop"))], {
@@ -53,7 +54,7 @@ Deno.test("the mesh finds an application by any of its hosts", async () => {
   assertMatch(await rig.text("shop.local"), /^404/);
 });
 
-Deno.test("a request is not routed by the one before it", async () => {
+ifAllowed.test("a request is not routed by the one before it", async () => {
   await using rig = await Rig.start(1);
   assertMatch(await rig.text("shop.local"), /^404/);
   rig.update([routeOf("shop", [rig.httpReplica("node-1", say("shop"))])]);
@@ -61,7 +62,7 @@ Deno.test("a request is not routed by the one before it", async () => {
   assertMatch(await rig.text("shop.local.test"), /^404/);
 });
 
-Deno.test("a replica on another node sees the client's request as a local one does", async () => {
+ifAllowed.test("a replica on another node sees the client's request as a local one does", async () => {
   await using rig = await Rig.start(2);
   const mirror = async (request: Request) =>
     Response.json([
@@ -86,7 +87,7 @@ Deno.test("a replica on another node sees the client's request as a local one do
   assertEquals(counts, [1, 1]);
 });
 
-Deno.test("a POST is retried where it has not reached a replica, and only there", async () => {
+ifAllowed.test("a POST is retried where it has not reached a replica, and only there", async () => {
   await using rig = await Rig.start(3);
   // The good replica gets one try, which a pause of this process must not time out.
   using stack = new DisposableStack();
@@ -117,7 +118,7 @@ Deno.test("a POST is retried where it has not reached a replica, and only there"
   assertEquals(arrived, 3);
 });
 
-Deno.test("a retry does not go to a replica that an update has removed meanwhile", async () => {
+ifAllowed.test("a retry does not go to a replica that an update has removed meanwhile", async () => {
   await using rig = await Rig.start(1);
   const fresh = rig.httpReplica("node-1", say("new"));
   const failing = await rig.tcpReplica("node-1", async (client) => {
@@ -128,7 +129,7 @@ Deno.test("a retry does not go to a replica that an update has removed meanwhile
   assertEquals(await rig.text("app.local"), "200 new");
 });
 
-Deno.test("update() keeps the connections and the breakers of what stays", async () => {
+ifAllowed.test("update() keeps the connections and the breakers of what stays", async () => {
   await using rig = await Rig.start(1);
   let attempts = 0;
   const failing = await rig.tcpReplica("node-1", (client) => next(client).then(() => attempts++));
@@ -143,7 +144,7 @@ Deno.test("update() keeps the connections and the breakers of what stays", async
   assert(attempts >= 5 && attempts < 12, `${attempts} attempts`);
 });
 
-Deno.test("the mesh port serves only nodes, and a node only believes nodes", async () => {
+ifAllowed.test("the mesh port serves only nodes, and a node only believes nodes", async () => {
   await using rig = await Rig.start(2);
   const replica = rig.httpReplica("node-2", say("ok"));
   rig.update([routeOf("app", [replica])]);
@@ -167,7 +168,7 @@ Deno.test("the mesh port serves only nodes, and a node only believes nodes", asy
   assertMatch(await rig.text("app.local"), /^502/);
 });
 
-Deno.test("a node that accepts and then says nothing is avoided until it responds", async () => {
+ifAllowed.test("a node that accepts and then says nothing is avoided until it responds", async () => {
   await using rig = await Rig.start(2);
   const far = rig.httpReplica("node-2", say("far")), near = rig.httpReplica("node-1", say("near"));
   const port = freePort();
@@ -183,7 +184,7 @@ Deno.test("a node that accepts and then says nothing is avoided until it respond
   await eventually(async () => await rig.text("app.local") === "200 far");
 });
 
-Deno.test("idle() waits for a streamed response and for a WebSocket", async () => {
+ifAllowed.test("idle() waits for a streamed response and for a WebSocket", async () => {
   await using rig = await Rig.start(2);
   const { readable, writable } = new TransformStream<Uint8Array>(), writer = writable.getWriter();
   const replica = rig.httpReplica("node-2", (request, info) => {
@@ -211,7 +212,7 @@ Deno.test("idle() waits for a streamed response and for a WebSocket", async () =
   await rig.mesh().idle("never seen", NEVER);
 });
 
-Deno.test("gRPC reaches a replica by HTTP/2, with its trailers, and other requests by HTTP/1.1", async () => {
+ifAllowed.test("gRPC reaches a replica by HTTP/2, with its trailers, and other requests by HTTP/1.1", async () => {
   await using rig = await Rig.start(2);
   const grpc = rig.httpReplica("node-2", (request, info) => {
     info.sendTrailers!(() => ({ "grpc-status": "0" }));
@@ -239,7 +240,7 @@ Deno.test("gRPC reaches a replica by HTTP/2, with its trailers, and other reques
   assertEquals(firstLines.filter(Boolean), ["PRI * HTTP/2.0", "POST / HTTP/1.1"]);
 });
 
-Deno.test("a published port carries any protocol, and one that is taken is a problem until it is free", async () => {
+ifAllowed.test("a published port carries any protocol, and one that is taken is a problem until it is free", async () => {
   await using rig = await Rig.start(2);
   const replica = await rig.tcpReplica("node-2", async (client) => {
     await send(client, "hello");
@@ -271,7 +272,7 @@ Deno.test("a published port carries any protocol, and one that is taken is a pro
   await idle.done;
 });
 
-Deno.test("an HTTP client that is silent at first is still balanced by request", async () => {
+ifAllowed.test("an HTTP client that is silent at first is still balanced by request", async () => {
   await using rig = await Rig.start(1);
   let connections = 0;
   const old = await rig.tcpReplica("node-1", (client) => (connections++, rest(client)));
@@ -285,7 +286,7 @@ Deno.test("an HTTP client that is silent at first is still balanced by request",
   client.close();
 });
 
-Deno.test("NAME_URL survives a restart, and moves only if its port is taken", async () => {
+ifAllowed.test("NAME_URL survives a restart, and moves only if its port is taken", async () => {
   await using rig = await Rig.start(1);
   const routes = [routeOf("my-app", [rig.httpReplica("node-1", say("ok"))])];
   async function restart(meanwhile = () => {}): Promise<string> {
@@ -307,7 +308,7 @@ Deno.test("NAME_URL survives a restart, and moves only if its port is taken", as
   assertEquals(await (await rig.client.request(moved)).text(), "ok");
 });
 
-Deno.test("a further port has a variable of its own, and HTTP passes it unchanged", async () => {
+ifAllowed.test("a further port has a variable of its own, and HTTP passes it unchanged", async () => {
   await using rig = await Rig.start(2);
   const replica = await rig.tcpReplica(
     "node-2",
@@ -321,7 +322,7 @@ Deno.test("a further port has a variable of its own, and HTTP passes it unchange
   client.close();
 });
 
-Deno.test("inFlight() reports the requests that entered here", async () => {
+ifAllowed.test("inFlight() reports the requests that entered here", async () => {
   await using rig = await Rig.start(2);
   const release = Promise.withResolvers<void>();
   let arrived = 0;
@@ -337,7 +338,7 @@ Deno.test("inFlight() reports the requests that entered here", async () => {
   await Promise.all(texts);
 });
 
-Deno.test("A published UDP port leads to a replica on another node, datagram by datagram", async () => {
+ifAllowed.test("A published UDP port leads to a replica on another node, datagram by datagram", async () => {
   await using rig = await Rig.start(2);
   const [server, client] = [createSocket("udp4"), createSocket("udp4")];
   try {
@@ -365,7 +366,7 @@ Deno.test("A published UDP port leads to a replica on another node, datagram by 
   }
 });
 
-Deno.test("Behind a load balancer, its fields are passed on and it learns whether the node is in service", async () => {
+ifAllowed.test("Behind a load balancer, its fields are passed on and it learns whether the node is in service", async () => {
   await using rig = await Rig.start(1);
   let isInService = true;
   await rig.open("node-2", { trustedProxies: ["loopback"], isInService: () => isInService });
@@ -388,7 +389,7 @@ Deno.test("Behind a load balancer, its fields are passed on and it learns whethe
   assertEquals(await rig.text("any", { path: "/_platform/health", node }), "503 ");
 });
 
-Deno.test("A certificate of one's own serves its domains, which are redirected unless a trusted proxy has ended TLS", async () => {
+ifAllowed.test("A certificate of one's own serves its domains, which are redirected unless a trusted proxy has ended TLS", async () => {
   await using rig = await Rig.start(0);
   const { cert, key } = rig.authority.issue("shop", ["*.shop.example"]);
   const [file, missing] = [`${rig.folder.path}/shop.pem`, `${rig.folder.path}/missing.pem`];
@@ -423,7 +424,7 @@ Deno.test("A certificate of one's own serves its domains, which are redirected u
   assertEquals(mesh.problems().map((problem) => problem.includes(missing)), [true]);
 });
 
-Deno.test("a removed application's proxy is closed only after its last request", async () => {
+ifAllowed.test("a removed application's proxy is closed only after its last request", async () => {
   await using rig = await Rig.start(1);
   using stack = new DisposableStack();
   const [arrived, release] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -5,6 +5,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { ExponentialHistogram } from "../../../web/telemetry/mod.ts";
 import { VirtualTime } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -13,7 +14,7 @@ import { Rig, routeOf } from "./_test_rig.ts";
 import { TrafficMeter } from "./_traffic.ts";
 import { type MetricsOptions, openMetrics } from "./metrics.ts";
 
-Deno.test("metrics count each request once, on whichever node it entered and was served", async () => {
+ifAllowed.test("metrics count each request once, on whichever node it entered and was served", async () => {
   await using rig = await Rig.start(2);
   const metrics = rig.metrics();
   const respond = ({ url }: Request) => new Response("", { status: Number(url.slice(-3)) });

@@ -10,9 +10,10 @@ import { HttpClient } from "../../../web/http_client/mod.ts";
 import { execute } from "../../container/_test_sandbox.ts";
 import { portOf, Rig, routeOf } from "./_test_rig.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 function testWith(program: string, isThere: boolean, name: string, run: () => Promise<void>): void {
-  Deno.test(isThere ? name : `${name} (ignored: needs ${program})`, { ignore: !isThere }, run);
+  ifAllowed.test(isThere ? name : `${name} (ignored: needs ${program})`, { ignore: !isThere }, run);
 }
 
 testWith("dig", succeeds("dig", "-v"), "dig finds the replicas by UDP and TCP", async () => {

@@ -1,6 +1,7 @@
 /** No request fails while `wrk` posts to an application that dies at once on SIGTERM. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
@@ -32,7 +33,7 @@ function startWrk(url: string, script: string): { stop(): Promise<string> } {
 
 const ignore = !isInstalled("wrk");
 
-Deno.test(
+ifAllowed.test(
   `no POST fails in updates, broken releases, scaling and a drain${
     ignore ? " (ignored: needs wrk)" : ""
   }`,

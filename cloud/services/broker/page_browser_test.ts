@@ -1,6 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 import { brokerService } from "./service.ts";
@@ -11,7 +12,7 @@ import { webConsole } from "../console/service.ts";
 const executable = findChromium();
 const MARKUP = "<b id=markup>order 7</b>";
 
-Deno.test("the broker's page leaves out the product that it does not stand in for", async () => {
+ifAllowed.test("the broker's page leaves out the product that it does not stand in for", async () => {
   const cases = [
     [{ version: 4 }, ["Exchanges", "Live", "Queues"]],
     [{ kafkaVersion: 4 }, ["Live", "Topics"]],
@@ -28,7 +29,7 @@ Deno.test("the broker's page leaves out the product that it does not stand in fo
   }
 });
 
-Deno.test(
+ifAllowed.test(
   "the broker's page follows a topic, shows lag, and sends dead letters again (needs Chromium)",
   // The WebSocket to the browser ends with the browser.
   { ignore: executable === undefined, sanitizeOps: false },

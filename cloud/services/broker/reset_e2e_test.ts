@@ -1,3 +1,4 @@
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { Buffer } from "node:buffer";
 import { assertEquals, assertRejects } from "@std/assert";
 import amqp from "npm:amqplib@2.0.1";

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
@@ -7,7 +8,7 @@ import { loadServices } from "../load_services.ts";
 import { Stack } from "../../stack/stack.ts";
 import { brokerService } from "./service.ts";
 
-Deno.test("the stack's broker asks for the password, and its backup opens", async () => {
+ifAllowed.test("the stack's broker asks for the password, and its backup opens", async () => {
   using first = temporaryFolder();
   using second = temporaryFolder();
   const password = "open sesame";
@@ -50,7 +51,7 @@ Deno.test("the stack's broker asks for the password, and its backup opens", asyn
   assertEquals((await kafka.topics()).map(({ name }) => name), ["t"]);
 });
 
-Deno.test("the stack's broker waits for its first client, unless it has data", async () => {
+ifAllowed.test("the stack's broker waits for its first client, unless it has data", async () => {
   using folder = temporaryFolder();
   const start = async () => {
     const services = await loadServices({ broker: { port: 0 }, files: { port: 0 } });

@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { startBroker, TestServiceError } from "../../testing/mod.ts";
 import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 
 const DAY_MS = 86_400_000;
 
-Deno.test("startBroker() serves both protocols, forks, moves its clock, blocks and resets", async () => {
+ifAllowed.test("startBroker() serves both protocols, forks, moves its clock, blocks and resets", async () => {
   await using server = await startBroker();
   const count = async ({ env }: { env: Readonly<Record<string, string>> }) => {
     using amqp = await AmqpClient.connect(env.AMQP_URL!);

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { codecs } from "../../../kv/mod.ts";
 import { KafkaClient, KafkaError } from "../../../rpc/broker/client/mod.ts";
 import { startBroker } from "../../testing/mod.ts";
@@ -10,7 +11,7 @@ async function valuesIn(client: KafkaClient, topic: string): Promise<string[]> {
   return records.map(({ value }) => codecs.json.decode(value!));
 }
 
-Deno.test("The broker's `reset()` gives no producer id twice, and producers outlive it (e2e)", async (t) => {
+ifAllowed.test("The broker's `reset()` gives no producer id twice, and producers outlive it (e2e)", async (t) => {
   await using origin = await startBroker();
   await using seeder = await KafkaClient.connect(origin.env.KAFKA_URL!);
   for (const topic of ["t", "tx", "seeded"]) await seeder.createTopic(topic);

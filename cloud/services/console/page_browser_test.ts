@@ -4,11 +4,12 @@ import { User } from "../../console/_test_user.ts";
 import { fileHost } from "../files/service.ts";
 import { webConsole } from "./service.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`the console works in a browser${reason}`, {
+ifAllowed.test(`the console works in a browser${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

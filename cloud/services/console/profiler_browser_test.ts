@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { flameGraph, readProfile, timelinePage } from "../../profile/mod.ts";
 import { RedisClient } from "../../../cache/redis_client/mod.ts";
 import { loadServices } from "../load_services.ts";
@@ -10,7 +11,7 @@ import { webConsole } from "./service.ts";
 
 const executable = findChromium();
 
-Deno.test("The stack serves profiles of all its threads, behind its password", async () => {
+ifAllowed.test("The stack serves profiles of all its threads, behind its password", async () => {
   using folder = temporaryFolder();
   const services = await loadServices({ redis: { port: 0 }, console: { port: 0 } });
   const stack = new Stack(services, { dataDir: folder.path, password: "secret" });
@@ -39,7 +40,7 @@ Deno.test("The stack serves profiles of all its threads, behind its password", a
   assert(hasWorker);
 });
 
-Deno.test(
+ifAllowed.test(
   `The profiler's page and drawings work in a browser${executable ? "" : " (needs Chromium)"}`,
   {
     ignore: executable === undefined,

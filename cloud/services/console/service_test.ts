@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { STYLE } from "../../console/style.ts";
 import { RequestMetrics } from "../../stack/metrics.ts";
 import type { ConsolePage, Service, ServiceContext } from "../../stack/service.ts";
@@ -50,7 +51,7 @@ const clock: ConsolePage = {
   },
 };
 
-Deno.test("`createConsoleApp()` shows the overview with its policy", async () => {
+ifAllowed.test("`createConsoleApp()` shows the overview with its policy", async () => {
   const app = createConsoleApp(context([service("files"), service("c", overviewPage)]).context);
   const response = await app.request("/");
   const html = await response.text();
@@ -67,7 +68,7 @@ Deno.test("`createConsoleApp()` shows the overview with its policy", async () =>
   assert(!/\sstyle=|<script>|<style>| on\w+=/.test(html), "the policy forbids inline code");
 });
 
-Deno.test("`createConsoleApp()` serves its assets under names that change with them", async () => {
+ifAllowed.test("`createConsoleApp()` serves its assets under names that change with them", async () => {
   const app = createConsoleApp(context([service("c", overviewPage)]).context);
   const html = await (await app.request("/")).text();
   const urls = [...html.matchAll(/(?:href|src)="(\/assets\/[^"]+)"/g)].map((match) => match[1]!);
@@ -84,7 +85,7 @@ Deno.test("`createConsoleApp()` serves its assets under names that change with t
   assertEquals((await app.request("/favicon.ico")).headers.get("location")?.endsWith(".svg"), true);
 });
 
-Deno.test("`createConsoleApp()` serves JavaScript for each module that a page imports", async () => {
+ifAllowed.test("`createConsoleApp()` serves JavaScript for each module that a page imports", async () => {
   const app = createConsoleApp(context([service("c", overviewPage)]).context);
   const scriptsOf = (text: string) => text.match(/(?<=")\/assets\/[^"]+\.js(?=")/g) ?? [];
   const urls = new Set<string>(scriptsOf(await (await app.request("/")).text()));
@@ -100,7 +101,7 @@ Deno.test("`createConsoleApp()` serves JavaScript for each module that a page im
   assert(!STYLE.includes("url("), "nothing is loaded from elsewhere");
 });
 
-Deno.test("`createConsoleApp()` mounts pages of services in the shared layout", async () => {
+ifAllowed.test("`createConsoleApp()` mounts pages of services in the shared layout", async () => {
   const app = createConsoleApp(
     context([service("clock", clock), service("c", overviewPage)]).context,
   );
@@ -120,7 +121,7 @@ Deno.test("`createConsoleApp()` mounts pages of services in the shared layout", 
   assertEquals(await (await app.request(script)).text(), "export {};");
 });
 
-Deno.test("`createConsoleApp()` refuses pages that are in each other's way", () => {
+ifAllowed.test("`createConsoleApp()` refuses pages that are in each other's way", () => {
   const services = [service("a", clock), service("b", clock)];
   assertThrows(
     () => createConsoleApp(context(services).context),
@@ -135,7 +136,7 @@ Deno.test("`createConsoleApp()` refuses pages that are in each other's way", () 
   );
 });
 
-Deno.test("`createConsoleApp()` refuses what comes from other sites and names", async () => {
+ifAllowed.test("`createConsoleApp()` refuses what comes from other sites and names", async () => {
   const app = createConsoleApp(context([service("clock", clock)]).context);
   const post = (headers: Record<string, string>) =>
     app.request("/clock/set", { method: "POST", headers: { host: "localhost:8000", ...headers } });
@@ -159,14 +160,14 @@ Deno.test("`createConsoleApp()` refuses what comes from other sites and names", 
   assertEquals((await open.request("/clock", { headers: { host: "nas.example" } })).status, 200);
 });
 
-Deno.test("`createConsoleApp()` answers 404 with a page", async () => {
+ifAllowed.test("`createConsoleApp()` answers 404 with a page", async () => {
   const app = createConsoleApp(context([service("c", overviewPage)]).context);
   const response = await app.request("/<script>");
   assertEquals(response.status, 404);
   assertStringIncludes(await response.text(), "There is nothing at this address");
 });
 
-Deno.test("`createConsoleApp()` tells its status as JSON", async () => {
+ifAllowed.test("`createConsoleApp()` tells its status as JSON", async () => {
   const { context: given } = context([service("files")]);
   given.metrics.record({ service: "files", method: "GET", path: "/x", status: 500, durationMs: 3 });
   const status = await (await createConsoleApp(given).request("/api/status")).json();
@@ -176,7 +177,7 @@ Deno.test("`createConsoleApp()` tells its status as JSON", async () => {
   assertEquals(status.series.length, status.windowSeconds);
 });
 
-Deno.test("`createConsoleApp()` streams a snapshot, requests and seconds until the stack stops", async () => {
+ifAllowed.test("`createConsoleApp()` streams a snapshot, requests and seconds until the stack stops", async () => {
   let nowMs = 0;
   const metrics = new RequestMetrics({ now: () => nowMs });
   const { context: given, controller } = context([service("files")], { metrics });
@@ -209,7 +210,7 @@ Deno.test("`createConsoleApp()` streams a snapshot, requests and seconds until t
   while (!(await reader.read()).done);
 });
 
-Deno.test("`createConsoleApp()` limits live connections", async () => {
+ifAllowed.test("`createConsoleApp()` limits live connections", async () => {
   const { context: given, controller } = context([service("files")]);
   const app = createConsoleApp(given);
   const readers = [];
@@ -227,7 +228,7 @@ Deno.test("`createConsoleApp()` limits live connections", async () => {
   await accepted.body!.cancel();
 });
 
-Deno.test("`createConsoleApp()` tells health and metrics to machines", async () => {
+ifAllowed.test("`createConsoleApp()` tells health and metrics to machines", async () => {
   const files = { ...service("files"), stats: () => ({ connections: 3 }) };
   const health = {
     ok: false,

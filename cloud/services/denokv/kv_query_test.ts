@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Database } from "../../../kv/mod.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import { type ShardedClient, ShardedCluster } from "../../../raft/sharded/mod.ts";
@@ -28,7 +29,7 @@ async function query(...args: string[]): Promise<string> {
   }
 }
 
-Deno.test("`kv query` joins namespaces of a folder and of a cluster, and writes nothing", async () => {
+ifAllowed.test("`kv query` joins namespaces of a folder and of a cluster, and writes nothing", async () => {
   using folder = temporaryFolder();
   await using local = await Database.open(folder.path);
   await using cluster = await ShardedCluster.start({ stores: 1 });
@@ -56,7 +57,7 @@ Deno.test("`kv query` joins namespaces of a folder and of a cluster, and writes 
   }
 });
 
-Deno.test("the engine reads only the range of a cluster's namespace that a query needs", async () => {
+ifAllowed.test("the engine reads only the range of a cluster's namespace that a query needs", async () => {
   await using cluster = await ShardedCluster.start({ stores: 1 });
   await using db = await cluster.connect();
   await fill(db);
@@ -69,7 +70,7 @@ Deno.test("the engine reads only the range of a cluster's namespace that a query
   }]);
 });
 
-Deno.test("`kv query` keeps the digits of long integers", async () => {
+ifAllowed.test("`kv query` keeps the digits of long integers", async () => {
   using folder = temporaryFolder();
   await using db = await Database.open(folder.path);
   const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "utf8" });

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { shardedService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
@@ -10,7 +11,7 @@ const executable = findChromium();
 const replicasOn = (store: number) =>
   `document.querySelectorAll(".shard-store:nth-child(${store}) i:not([data-role=''])").length`;
 
-Deno.test(
+ifAllowed.test(
   "the sharded store's page shows regions split, and replicas leave a stopped store (needs Chromium)",
   // The WebSocket to the browser ends with the browser.
   { ignore: executable === undefined, sanitizeOps: false },

@@ -3,10 +3,11 @@ import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ConnectClient, TOKEN } from "../../../_internal/testing/kv_connect.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Stack } from "../../stack/stack.ts";
 import { shardedService } from "./service.ts";
 
-Deno.test("shardedService() asks for the password, and keeps its data over a restart and in a backup", async () => {
+ifAllowed.test("shardedService() asks for the password, and keeps its data over a restart and in a backup", async () => {
   using folder = temporaryFolder();
   const [original, copy] = [join(folder.path, "original"), join(folder.path, "copy")];
   for (const dataDir of [original, original, copy]) {

@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { startElasticsearch } from "../../testing/mod.ts";
 
-Deno.test("`cors` lets in the pages that it names, with the password", async () => {
+ifAllowed.test("`cors` lets in the pages that it names, with the password", async () => {
   const cors = { "allow-origin": "/http://localhost:\\d+/" };
   await using search = await startElasticsearch({ password: "x", cors });
   const url = new URL(search.url).origin;

@@ -1,10 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { PageIndex } from "../../../kv/search/pages/mod.ts";
 import { serve } from "../../../web/mod.ts";
 
-Deno.test("`crawl` fills an index as deep as it is told, and makes no folder for a wrong URL", async () => {
+ifAllowed.test("`crawl` fills an index as deep as it is told, and makes no folder for a wrong URL", async () => {
   using folder = temporaryFolder();
   await using site = serve({ port: 0 }, ({ url }) => {
     const level = Number(new URL(url).pathname.slice(1));

@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { PageIndex } from "../../../kv/search/pages/mod.ts";
 import { serve } from "../../../web/mod.ts";
 import { indexSite } from "./index_site.ts";
 
-Deno.test("indexSite() adds a site's pages, and later removes those that have gone", async () => {
+ifAllowed.test("indexSite() adds a site's pages, and later removes those that have gone", async () => {
   const menu = (...paths: string[]) =>
     `<body><nav><ul>${paths.map((path) => `<li><a href="${path}">Menu</a>`).join("")}</ul></nav>`;
   const site = new Map<string, string | number>([

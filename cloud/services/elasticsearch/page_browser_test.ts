@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { searchService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
@@ -9,7 +10,7 @@ import { webConsole } from "../console/service.ts";
 const executable = findChromium();
 const MARKUP = "<b id=markup>bold</b>";
 
-Deno.test(
+ifAllowed.test(
   "the search page finds the manual's sections as one types, and keeps documents as text (needs Chromium)",
   {
     ignore: executable === undefined,

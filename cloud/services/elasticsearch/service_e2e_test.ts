@@ -1,10 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { SearchIndex } from "../../../kv/search/mod.ts";
 import { loadServices } from "../load_services.ts";
 import { Stack } from "../../stack/stack.ts";
 
-Deno.test("the search service loads at its first request, asks for the password, and is backed up", async () => {
+ifAllowed.test("the search service loads at its first request, asks for the password, and is backed up", async () => {
   await using cleanup = new AsyncDisposableStack();
   const folder = cleanup.adopt(
     await Deno.makeTempDir(),
@@ -33,7 +34,7 @@ Deno.test("the search service loads at its first request, asks for the password,
   assertEquals((await copy.search("dune")).hits.map(({ id }) => id), ["1"]);
 });
 
-Deno.test("the search page takes `field:value` and queries in JSON", async () => {
+ifAllowed.test("the search page takes `field:value` and queries in JSON", async () => {
   using folder = temporaryFolder();
   const services = await loadServices({ search: { port: 0 }, console: { port: 0 } });
   await using stack = new Stack(services, { dataDir: folder.path });

@@ -2,12 +2,13 @@ import { assertEquals } from "@std/assert";
 import { raftService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { webConsole } from "../console/service.ts";
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`the Raft page writes keys, and shows an election after a partition${reason}`, {
+ifAllowed.test(`the Raft page writes keys, and shows an election after a partition${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

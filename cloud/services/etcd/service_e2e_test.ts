@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { GrpcError } from "../../../rpc/grpc/mod.ts";
 import { raftService } from "./service.ts";
@@ -28,7 +29,7 @@ async function statusOf(url: string, init: RequestInit = {}): Promise<number> {
   return response.status;
 }
 
-Deno.test("The Raft service serves with any two nodes, and is unhealthy with one", () =>
+ifAllowed.test("The Raft service serves with any two nodes, and is unhealthy with one", () =>
   withStack({}, async ({ raft, url, page }) => {
     const act = (action: string, node: string) =>
       statusOf(page, { method: "POST", body: new URLSearchParams({ action, node }) });
@@ -49,7 +50,7 @@ Deno.test("The Raft service serves with any two nodes, and is unhealthy with one
     );
   }));
 
-Deno.test("The Raft service asks for the stack's password, and refuses other sites", () =>
+ifAllowed.test("The Raft service asks for the stack's password, and refuses other sites", () =>
   withStack({ password: "open sesame" }, async ({ url, page }) => {
     const connect = (password: string) =>
       EtcdClient.connect(url, { user: { name: "ada", password }, timeoutMs: 60_000 });
@@ -72,7 +73,7 @@ Deno.test("The Raft service asks for the stack's password, and refuses other sit
     assertEquals([await statusOf(`${url}/metrics`), await statusOf(`${page}/stats`)], [401, 401]);
   }));
 
-Deno.test("The Raft service starts from its backup with the same keys and revisions", () =>
+ifAllowed.test("The Raft service starts from its backup with the same keys and revisions", () =>
   withStack({}, async ({ raft, url }) => {
     await using client = await EtcdClient.connect(url, { timeoutMs: 60_000 });
     for (const key of ["a", "b", "a"]) await client.put(key, key);

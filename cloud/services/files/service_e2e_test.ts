@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { fileHost } from "./service.ts";
 import { Stack, StackError } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
@@ -18,7 +19,7 @@ async function get(url: string | URL): Promise<{ status: number; text: string; h
   return { status: response.status, text: await response.text(), headers: response.headers };
 }
 
-Deno.test("`fileHost()` serves DATA/files at its own endpoint and in the console", async () => {
+ifAllowed.test("`fileHost()` serves DATA/files at its own endpoint and in the console", async () => {
   await withFolder(async (dataDir) => {
     await using stack = new Stack([fileHost({ port: 0 }), webConsole({ port: 0 })], { dataDir });
     await stack.start();
@@ -54,7 +55,7 @@ Deno.test("`fileHost()` serves DATA/files at its own endpoint and in the console
   });
 });
 
-Deno.test("a port that was asked for and is taken is an error in one line", async () => {
+ifAllowed.test("a port that was asked for and is taken is an error in one line", async () => {
   await withFolder(async (dataDir) => {
     using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const { port } = listener.addr as Deno.NetAddr;

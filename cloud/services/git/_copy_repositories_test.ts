@@ -2,10 +2,11 @@ import { assertEquals } from "@std/assert";
 import { Repository } from "../../../git/mod.ts";
 import { copyRepositories } from "./_copy_repositories.ts";
 import { fixEnvironment } from "../../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
-Deno.test("`copyRepositories()` keeps refs and repositories named like Git's own files", async () => {
+ifAllowed.test("`copyRepositories()` keeps refs and repositories named like Git's own files", async () => {
   const [from, to] = [await Deno.makeTempDir(), await Deno.makeTempDir()];
   const names = ["a.git", "refs/b.git", "team/objects/tmp_objdir-c"];
   const tags = ["refs/tags/objects/pack/x", "refs/tags/tmp_fix"];

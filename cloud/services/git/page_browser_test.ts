@@ -5,13 +5,14 @@ import { Stack } from "../../stack/stack.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { webConsole } from "../console/service.ts";
 import { fixEnvironment } from "../../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`the Git page works in a browser${reason}`, {
+ifAllowed.test(`the Git page works in a browser${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

@@ -11,6 +11,7 @@ import { gitService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 import { fixEnvironment } from "../../../_internal/testing/environment.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 fixEnvironment();
 
@@ -68,7 +69,7 @@ async function withStack(
   }
 }
 
-Deno.test("The Git page lists repositories and shows tree, file, log, commit and blame", async () => {
+ifAllowed.test("The Git page lists repositories and shows tree, file, log, commit and blame", async () => {
   await withStack(async ({ url, dataDir, get }) => {
     assertStringIncludes(await get("git"), "No repositories");
     const merge = makeRepository(`${dataDir}/git/team/project.git`);
@@ -97,7 +98,7 @@ Deno.test("The Git page lists repositories and shows tree, file, log, commit and
   });
 });
 
-Deno.test("The Git page lists branches, and renders a README with its links", async () => {
+ifAllowed.test("The Git page lists branches, and renders a README with its links", async () => {
   await withStack(async ({ url, dataDir, get }) => {
     {
       using repository = Repository.init(`${dataDir}/git/a.git`, { bare: true });
@@ -123,7 +124,7 @@ Deno.test("The Git page lists branches, and renders a README with its links", as
   });
 });
 
-Deno.test("The Git page answers 404 for what is no repository, and tells of what is not there", async () => {
+ifAllowed.test("The Git page answers 404 for what is no repository, and tells of what is not there", async () => {
   await withStack(async ({ url, dataDir, get }) => {
     makeRepository(`${dataDir}/git/project.git`);
     for (const name of ["none", "..", "../git/project.git", "project.git/refs", "a%00b"]) {
@@ -139,7 +140,7 @@ Deno.test("The Git page answers 404 for what is no repository, and tells of what
 
 const hasGit = succeeds("git", "--version");
 
-Deno.test(
+ifAllowed.test(
   `git pushes to the console's port and clones from it${
     hasGit ? "" : " (ignored: there is no git in PATH)"
   }`,

@@ -5,6 +5,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { grpcClient, GrpcError, healthService, Metadata } from "../../../rpc/grpc/mod.ts";
 import { registryResolver } from "../../../rpc/mod.ts";
 import { fileHost } from "../files/service.ts";
@@ -33,7 +34,7 @@ async function withStack(
   }
 }
 
-Deno.test("The RPC service tells by gRPC and by its registry which services run", () =>
+ifAllowed.test("The RPC service tells by gRPC and by its registry which services run", () =>
   withStack({}, async ({ address, files }) => {
     await using health = grpcClient(healthService(), address);
     assertEquals(await health.check({ service: "files" }), { status: 1 });
@@ -48,7 +49,7 @@ Deno.test("The RPC service tells by gRPC and by its registry which services run"
     await page.body?.cancel();
   }));
 
-Deno.test("The RPC page lists methods and instances, and calls with and without streams", () =>
+ifAllowed.test("The RPC page lists methods and instances, and calls with and without streams", () =>
   withStack({}, async ({ url }) => {
     const page = await (await fetch(url)).text();
     assertMatch(page, /SendMessage<\/a>/);
@@ -79,7 +80,7 @@ Deno.test("The RPC page lists methods and instances, and calls with and without 
     );
   }));
 
-Deno.test("The stack's password guards gRPC, the registry, and what browsers can call", () =>
+ifAllowed.test("The stack's password guards gRPC, the registry, and what browsers can call", () =>
   withStack({ password: "secret" }, async ({ address, url }) => {
     await using health = grpcClient(healthService(), address);
     await assertRejects(() => health.check({ service: "" }), GrpcError, "The password is missing");

@@ -4,6 +4,7 @@ import { kvService } from "./service.ts";
 import { Stack, StackError } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
@@ -28,7 +29,7 @@ async function withStack(
 
 const page = async (url: string) => await (await fetch(url)).text();
 
-Deno.test("The store's service keeps its entries, and shows keys, values and levels", () =>
+ifAllowed.test("The store's service keeps its entries, and shows keys, values and levels", () =>
   withStack(async (url) => {
     const text = await page(url);
     assertStringIncludes(text, "!planets!=mars");
@@ -45,7 +46,7 @@ Deno.test("The store's service keeps its entries, and shows keys, values and lev
     assertEquals(stats.tiles[4], { id: "kv-sequence", label: "Sequence number", value: "16" });
   }));
 
-Deno.test("The store's page shows any bytes safely, page by page", () =>
+ifAllowed.test("The store's page shows any bytes safely, page by page", () =>
   withStack(async (url) => {
     const first = await page(`${url}?prefix=%5Cxff`);
     assertEquals(first.match(/<td class="code kv-key/g)!.length, 50);
@@ -71,7 +72,7 @@ Deno.test("The store's page shows any bytes safely, page by page", () =>
     await db.put(bytes("big"), new Uint8Array(100_000).fill(97));
   }));
 
-Deno.test("The store's page adds entries and compacts, for its own origin alone", () =>
+ifAllowed.test("The store's page adds entries and compacts, for its own origin alone", () =>
   withStack(async (url) => {
     const post = (action: string, headers = {}) =>
       fetch(url, { method: "POST", body: new URLSearchParams({ action }), headers });
@@ -86,7 +87,7 @@ Deno.test("The store's page adds entries and compacts, for its own origin alone"
     assertEquals(refused.status, 403);
   }));
 
-Deno.test("The store's page decodes namespaces, and writes and deletes entries", () =>
+ifAllowed.test("The store's page decodes namespaces, and writes and deletes entries", () =>
   withStack(async (url) => {
     const text = await page(url);
     assertMatch(text, /<span class="muted">planets<\/span> <a [^>]*>earth</);
@@ -124,7 +125,7 @@ Deno.test("The store's page decodes namespaces, and writes and deletes entries",
     await db.namespace("radii", { keyEncoding: "tuple" }).put([6371, "earth"], bytes("earth"));
   }));
 
-Deno.test("The store's service writes its samples once: what was removed stays away", async () => {
+ifAllowed.test("The store's service writes its samples once: what was removed stays away", async () => {
   const dataDir = await Deno.makeTempDir();
   const withStore = async (): Promise<void> => {
     await using stack = new Stack([kvService()], { dataDir });
@@ -143,7 +144,7 @@ Deno.test("The store's service writes its samples once: what was removed stays a
   await Deno.remove(dataDir, { recursive: true });
 });
 
-Deno.test("The store's service says who has the store open, and what to do about damage", async () => {
+ifAllowed.test("The store's service says who has the store open, and what to do about damage", async () => {
   const dataDir = await Deno.makeTempDir();
   const service = kvService();
   const stack = new Stack([service], { dataDir });
@@ -163,7 +164,7 @@ Deno.test("The store's service says who has the store open, and what to do about
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`The store's page follows writes and compactions in a browser${reason}`, {
+ifAllowed.test(`The store's page follows writes and compactions in a browser${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

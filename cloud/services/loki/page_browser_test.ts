@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { LogClient } from "../../../kv/logs/mod.ts";
 import { logsService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
@@ -12,7 +13,7 @@ const MARKUP = "ERROR <b id=markup>bold</b>";
 const LINES =
   `[...document.querySelectorAll("#lines summary .text")].map((it) => it.textContent).join()`;
 
-Deno.test(
+ifAllowed.test(
   "the logs page tails, pauses, searches, zooms, filters by a field and shows context (needs Chromium)",
   {
     ignore: executable === undefined,

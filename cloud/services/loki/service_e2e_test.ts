@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { LogClient, LogsError, LogStore } from "../../../kv/logs/mod.ts";
 import { fileHost } from "../files/service.ts";
@@ -7,7 +8,7 @@ import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 import { logsService } from "./service.ts";
 
-Deno.test("the logs service stores the stack's log, asks for its password, and is backed up", async () => {
+ifAllowed.test("the logs service stores the stack's log, asks for its password, and is backed up", async () => {
   using folder = temporaryFolder();
   const services = [fileHost({ port: 0 }), logsService({ port: 0 }), webConsole({ port: 0 })];
   const complaints: string[] = [], log = (line: string) => complaints.push(line);

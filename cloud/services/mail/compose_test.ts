@@ -1,8 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { serverOf } from "../../compose/_test_project.ts";
 import { ComposeError } from "../../compose_file/compose_error.ts";
 
-Deno.test("each image has its ports, which its options can move", async () => {
+ifAllowed.test("each image has its ports, which its options can move", async () => {
   const cases: [keys: string, smtp: number, inbox: number][] = [
     ["image: axllent/mailpit", 1025, 8025],
     ["image: axllent/mailpit, command: -s :25, environment: [MP_UI_BIND_ADDR=0.0.0.0:80]", 25, 80],
@@ -25,7 +26,7 @@ Deno.test("each image has its ports, which its options can move", async () => {
   }
 });
 
-Deno.test("an image's options become settings, and the harmless ones are named", async () => {
+ifAllowed.test("an image's options become settings, and the harmless ones are named", async () => {
   const mailpit = await serverOf(`image: axllent/mailpit, volumes: [./d:/data], environment: [
     MP_MAX_MESSAGES=5000, MP_MAX_AGE=2h, MP_DATABASE=/data/mailpit.db, "MP_SMTP_AUTH=a:b c:d",
     MP_SMTP_AUTH_ALLOW_INSECURE=1, "MP_SMTP_TLS_CERT=sans:localhost",
@@ -66,7 +67,7 @@ Deno.test("an image's options become settings, and the harmless ones are named",
   );
 });
 
-Deno.test("an option that would send mail on, or that clients would miss, stops the start", async () => {
+ifAllowed.test("an option that would send mail on, or that clients would miss, stops the start", async () => {
   const cases = [
     [
       "axllent/mailpit, environment: [MP_SMTP_RELAY_HOST=a]",
@@ -91,7 +92,7 @@ Deno.test("an option that would send mail on, or that clients would miss, stops 
   }
 });
 
-Deno.test("a published port for IMAP or POP3 gets a note, and is not called harmless", async () => {
+ifAllowed.test("a published port for IMAP or POP3 gets a note, and is not called harmless", async () => {
   const cases: [keys: string, protocol: string][] = [
     ["image: rnwood/smtp4dev, ports: ['7000:143']", "IMAP"],
     ["image: rnwood/smtp4dev, ports: ['7000:110']", "POP3"],

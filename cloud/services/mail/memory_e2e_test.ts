@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { onSmallHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { SmtpClient, storeInFormat1 } from "../../../kv/mail/_test_client.ts";
 import { listenForMail } from "../../../kv/mail/internal.ts";
@@ -91,13 +92,13 @@ const CASES = IS_SOAK
 for (const { kind, sizeMb, heapMib } of CASES) {
   const name =
     `${sizeMb} MB of ${kind}, stored or new, are served with a heap of ${heapMib} MiB (Deno)`;
-  Deno.test(
+  ifAllowed.test(
     name,
     () => onSmallHeap(name, heapMib, () => readEverywhere(messageOf(kind, sizeMb * 1e6))),
   );
 }
 
-Deno.test("the inbox disarms an element that lies across two pieces of a long message", async () => {
+ifAllowed.test("the inbox disarms an element that lies across two pieces of a long message", async () => {
   using folder = temporaryFolder();
   const sources = [1, 3, 6].map((inFirstPiece) =>
     `Content-Type: text/html\n\n${"x".repeat(2 ** 16 - inFirstPiece)}<iframe src=a>`

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { listenSockets } from "../../../_internal/net/listen.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sendMail } from "../../../kv/mail/_test_client.ts";
 import { find, MARKUP } from "../../console/_test_user.ts";
@@ -19,7 +20,7 @@ function curiousMessage(url: string): string {
 <p style="background: url(${url})">Hello</p><script>parent.postMessage("ran", "*")</script>`;
 }
 
-Deno.test("the inbox updates live, and a message runs and loads nothing (needs Chromium)", {
+ifAllowed.test("the inbox updates live, and a message runs and loads nothing (needs Chromium)", {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import nodemailer from "npm:nodemailer@6.10.1";

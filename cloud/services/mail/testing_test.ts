@@ -1,9 +1,10 @@
 // Slow: its tests start threads.
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { RICH_MESSAGE, sendMail } from "../../../kv/mail/_test_client.ts";
 import { startMail, TestServiceError } from "../../testing/mod.ts";
 
-Deno.test("`waitForMessage()` returns each matching message once, with its text and links", async () => {
+ifAllowed.test("`waitForMessage()` returns each matching message once, with its text and links", async () => {
   await using mail = await startMail({ inboxUsers: { ada: "p@ss" } });
   const waiting = mail.waitForMessage({ to: "BOB@b.test", subject: "Grü", timeoutMs: 60_000 });
   await sendMail(mail.url, "Subject: Other\n\n", ["carl@b.test"]);
@@ -23,7 +24,7 @@ Deno.test("`waitForMessage()` returns each matching message once, with its text 
   assertEquals((await mail.messages({ from: "zoe@a.test" })).length, 1);
 });
 
-Deno.test("a mail catcher forks, resets, follows its clock and refuses writes", async () => {
+ifAllowed.test("a mail catcher forks, resets, follows its clock and refuses writes", async () => {
   await using mail = await startMail({ prepare: (url) => sendMail(url, "Subject: First\n") });
   const fork = await mail.fork();
   const subjects = async () => (await fork.messages()).map(({ subject }) => subject);

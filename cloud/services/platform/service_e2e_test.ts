@@ -1,12 +1,13 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 import { openMember, PlatformNode } from "../../platform/_test_internal.ts";
 import { platformService } from "./service.ts";
 
-Deno.test("the stack's page shows a cluster while it runs, and never its token", async () => {
+ifAllowed.test("the stack's page shows a cluster while it runs, and never its token", async () => {
   await using cleanup = new AsyncDisposableStack();
   const { path } = cleanup.use(temporaryFolder()), data = join(path, "cluster");
   const services = [platformService({ data }), webConsole({ port: 0 })];

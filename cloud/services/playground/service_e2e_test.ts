@@ -5,8 +5,9 @@ import { playgroundService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
-Deno.test("`describeJson()` gives the tree's lines in coloured pieces", () => {
+ifAllowed.test("`describeJson()` gives the tree's lines in coloured pieces", () => {
   const report = describeJson('{"a": [1, "<b>"], "e": {}}');
   assert(report.ok);
   assertEquals(report.type, "Object");
@@ -25,13 +26,13 @@ Deno.test("`describeJson()` gives the tree's lines in coloured pieces", () => {
   ]]);
 });
 
-Deno.test("`describeJson()` keeps the digits of numbers", () => {
+ifAllowed.test("`describeJson()` keeps the digits of numbers", () => {
   const report = JSON.stringify(describeJson('{"id": 1234567890123456789, "price": 10.0}'));
   assertMatch(report, /"1234567890123456789".*"10\.0"/);
   assertEquals(describeJson("1.50").type, "Number");
 });
 
-Deno.test("`describeJson()` says where a text is wrong, and shows no more lines than it may", () => {
+ifAllowed.test("`describeJson()` says where a text is wrong, and shows no more lines than it may", () => {
   const report = describeJson('{"é": \n 01}');
   assert(!report.ok);
   assertEquals([report.offset, report.line, report.column], [9, 2, 3]);
@@ -43,7 +44,7 @@ Deno.test("`describeJson()` says where a text is wrong, and shows no more lines 
   assert(deep.ok && deep.omitted);
 });
 
-Deno.test("`describeMonkey()` runs a program on every engine, with tree and bytecode", () => {
+ifAllowed.test("`describeMonkey()` runs a program on every engine, with tree and bytecode", () => {
   const report = describeMonkey('puts("hi"); let f = fn(x) { x * 2 }; f(21)');
   assertEquals(report.problems, []);
   assertEquals(report.output, ["hi"]);
@@ -60,7 +61,7 @@ Deno.test("`describeMonkey()` runs a program on every engine, with tree and byte
   assertStringIncludes(report.bytecode, "f(x) line 1:");
 });
 
-Deno.test("`describeMonkey()` shows problems, errors with a trace, and ends what runs too long", () => {
+ifAllowed.test("`describeMonkey()` shows problems, errors with a trace, and ends what runs too long", () => {
   const syntax = describeMonkey("let x 5;");
   assertEquals(syntax.problems.map(({ start, end }) => [start, end]), [[6, 7]]);
   assertStringIncludes(syntax.problems[0]!.text, "^");
@@ -74,7 +75,7 @@ Deno.test("`describeMonkey()` shows problems, errors with a trace, and ends what
   assert(loud.output.length <= 2_000);
 });
 
-Deno.test("The playground answers over HTTP from a thread, and refuses what is too long", async () => {
+ifAllowed.test("The playground answers over HTTP from a thread, and refuses what is too long", async () => {
   const dataDir = await Deno.makeTempDir();
   await using stack = new Stack([playgroundService(), webConsole({ port: 0 })], { dataDir });
   await stack.start();
@@ -101,7 +102,7 @@ Deno.test("The playground answers over HTTP from a thread, and refuses what is t
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`the playground works in a browser${reason}`, {
+ifAllowed.test(`the playground works in a browser${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

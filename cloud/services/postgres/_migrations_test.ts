@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import { migrate, readMigrations } from "./_migrations.ts";
 import { folderWith } from "../../testing/_test_folder.ts";
 import { TestServiceError } from "../../runtime/test_service_error.ts";
 
-Deno.test("readMigrations() orders each layout by number and leaves out the way back", () => {
+ifAllowed.test("readMigrations() orders each layout by number and leaves out the way back", () => {
   const layouts: Record<string, string>[] = [
     {
       "10_c.sql": "c",
@@ -25,7 +26,7 @@ Deno.test("readMigrations() orders each layout by number and leaves out the way 
   }
 });
 
-Deno.test("readMigrations() refuses a folder that it would run only in part, or not at all", () => {
+ifAllowed.test("readMigrations() refuses a folder that it would run only in part, or not at all", () => {
   const cases: [Record<string, string | Uint8Array>, string, string][] = [
     [{}, "missing", "does not exist"],
     [{ "1.sql": "" }, "1.sql", "is not a folder"],
@@ -42,7 +43,7 @@ Deno.test("readMigrations() refuses a folder that it would run only in part, or 
   }
 });
 
-Deno.test("migrate() names the migration that fails", async () => {
+ifAllowed.test("migrate() names the migration that fails", async () => {
   await using engine = await Engine.open();
   for (
     const [sql, reason] of [["SELECT nope", "42703"], [
@@ -57,7 +58,7 @@ Deno.test("migrate() names the migration that fails", async () => {
   }
 });
 
-Deno.test("migrate() runs a dump, and a migration that turns transactions off", async () => {
+ifAllowed.test("migrate() runs a dump, and a migration that turns transactions off", async () => {
   using folder = folderWith({
     "1_dump.sql": "\\restrict k\nCREATE TABLE t (n int);\nCOPY t (n) FROM stdin;\n1\n2\n\\.\n",
     "2_index.sql": "-- +goose NO TRANSACTION\nCREATE INDEX CONCURRENTLY ON t (n);\n" +

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { cpSync, existsSync, readdirSync, renameSync } from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import type { SnapshotRequest } from "../../stack/snapshots.ts";
 import { recoverRestore, Snapshots } from "./_snapshots.ts";
@@ -44,7 +45,7 @@ function filesBelow(folder: string, ending: string): string[] {
     .filter((path) => path.endsWith(ending)).map((path) => join(folder, path));
 }
 
-Deno.test("a restore returns to the rows and sequences, and can be undone", async () => {
+ifAllowed.test("a restore returns to the rows and sequences, and can be undone", async () => {
   using root = temporaryFolder();
   await using server = await serverIn(root.path);
   await server.add("saved");
@@ -69,7 +70,7 @@ Deno.test("a restore returns to the rows and sequences, and can be undone", asyn
   assertEquals(readdirSync(join(root.path, "snapshots")).length, 4);
 });
 
-Deno.test("a second restore keeps what the first has replaced, and one that fails renames nothing", async () => {
+ifAllowed.test("a second restore keeps what the first has replaced, and one that fails renames nothing", async () => {
   using root = temporaryFolder();
   await using server = await serverIn(root.path);
   await server.ask("save", "main");
@@ -85,7 +86,7 @@ Deno.test("a second restore keeps what the first has replaced, and one that fail
   assertEquals(await server.rows(), ["1 work"]);
 });
 
-Deno.test("a snapshot is replaced only on request, and bad names are refused", async () => {
+ifAllowed.test("a snapshot is replaced only on request, and bad names are refused", async () => {
   using root = temporaryFolder();
   await using server = await serverIn(root.path);
   await server.ask("save", "main");
@@ -104,7 +105,7 @@ Deno.test("a snapshot is replaced only on request, and bad names are refused", a
   assertEquals(readdirSync(join(root.path, "snapshots")), []);
 });
 
-Deno.test("a restore that fails leaves the present state", async (t) => {
+ifAllowed.test("a restore that fails leaves the present state", async (t) => {
   using root = temporaryFolder();
   await using server = await serverIn(root.path);
   await server.add("saved");
@@ -137,7 +138,7 @@ Deno.test("a restore that fails leaves the present state", async (t) => {
   });
 });
 
-Deno.test("a start after a crash finds the state before a restore, or after it", async () => {
+ifAllowed.test("a start after a crash finds the state before a restore, or after it", async () => {
   using root = temporaryFolder();
   const folder = join(root.path, "sql");
   {
@@ -160,7 +161,7 @@ Deno.test("a start after a crash finds the state before a restore, or after it",
   assertEquals(await rowsAfterStart(), ["1 kept"]);
 });
 
-Deno.test("a snapshot of a later format is named, and not deleted", async () => {
+ifAllowed.test("a snapshot of a later format is named, and not deleted", async () => {
   using root = temporaryFolder();
   await using server = await serverIn(root.path);
   await server.ask("save", "main");

@@ -1,4 +1,5 @@
 // Slow: it dumps, migrates or restores whole schemas.
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";

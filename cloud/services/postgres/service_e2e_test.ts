@@ -8,6 +8,7 @@ import {
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import { PostgresConnection } from "../../../orm/postgres/mod.ts";
 import { sqlService, type SqlServiceOptions } from "./service.ts";
@@ -39,7 +40,7 @@ async function start(
   });
 }
 
-Deno.test("The SQL engine's page runs, explains and exports statements", async () => {
+ifAllowed.test("The SQL engine's page runs, explains and exports statements", async () => {
   await using stack = await start();
   const made = await stack.post(`CREATE TABLE "<b>" (n int PRIMARY KEY, s text DEFAULT '<i>x');
     INSERT INTO "<b>" SELECT generate_series(1, 600)`);
@@ -66,7 +67,7 @@ Deno.test("The SQL engine's page runs, explains and exports statements", async (
   assertEquals([rows.length, rows[599]], [600, { n: 600, s: "<i>x" }]);
 });
 
-Deno.test("The SQL engine's page shows who locks a table that it cannot read", async () => {
+ifAllowed.test("The SQL engine's page shows who locks a table that it cannot read", async () => {
   await using stack = await start();
   await using client = await stack.connect();
   await client.script("CREATE TABLE jobs ()");
@@ -77,7 +78,7 @@ Deno.test("The SQL engine's page shows who locks a table that it cannot read", a
   );
 });
 
-Deno.test("The SQL service takes the stack's password, and backs up what is committed", async () => {
+ifAllowed.test("The SQL service takes the stack's password, and backs up what is committed", async () => {
   await using stack = await start({ password: "sesame" });
   assert(!JSON.stringify(stack.service.endpoints).includes("sesame"));
   await assertRejects(() => stack.connect(), Error, "password authentication failed");
@@ -90,7 +91,7 @@ Deno.test("The SQL service takes the stack's password, and backs up what is comm
   assertEquals((await copy.query("TABLE t")).rows, [{ n: 1 }]);
 });
 
-Deno.test("The SQL engine's exports keep every column, type and empty text", async () => {
+ifAllowed.test("The SQL engine's exports keep every column, type and empty text", async () => {
   await using stack = await start();
   const select = `SELECT 1 id, 2.5::float8 id, 'NaN'::float8 f, 0.10 n, '{"a":[1]}'::jsonb j`;
   assertEquals(
@@ -102,14 +103,14 @@ Deno.test("The SQL engine's exports keep every column, type and empty text", asy
   assertEquals(await stack.post(texts, "spreadsheet"), `a,b,c,d\r\n"",,'=1+1,-1.5\r\n`);
 });
 
-Deno.test("The stack logs a failed login to the SQL engine", async () => {
+ifAllowed.test("The stack logs a failed login to the SQL engine", async () => {
   const lines: string[] = [];
   await using stack = await start({ log: (line) => lines.push(line) });
   await assertRejects(() => stack.connect("wrong"));
   assertEquals(lines, ['postgres: password authentication failed for user "postgres"']);
 });
 
-Deno.test("The console's SQL page outlives a result that is larger than the heap", async () => {
+ifAllowed.test("The console's SQL page outlives a result that is larger than the heap", async () => {
   const output = await runWithHeap(
     64,
     `import { Engine } from ${JSON.stringify(import.meta.resolve("../../../orm/engine/mod.ts"))};
@@ -134,7 +135,7 @@ Deno.test("The console's SQL page outlives a result that is larger than the heap
   assertMatch(output, /^5 true .*use the command line/);
 });
 
-Deno.test("The SQL service runs initScripts once, and a failure keeps nothing", async () => {
+ifAllowed.test("The SQL service runs initScripts once, and a failure keeps nothing", async () => {
   using folder = temporaryFolder();
   const [dataDir, initScripts] = [`${folder.path}/data`, `${folder.path}/init.sql`];
   const login = { user: "app", password: "secret", database: "shop" };
@@ -161,7 +162,7 @@ Deno.test("The SQL service runs initScripts once, and a failure keeps nothing", 
   }
 });
 
-Deno.test("The SQL page refuses a text whose effect would end with its session", async () => {
+ifAllowed.test("The SQL page refuses a text whose effect would end with its session", async () => {
   await using stack = await start();
   await stack.post("CREATE ROLE guest; CREATE TABLE t AS SELECT 1 n");
   const refused = [
@@ -187,7 +188,7 @@ Deno.test("The SQL page refuses a text whose effect would end with its session",
   );
 });
 
-Deno.test("The SQL page shows notices, an error's detail, and every result", async () => {
+ifAllowed.test("The SQL page shows notices, an error's detail, and every result", async () => {
   await using stack = await start();
   const raise = "DO $$ BEGIN RAISE NOTICE 'step %', 1; END $$";
   const twice = "CREATE TABLE t (n int UNIQUE); INSERT INTO t VALUES (1), (1)";
@@ -198,7 +199,7 @@ Deno.test("The SQL page shows notices, an error's detail, and every result", asy
   assertStringIncludes(await stack.post("SELECT 1; SELECT 2", "csv"), "exactly one statement");
 });
 
-Deno.test("The SQL page shows a table's constraints, and downloads the rows that it shows", async () => {
+ifAllowed.test("The SQL page shows a table's constraints, and downloads the rows that it shows", async () => {
   await using stack = await start();
   await stack.post(`CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
       k int CHECK (k > 0), up int REFERENCES t ON DELETE CASCADE, UNIQUE (id, k));
@@ -215,7 +216,7 @@ Deno.test("The SQL page shows a table's constraints, and downloads the rows that
   assertStringIncludes(await stack.get(link.replace("value=1", "value=x")), "22P02");
 });
 
-Deno.test("An init script turns on TLS with ALTER SYSTEM, from mounted files only", async () => {
+ifAllowed.test("An init script turns on TLS with ALTER SYSTEM, from mounted files only", async () => {
   using folder = temporaryFolder();
   const authority = new TestAuthority();
   const { cert, key } = authority.issue("server", ["localhost"]);

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { PostgresConnection } from "../../../orm/postgres/mod.ts";
 import { projectWith, urlsIn } from "../../compose/_test_project.ts";
 
@@ -12,7 +13,7 @@ async function query(url: string, sql: string): Promise<unknown[]> {
   return (await connection.query(sql)).rows.flatMap(Object.values);
 }
 
-Deno.test("`snapshot` saves a server of `up`, and returns to it after `down --volumes`", async () => {
+ifAllowed.test("`snapshot` saves a server of `up`, and returns to it after `down --volumes`", async () => {
   await using project = projectWith({
     "compose.yaml": `services:\n  db:${SERVICE}\n  other:${SERVICE}\n`,
   });
@@ -43,7 +44,7 @@ Deno.test("`snapshot` saves a server of `up`, and returns to it after `down --vo
   assertEquals(await query(url, "SELECT count(*)::int FROM orders"), [100]);
 });
 
-Deno.test("`snapshot` returns a server of `start` to its state before `reset`", async () => {
+ifAllowed.test("`snapshot` returns a server of `start` to its state before `reset`", async () => {
   await using project = projectWith({});
   const printed = await project.ok("start -d postgres redis --postgres-port 0 --redis-port 0");
   const urlIn = (text: string) => /postgres:\/\/\S+@[^\s']+/.exec(text)![0];

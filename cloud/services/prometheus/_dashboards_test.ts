@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { TimeSeries } from "../../../kv/tsdb/mod.ts";
 import { Dashboards } from "./_dashboards.ts";
 import { readDashboard } from "./_grafana.ts";
@@ -47,7 +48,7 @@ Deno.test("readDashboard() reads the rows and panels of Grafana 4", () => {
   assertEquals(leftOut[0], "a panel without a title (a text panel)");
 });
 
-Deno.test("Dashboards keeps files as they came, and overwrites none", () => {
+ifAllowed.test("Dashboards keeps files as they came, and overwrites none", () => {
   using folder = temporaryFolder();
   const all = new Dashboards(`${folder.path}/dashboards`);
   const json = { title: "../A b", unknown: 1, panels: [{ type: "row", panels: [{ id: 7 }] }] };

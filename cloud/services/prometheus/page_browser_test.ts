@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { prometheusService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
@@ -27,7 +28,7 @@ const GRAFANA = {
   ],
 };
 
-Deno.test(
+ifAllowed.test(
   "Prometheus' page completes a query, draws it, and keeps labels as text (needs Chromium)",
   {
     ignore: executable === undefined,

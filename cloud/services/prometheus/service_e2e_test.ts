@@ -7,6 +7,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { TimeSeries } from "../../../kv/tsdb/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
@@ -54,7 +55,7 @@ async function start(settings: ServiceSettings, options: StackOptions) {
   };
 }
 
-Deno.test("prometheusService() stores the stack's metrics behind the stack's guards", async () => {
+ifAllowed.test("prometheusService() stores the stack's metrics behind the stack's guards", async () => {
   using folder = temporaryFolder();
   await using stack = await start({}, { dataDir: folder.path, password: "open sesame" });
   await stack.until('up{job="groundwork"} == 1');
@@ -79,7 +80,7 @@ Deno.test("prometheusService() stores the stack's metrics behind the stack's gua
   }
 });
 
-Deno.test("groundwork.yaml gives Prometheus a configuration with targets and rules", async () => {
+ifAllowed.test("groundwork.yaml gives Prometheus a configuration with targets and rules", async () => {
   using folder = temporaryFolder();
   await using app = serve(
     { port: 0, hostname: "127.0.0.1" },
@@ -129,7 +130,7 @@ scrape_configs: [{ job_name: shop, static_configs: [{ targets: ["127.0.0.1:${app
   assertStringIncludes(graph.text, 'id="graph"');
 });
 
-Deno.test("a backup of Prometheus keeps samples that are older than the default retention", async () => {
+ifAllowed.test("a backup of Prometheus keeps samples that are older than the default retention", async () => {
   using folder = temporaryFolder();
   const [dataDir, restored, archive] = ["data", "new", "all.tar"]
     .map((name) => join(folder.path, name)) as [string, string, string];
@@ -149,7 +150,7 @@ Deno.test("a backup of Prometheus keeps samples that are older than the default 
   assertEquals(type === "vector" && result.map(({ value }) => value), [7]);
 });
 
-Deno.test("Prometheus' page suggests only metrics that have samples", async () => {
+ifAllowed.test("Prometheus' page suggests only metrics that have samples", async () => {
   using folder = temporaryFolder();
   await using stack = await start({ scrapeStack: false }, { dataDir: folder.path });
   assertStringIncludes(await stack.page(""), "No series has recent samples");

@@ -2,12 +2,13 @@ import { assertEquals } from "@std/assert";
 import { proxyService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
 import { webConsole } from "../console/service.ts";
 
 const executable = findChromium();
 
-Deno.test("the proxy's page shows ejections and health as they change (needs Chromium)", {
+ifAllowed.test("the proxy's page shows ejections and health as they change (needs Chromium)", {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

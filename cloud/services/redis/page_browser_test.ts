@@ -5,11 +5,12 @@ import { Stack } from "../../stack/stack.ts";
 import { find, MARKUP, User } from "../../console/_test_user.ts";
 import { webConsole } from "../console/service.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`the Redis page works in a browser${reason}`, {
+ifAllowed.test(`the Redis page works in a browser${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

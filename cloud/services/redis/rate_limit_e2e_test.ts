@@ -1,4 +1,5 @@
 /** `web`'s Redis store with three clients. It stands here because `web` may not import `cache`. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { Redis } from "npm:ioredis@6.0.0";
 import { createClient } from "npm:redis@6.3.1";

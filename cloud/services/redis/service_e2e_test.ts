@@ -7,8 +7,9 @@ import { kvService } from "../kv/service.ts";
 import { Stack, type StackOptions } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
-Deno.test("The Redis service runs in the stack, keeps its data, and has a page with a command box", async () => {
+ifAllowed.test("The Redis service runs in the stack, keeps its data, and has a page with a command box", async () => {
   const dataDir = await Deno.makeTempDir();
   try {
     for (const round of [1, 2]) {
@@ -61,7 +62,7 @@ async function withConsole(
   }
 }
 
-Deno.test("The Redis page walks through the keys by SCAN, by a pattern too, and shows values", async () => {
+ifAllowed.test("The Redis page walks through the keys by SCAN, by a pattern too, and shows values", async () => {
   await withConsole(async ({ command, get }) => {
     const pairs = Array.from({ length: 230 }, (_, i) => `key:${i} ${i}`).join(" ");
     await command(`MSET ${pairs} other 1`);
@@ -87,7 +88,7 @@ Deno.test("The Redis page walks through the keys by SCAN, by a pattern too, and 
   });
 });
 
-Deno.test("The Redis page shows a key's type, size and time left, and changes and deletes it", async () => {
+ifAllowed.test("The Redis page shows a key's type, size and time left, and changes and deletes it", async () => {
   await withConsole(async ({ url, command, get }) => {
     const hex = (text: string) => new TextEncoder().encode(text).toHex();
     const change = async (key: string, fields: Record<string, string>): Promise<string> => {
@@ -146,7 +147,7 @@ Deno.test("The Redis page shows a key's type, size and time left, and changes an
   });
 });
 
-Deno.test("The Redis page shows functions that are loaded, and slow scripts", async () => {
+ifAllowed.test("The Redis page shows functions that are loaded, and slow scripts", async () => {
   await withConsole(async ({ command, get }) => {
     await command("CONFIG SET slowlog-log-slower-than 0");
     const code = "#!lua name=lib\\nredis.register_function('one', function() return 1 end)";
@@ -160,7 +161,7 @@ Deno.test("The Redis page shows functions that are loaded, and slow scripts", as
   });
 });
 
-Deno.test("The Redis page's figures leave out what the console reads itself", async () => {
+ifAllowed.test("The Redis page's figures leave out what the console reads itself", async () => {
   await withConsole(async ({ command, get }) => {
     await command("SET a 1");
     await command("GET a");
@@ -173,7 +174,7 @@ Deno.test("The Redis page's figures leave out what the console reads itself", as
   });
 });
 
-Deno.test("The Redis page bounds a reply, shows texts as they are, and gives figures to poll", async () => {
+ifAllowed.test("The Redis page bounds a reply, shows texts as they are, and gives figures to poll", async () => {
   await withConsole(async ({ url, command, get }) => {
     await command("SETRANGE big 2000000 x");
     assertStringIncludes(await command("GET big"), "longer than a mebibyte");
@@ -193,7 +194,7 @@ Deno.test("The Redis page bounds a reply, shows texts as they are, and gives fig
   });
 });
 
-Deno.test("The Redis service has its share of the memory, and keeps what CONFIG REWRITE wrote", async () => {
+ifAllowed.test("The Redis service has its share of the memory, and keeps what CONFIG REWRITE wrote", async () => {
   const dataDir = await Deno.makeTempDir();
   const withRedis = async (
     options: StackOptions,
@@ -223,7 +224,7 @@ Deno.test("The Redis service has its share of the memory, and keeps what CONFIG 
   await Deno.remove(dataDir, { recursive: true });
 });
 
-Deno.test("The Redis service says so when a client has ended its server", async () => {
+ifAllowed.test("The Redis service says so when a client has ended its server", async () => {
   const dataDir = await Deno.makeTempDir();
   const redis = redisService({ port: 0 });
   const stack = new Stack([redis], { dataDir });
@@ -240,7 +241,7 @@ Deno.test("The Redis service says so when a client has ended its server", async 
   await Deno.remove(dataDir, { recursive: true });
 });
 
-Deno.test("`formatReply()` shows replies as redis-cli does", () => {
+ifAllowed.test("`formatReply()` shows replies as redis-cli does", () => {
   assertEquals(formatReply(3), "(integer) 3");
   assertEquals(formatReply(null), "(nil)");
   assertEquals(formatReply(["a", [1, "b"]]), '1) "a"\n2) 1) (integer) 1\n   2) "b"');
@@ -251,13 +252,13 @@ Deno.test("`formatReply()` shows replies as redis-cli does", () => {
   assert(formatReply(Array(200).fill("x".repeat(10_000))).length < 120_000);
 });
 
-Deno.test("The Redis page runs a long command whole", async () => {
+ifAllowed.test("The Redis page runs a long command whole", async () => {
   await withConsole(async ({ command }) => {
     assertStringIncludes(await command(`APPEND long ${"x".repeat(20_000)}`), "(integer) 20000");
   });
 });
 
-Deno.test("The Redis page refuses commands whose effect would end with its connection", async () => {
+ifAllowed.test("The Redis page refuses commands whose effect would end with its connection", async () => {
   await withConsole(async ({ command }) => {
     for (const line of ["MULTI", "watch top", "AUTH a b", "HELLO 3", '"client" SETNAME a']) {
       assertStringIncludes(await command(line), "a connection of its own", line);
@@ -271,7 +272,7 @@ Deno.test("The Redis page refuses commands whose effect would end with its conne
   });
 });
 
-Deno.test("The Redis page shows arrays, JSON and hashes whose fields expire", async () => {
+ifAllowed.test("The Redis page shows arrays, JSON and hashes whose fields expire", async () => {
   using folder = temporaryFolder();
   const services = [redisService({ port: 0, version: "8.8" }), webConsole({ port: 0 })];
   await using stack = new Stack(services, { dataDir: folder.path });

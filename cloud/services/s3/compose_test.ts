@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { planOf, serverOf } from "../../compose/_test_project.ts";
 import { ComposeError } from "../../compose_file/compose_error.ts";
 
 const MINIO = "image: minio/minio, command: server /data";
 const HOOK = "/etc/localstack/init/ready.d/init.sh";
 
-Deno.test("each image gives its port, its login and its buckets", async () => {
+ifAllowed.test("each image gives its port, its login and its buckets", async () => {
   const cases: [keys: string, port: number, secretKey: string | undefined, buckets: string[]][] = [
     [MINIO, 9000, "minioadmin", []],
     [
@@ -50,7 +51,7 @@ Deno.test("each image gives its port, its login and its buckets", async () => {
   }
 });
 
-Deno.test("each image selects its flavor", async () => {
+ifAllowed.test("each image selects its flavor", async () => {
   const images = {
     minio: MINIO,
     s3mock: "image: adobe/s3mock",
@@ -61,7 +62,7 @@ Deno.test("each image selects its flavor", async () => {
   }
 });
 
-Deno.test("MinIO answers to its aliases, and says when it keeps web pages out", async () => {
+ifAllowed.test("MinIO answers to its aliases, and says when it keeps web pages out", async () => {
   const { settings } = await serverOf(`${MINIO}, networks: { default: { aliases: [files.test] } }`);
   assertEquals([settings["hostnames"], settings["domains"]], [["one", "files.test"], []]);
 
@@ -71,7 +72,7 @@ Deno.test("MinIO answers to its aliases, and says when it keeps web pages out", 
   assertEquals(await hasNote("MINIO_ROOT_PASSWORD=long-enough"), false);
 });
 
-Deno.test("a setting of MinIO that clients would miss stops the start", async () => {
+ifAllowed.test("a setting of MinIO that clients would miss stops the start", async () => {
   const cases: [keys: string, message: string][] = [
     [`${MINIO}, environment: [MINIO_NOTIFY_WEBHOOK_ENABLE_A=on]`, "MINIO_NOTIFY_WEBHOOK_ENABLE_A"],
     [`${MINIO}, environment: [MINIO_IDENTITY_OPENID_CLIENT_ID=a]`, "MINIO_IDENTITY_OPENID"],
@@ -83,7 +84,7 @@ Deno.test("a setting of MinIO that clients would miss stops the start", async ()
   }
 });
 
-Deno.test("a LocalStack with other services runs only if its set-up creates buckets", async () => {
+ifAllowed.test("a LocalStack with other services runs only if its set-up creates buckets", async () => {
   const image = "image: localstack/localstack";
   const { servers, jobs, missing } = await planOf(
     `all: { ${image}, volumes: [./a.sh:${HOOK}] }
@@ -106,7 +107,7 @@ Deno.test("a LocalStack with other services runs only if its set-up creates buck
   ]);
 });
 
-Deno.test("a client's container runs, unless it needs a program that is missing", async () => {
+ifAllowed.test("a client's container runs, unless it needs a program that is missing", async () => {
   const { jobs } = await planOf(
     `minio: { ${MINIO} }
   bare: { image: quay.io/minio/mc, command: mb store/one }
@@ -120,7 +121,7 @@ Deno.test("a client's container runs, unless it needs a program that is missing"
   assertEquals(jobs.map(({ command }) => command[0]), ["mc", "sh", "aws", "/a.sh"]);
 });
 
-Deno.test("a server gets its ports from the service whose network it shares", async () => {
+ifAllowed.test("a server gets its ports from the service whose network it shares", async () => {
   for (const image of ["node", "redis"]) {
     const { servers } = await planOf(`app: { image: ${image}, ports: ["7000:6379", "7001:9000"] }
   minio: { ${MINIO}, network_mode: "service:app" }`);
@@ -132,7 +133,7 @@ Deno.test("a server gets its ports from the service whose network it shares", as
   }
 });
 
-Deno.test("the folders of a Dockerfile are buckets, and a note says that its files are not objects", async () => {
+ifAllowed.test("the folders of a Dockerfile are buckets, and a note says that its files are not objects", async () => {
   const Dockerfile = 'FROM minio/minio\nRUN mkdir -p /data/one\nCMD ["server", "/data"]';
   const { settings, notes } = await serverOf("build: ., volumes: [./a:/data/two/a]", {
     Dockerfile,
@@ -144,7 +145,7 @@ Deno.test("the folders of a Dockerfile are buckets, and a note says that its fil
   ]);
 });
 
-Deno.test("a set-up container that could reach Docker is left to it", async () => {
+ifAllowed.test("a set-up container that could reach Docker is left to it", async () => {
   const job = `image: minio/mc, entrypoint: "sh -c 'docker restart a; mc mb a/one'"`;
   const { jobs } = await planOf(`plain: { ${job} }
   socket: { ${job}, volumes: [./docker.sock:/var/run/docker.sock] }
@@ -153,7 +154,7 @@ Deno.test("a set-up container that could reach Docker is left to it", async () =
   assertEquals(jobs.map(({ name }) => name), ["plain"]);
 });
 
-Deno.test("a missing file beside LocalStack's hooks does no harm", async () => {
+ifAllowed.test("a missing file beside LocalStack's hooks does no harm", async () => {
   const volumes = `./a.sh:${HOOK}, ./unbuilt.zip:/etc/localstack/init/ready.d/code.zip`;
   const { servers } = await planOf(`aws: { image: localstack/localstack, volumes: [${volumes}] }`, {
     "a.sh": "awslocal s3 mb s3://one",

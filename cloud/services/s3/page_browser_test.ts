@@ -1,6 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { signedHeaders } from "../../../kv/s3/internal.ts";
 import { find, MARKUP, User } from "../../console/_test_user.ts";
 import { Stack } from "../../stack/stack.ts";
@@ -14,7 +15,7 @@ const SVG = `<svg xmlns="http://www.w3.org/2000/svg" width="40" height="30">
   <script>top.hasRun = true</script></svg>`;
 const CREDENTIALS = { accessKey: "ada", secretKey: "open sesame" };
 
-Deno.test("the S3 page works in a browser (needs Chromium)", {
+ifAllowed.test("the S3 page works in a browser (needs Chromium)", {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

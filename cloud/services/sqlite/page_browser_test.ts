@@ -2,12 +2,13 @@ import { assertEquals } from "@std/assert";
 import { ormService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { webConsole } from "../console/service.ts";
 
 const executable = findChromium();
 const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
 
-Deno.test(`the database's page remembers statements in the browser${reason}`, {
+ifAllowed.test(`the database's page remembers statements in the browser${reason}`, {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,

@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { sql, sqlite } from "../../../orm/mod.ts";
 import { ormService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
 
-Deno.test("The database service keeps its data, and has a page with tables, rows and statements", async () => {
+ifAllowed.test("The database service keeps its data, and has a page with tables, rows and statements", async () => {
   const dataDir = await Deno.makeTempDir();
   try {
     for (const round of [1, 2]) {
@@ -52,7 +53,7 @@ Deno.test("The database service keeps its data, and has a page with tables, rows
   }
 });
 
-Deno.test("The database's page shows structure, and writes rows as CSV and JSON", async () => {
+ifAllowed.test("The database's page shows structure, and writes rows as CSV and JSON", async () => {
   const dataDir = await Deno.makeTempDir();
   const stack = new Stack([ormService(), webConsole({ port: 0 })], { dataDir });
   await stack.start();

@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { onSmallHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { Stack, StackError } from "../stack.ts";
 import { GATE_PORT, IS_OPEN, IS_WAITING, STARTS } from "../testdata/gate_service.ts";
@@ -24,7 +25,7 @@ function gate(more: Partial<ThreadServiceOptions> = {}) {
   return { cells, service };
 }
 
-Deno.test("`threadService()` loads at the first connection, and stalls nobody", async (t) => {
+ifAllowed.test("`threadService()` loads at the first connection, and stalls nobody", async (t) => {
   using folder = temporaryFolder();
   const { cells, service } = gate({
     firstUse: {
@@ -77,7 +78,7 @@ Deno.test("`threadService()` loads at the first connection, and stalls nobody", 
   });
 });
 
-Deno.test("`threadService()` gives up a thread that stays busy past the deadline", async () => {
+ifAllowed.test("`threadService()` gives up a thread that stays busy past the deadline", async () => {
   using folder = temporaryFolder();
   const { cells, service } = gate();
   const lines: string[] = [];
@@ -94,13 +95,13 @@ Deno.test("`threadService()` gives up a thread that stays busy past the deadline
   Atomics.store(cells, IS_OPEN, 1);
 });
 
-Deno.test("`threadService()` fails the start with the thread's reason", async () => {
+ifAllowed.test("`threadService()` fails the start with the thread's reason", async () => {
   using folder = temporaryFolder();
   await using stack = new Stack([gate({ factory: "none" }).service], { dataDir: folder.path });
   await assertRejects(() => stack.start(), StackError, 'exports no function "none"');
 });
 
-Deno.test("`threadService()` logs why a service has not started at its first use", async () => {
+ifAllowed.test("`threadService()` logs why a service has not started at its first use", async () => {
   using folder = temporaryFolder();
   const { service } = gate({ factory: "none", firstUse: {} });
   const lines: string[] = [];
@@ -118,7 +119,7 @@ Deno.test("`threadService()` logs why a service has not started at its first use
 });
 
 const ALONE = "`threadService()` starts a service again that fills its heap or forgets an error";
-Deno.test(ALONE, () =>
+ifAllowed.test(ALONE, () =>
   onSmallHeap(ALONE, 160, async () => {
     using folder = temporaryFolder();
     const { cells, service } = gate();

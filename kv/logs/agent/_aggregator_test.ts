@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Settings } from "../../../_internal/yaml/settings.ts";
 import { HEADERS } from "../protocol.ts";
 import { Aggregator, AGGREGATOR_KEYS, readAggregator } from "./_aggregator.ts";
@@ -36,7 +37,7 @@ Deno.test("readAggregator() completes the address, the path and the credentials"
   assertThrows(() => settingsOf({ url: "http://u@example.test" }), Error, "credentials");
 });
 
-Deno.test("Aggregator.push() tells stored, refused and repeatable batches apart", async () => {
+ifAllowed.test("Aggregator.push() tells stored, refused and repeatable batches apart", async () => {
   await using rig = setUp();
   await using cleanup = new AsyncDisposableStack();
   const aggregator = new Aggregator(settingsOf({ url: rig.url }), "a b", 180_000);

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
 import { resolve } from "@std/path";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { type FileSource, loadTree, readConfig } from "./_config.ts";
 import { readPromtail } from "./_promtail.ts";
 
@@ -11,7 +12,7 @@ function configOf(source: object, rest: object = {}) {
 
 const sourceOf = (source: object) => configOf(source).sources[0] as FileSource;
 
-Deno.test("readConfig() gives each kind of source its settings and their defaults", () => {
+ifAllowed.test("readConfig() gives each kind of source its settings and their defaults", () => {
   const cases: [given: object, expected: Record<string, unknown>][] = [
     [{ path: "a" }, {
       startsAtEnd: false,
@@ -58,7 +59,7 @@ Deno.test("readConfig() gives each kind of source its settings and their default
   });
 });
 
-Deno.test("readConfig() refuses what cannot work", () => {
+ifAllowed.test("readConfig() refuses what cannot work", () => {
   const path = { path: "a" }, stdin = { stdin: "lines" };
   const cases: [source: object, message: string, rest?: object][] = [
     [{ syslog: 65_536 }, "expected a port"],
@@ -78,7 +79,7 @@ Deno.test("readConfig() refuses what cannot work", () => {
   }
 });
 
-Deno.test("readPromtail() makes sources of the journal and of Docker, with Promtail's labels", () => {
+ifAllowed.test("readPromtail() makes sources of the journal and of Docker, with Promtail's labels", () => {
   const read = (jobs: string, clients = '[url: "http://example.test/api/prom/push"]') =>
     readPromtail(...loadTree(
       undefined,

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { gzipSync } from "node:zlib";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { type GzipContent, openContent, statusOf } from "./_content.ts";
 import { FollowedFile, type Position } from "./_followed_file.ts";
 import { END_BYTES, SharedEnd } from "./_shared_end.ts";
@@ -35,7 +36,7 @@ function after(text: string): Partial<Position> {
   return { head: text.slice(0, 512), tail: text.slice(-128), offset: text.length };
 }
 
-Deno.test("FollowedFile.read() knows its bytes by their head and tail, and lets a copy be shorter", async () => {
+ifAllowed.test("FollowedFile.read() knows its bytes by their head and tail, and lets a copy be shorter", async () => {
   const copy = (text: string, start?: number, rescued = "") => ({
     ...after(text),
     isCopy: true,
@@ -70,7 +71,7 @@ Deno.test("FollowedFile.read() knows its bytes by their head and tail, and lets 
   }
 });
 
-Deno.test("FollowedFile reads a compressed file, whose rest is its whole size", async () => {
+ifAllowed.test("FollowedFile reads a compressed file, whose rest is its whole size", async () => {
   const packed = gzipSync(`${LONG}rest`), position = { ...after(LONG), isCompressed: true };
   using same = setUp(packed, position), other = setUp(packed, { ...position, head: "other" });
   assertEquals([same.file.restBytes, await same.read(), same.file.restBytes], [
@@ -85,7 +86,7 @@ Deno.test("FollowedFile reads a compressed file, whose rest is its whole size", 
   assertEquals(await plain.read(), "moved");
 });
 
-Deno.test("GzipContent reads forwards and backwards, and ends at damage", async () => {
+ifAllowed.test("GzipContent reads forwards and backwards, and ends at damage", async () => {
   const text = Array.from({ length: 25_000 }, (_, i) => i).join(" ");
   using rig = setUp(Buffer.concat([gzipSync(text), Buffer.from([0x1f, 0x8b, 9, 9])]));
   const content = rig.file.content = openContent(
@@ -107,7 +108,7 @@ Deno.test("GzipContent reads forwards and backwards, and ends at damage", async 
   ]);
 });
 
-Deno.test("FollowedFile compares another file at its offset, and skips to the last line", async () => {
+ifAllowed.test("FollowedFile compares another file at its offset, and skips to the last line", async () => {
   const relations = { abcd: "longer", abc: "equal", ab: "shorter", abx: "different" };
   for (const [stored, relation] of Object.entries(relations)) {
     using rig = setUp(stored);
@@ -124,7 +125,7 @@ Deno.test("FollowedFile compares another file at its offset, and skips to the la
   }
 });
 
-Deno.test("FollowedFile.keepEnd() rescues the newest bytes of this generation only", async () => {
+ifAllowed.test("FollowedFile.keepEnd() rescues the newest bytes of this generation only", async () => {
   const rescue = async (writes: string[], shared = "") => {
     using rig = setUp("a");
     await rig.read();

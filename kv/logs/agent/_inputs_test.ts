@@ -4,6 +4,7 @@ import type { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { NOW } from "../_test_helpers.ts";
@@ -46,7 +47,7 @@ function contextOf(source: object, stateDir: string, states = [{ hasRoom: true, 
   };
 }
 
-Deno.test("An input waits for a full spool, unless only that aggregator is away", async () => {
+ifAllowed.test("An input waits for a full spool, unless only that aggregator is away", async () => {
   const free = { hasRoom: true, isAway: false },
     full = { hasRoom: false, isAway: false },
     away = { hasRoom: false, isAway: true };
@@ -69,7 +70,7 @@ Deno.test("An input waits for a full spool, unless only that aggregator is away"
   }
 });
 
-Deno.test("follow() reads a running container again, an ended one once, and forgets one that is gone", async () => {
+ifAllowed.test("follow() reads a running container again, an ended one once, and forgets one that is gone", async () => {
   using folder = temporaryFolder();
   const states: Record<string, string> = { ended: "exited", running: "running", broken: "running" },
     asked: string[] = [];

@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Listing } from "./_listing.ts";
 
-Deno.test("Listing finds the files of a pattern, and the log that each rotated one was", () => {
+ifAllowed.test("Listing finds the files of a pattern, and the log that each rotated one was", () => {
   using folder = temporaryFolder();
   const names = "a/x.log a/x.log.1 a/x.log.2.gz a/y.log.1 a/old/x.log.3 a/b/z.log [c]/[d].log file";
   for (const name of names.split(" ")) {

@@ -2,6 +2,7 @@
 import { assertEquals, assertObjectMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { immediate } from "../../../_internal/time.ts";
@@ -60,7 +61,7 @@ async function open(limits: object = {}) {
   };
 }
 
-Deno.test("Pipeline gives the spool half of a batch, and all of it once the files are read", async () => {
+ifAllowed.test("Pipeline gives the spool half of a batch, and all of it once the files are read", async () => {
   await using it = await open({ max_batch_size: "200KiB" });
   const batches: string[] = [];
   it.rig.before = (values) => void batches.push(values.map(({ line }) => line[0]).join(""));
@@ -71,7 +72,7 @@ Deno.test("Pipeline gives the spool half of a batch, and all of it once the file
   assertObjectMatch(it.pipeline.stats, { lines: 11, lagBytes: 0, isConnected: true });
 });
 
-Deno.test("Pipeline counts the lines for which the spool has no room, and says so every ten minutes", async () => {
+ifAllowed.test("Pipeline counts the lines for which the spool has no room, and says so every ten minutes", async () => {
   await using it = await open({ max_spool_size: "1KiB" });
   for (const waitMs of [0, 0, 599_999, 1]) {
     await it.clock.advance(waitMs);
@@ -82,7 +83,7 @@ Deno.test("Pipeline counts the lines for which the spool has no room, and says s
   assertEquals(it.messages(), ["lines are dropped", "lines are dropped"]);
 });
 
-Deno.test("Pipeline calls only a second failure in a row an outage, and a pause none", async () => {
+ifAllowed.test("Pipeline calls only a second failure in a row an outage, and a pause none", async () => {
   await using it = await open();
   const send = async (...statuses: number[]) => {
     const away: boolean[] = [];
@@ -104,7 +105,7 @@ Deno.test("Pipeline calls only a second failure in a row an outage, and a pause 
   assertObjectMatch(it.pipeline.stats, { lines: 4, refusedBatches: 1 });
 });
 
-Deno.test("Pipeline sends heartbeats while it is idle, and one that fails gives way to lines", async () => {
+ifAllowed.test("Pipeline sends heartbeats while it is idle, and one that fails gives way to lines", async () => {
   await using it = await open({ poll_interval: "1s" });
   const { rig, wait } = it,
     timesMs = () => rig.requests.map((it) => Number(it.get(HEADERS.clockMs)));
@@ -118,7 +119,7 @@ Deno.test("Pipeline sends heartbeats while it is idle, and one that fails gives 
   assertEquals(await it.pipeline.flush(), false);
 });
 
-Deno.test("Pipeline counts the files that it cannot read", async () => {
+ifAllowed.test("Pipeline counts the files that it cannot read", async () => {
   await using it = await open();
   fs.writeFileSync(it.rig.path("a.log.1.xz"), "");
   await it.flush();

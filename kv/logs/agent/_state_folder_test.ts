@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import type { LogEntry } from "../../../_internal/log.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { LogsError } from "../errors.ts";
 import { Journal } from "./_journal.ts";
 import { openState } from "./_state_folder.ts";
@@ -28,7 +29,7 @@ function setUp() {
   return { folder, logged, open, segments, [Symbol.dispose]: () => cleanup.dispose() };
 }
 
-Deno.test("Spool goes on from its saved cursor, in a new segment for each run", async () => {
+ifAllowed.test("Spool goes on from its saved cursor, in a new segment for each run", async () => {
   using rig = setUp();
   {
     using state = rig.open();
@@ -52,7 +53,7 @@ Deno.test("Spool goes on from its saved cursor, in a new segment for each run", 
   assertEquals(rig.segments(), ["spool-2"]);
 });
 
-Deno.test("openState() refuses a shortened spool that is still needed, unless it may repair", async () => {
+ifAllowed.test("openState() refuses a shortened spool that is still needed, unless it may repair", async () => {
   using rig = setUp();
   for (const synced of [false, true]) {
     using state = rig.open();
@@ -75,7 +76,7 @@ Deno.test("openState() refuses a shortened spool that is still needed, unless it
   assertEquals(refusal(), "corrupt");
 });
 
-Deno.test("Journal appends its changes, and keeps those before a torn or damaged one", async () => {
+ifAllowed.test("Journal appends its changes, and keeps those before a torn or damaged one", async () => {
   using folder = temporaryFolder();
   const journal = new Journal(folder.path), { path } = journal;
   const outbox = ["a", "bc"].map((id) => ({ id, lines: 1, body: Buffer.from(id) }));

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { type Assignment, BusyFiles } from "./_busy_files.ts";
 import { statusOf } from "./_content.ts";
@@ -24,7 +25,7 @@ Deno.test("SharedEnd keeps the last bytes across the ring's seam and after a gap
   assertEquals(read(END_BYTES + 11), undefined);
 });
 
-Deno.test("BusyFiles saves the end of a fast file that the main thread never read", async () => {
+ifAllowed.test("BusyFiles saves the end of a fast file that the main thread never read", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/app.log`, block = "a line\n".repeat(10_000);
   const file = new FollowedFile({

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { UTC } from "../../../_internal/time_zone.ts";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { EFFORT, found } from "../_test_helpers.ts";
@@ -39,7 +40,7 @@ async function ship(
   return { entries: rig.entries, lines: rig.lines(), warnings };
 }
 
-Deno.test("LogAgent passes a line's time on only if it fits its neighbours'", async () => {
+ifAllowed.test("LogAgent passes a line's time on only if it fits its neighbours'", async () => {
   const old = (second: number) => `2019-03-01 10:00:0${second} x`;
   const cases: [lines: string[], isLastOld: boolean][] = [
     [SCRIPT, false],
@@ -58,7 +59,7 @@ Deno.test("LogAgent passes a line's time on only if it fits its neighbours'", as
   }
 });
 
-Deno.test("LogAgent loses no line to retention for a guessed time, and counts what is stored", async () => {
+ifAllowed.test("LogAgent loses no line to retention for a guessed time, and counts what is stored", async () => {
   await using rig = setUp();
   await using server = await LogServer.start({ port: 0, retentionMs: 15 * DAY_MS, log() {} });
   fs.writeFileSync(rig.path("a.log"), textOf(SCRIPT));
@@ -81,7 +82,7 @@ Deno.test("LogAgent loses no line to retention for a guessed time, and counts wh
   assertEquals([lines, refusedBatches], [4, 1]);
 });
 
-Deno.test("LogAgent sends a line again that Loki refuses for its guessed time", async () => {
+ifAllowed.test("LogAgent sends a line again that Loki refuses for its guessed time", async () => {
   const cutoff = "oldest acceptable timestamp is: 2024-01-01T00:00:00Z";
   const stream = '{filename="a", service_name="unknown_service", source="web-01"}';
   // The texts are those of Loki's pkg/validation/validate.go and pkg/ingester/stream.go.
@@ -139,7 +140,7 @@ Deno.test("findTime() reads AM and PM, and takes no other number for a zone", ()
   }
 });
 
-Deno.test("LogAgent reports a time_field that it cannot read, once", async () => {
+ifAllowed.test("LogAgent reports a time_field that it cannot read, once", async () => {
   const lines = ['{"at":"25.12.2026 10:00:00","log":"a"}', '{"at":"25-Dec-2026 10:00","log":"b"}'];
   for (const more of [{}, { line_field: "log" }]) {
     const result = await ship(lines, { parser: { format: "json", time_field: "at", ...more } });
@@ -150,7 +151,7 @@ Deno.test("LogAgent reports a time_field that it cannot read, once", async () =>
   }
 });
 
-Deno.test("LogAgent unwraps Docker's records, joins their pieces, and then groups each stream", async () => {
+ifAllowed.test("LogAgent unwraps Docker's records, joins their pieces, and then groups each stream", async () => {
   const records = [
     docker("2025-01-10 ERROR ", "stderr"),
     docker("2025-01-10 GET /\n"),
@@ -177,7 +178,7 @@ Deno.test("LogAgent unwraps Docker's records, joins their pieces, and then group
   }
 });
 
-Deno.test("LogAgent marks Docker's pieces that exceed max_line_size or lack their rest", async () => {
+ifAllowed.test("LogAgent marks Docker's pieces that exceed max_line_size or lack their rest", async () => {
   const piece = "x".repeat(400), whole = '{"log":"c"}';
   const records = [piece, piece, piece, "b\n"].map((log) => docker(log));
   const { entries } = await ship([...records, whole, docker("d")], {
@@ -191,7 +192,7 @@ Deno.test("LogAgent marks Docker's pieces that exceed max_line_size or lack thei
   ]);
 });
 
-Deno.test("LogAgent neither loses nor doubles a line of streams that keep overlapping", async () => {
+ifAllowed.test("LogAgent neither loses nor doubles a line of streams that keep overlapping", async () => {
   const random = randomIntegers(1), texts = { stdout: "", stderr: "" };
   const count = EFFORT > 1 ? 6000 : 800;
   const records = Array.from({ length: count }, (_, i) => {
@@ -208,7 +209,7 @@ Deno.test("LogAgent neither loses nor doubles a line of streams that keep overla
   }
 });
 
-Deno.test("LogAgent finds the start of a record through colour, and in a wrapper of any format", async () => {
+ifAllowed.test("LogAgent finds the start of a record through colour, and in a wrapper of any format", async () => {
   const red = "\x1b[31m2025-01-10\x1b[0m", line = "Jan 10 14:32:01 h app[1]:";
   for (const start of ["^\\d{4}-", "^\\x1b\\[31m"]) {
     const { lines } = await ship([`${red} a`, "b", `${red} c`], { multiline: { start } });
@@ -227,7 +228,7 @@ Deno.test("LogAgent finds the start of a record through colour, and in a wrapper
   ]);
 });
 
-Deno.test("LogAgent groups the journal's entries for each process", async () => {
+ifAllowed.test("LogAgent groups the journal's entries for each process", async () => {
   await using rig = setUp();
   const entries = [[1, "2025- boom"], [2, "2025- other"], [1, " at main"], [1, "2025- next"]];
   const text = entries.map(([pid, message]) => `_PID=${pid}\nMESSAGE=${message}\n\n`).join("");
@@ -238,7 +239,7 @@ Deno.test("LogAgent groups the journal's entries for each process", async () => 
   assertEquals(rig.lines(), ["2025- boom\n at main", "2025- other", "2025- next"]);
 });
 
-Deno.test("LogAgent keeps the digits of JSON's numbers", async () => {
+ifAllowed.test("LogAgent keeps the digits of JSON's numbers", async () => {
   const line = '{"id":676996931091701602,"v":1.10,"a":{"b":[10.0]},"ts":1736519521123456789}';
   const parser = { format: "json", labels: ["v"], fields: ["id", "a.b.0"] };
   const [entry] = (await ship([line], { parser })).entries;
@@ -251,7 +252,7 @@ Deno.test("LogAgent keeps the digits of JSON's numbers", async () => {
   }
 });
 
-Deno.test("LogAgent skips a binary file with a warning, and sends text with odd bytes", async () => {
+ifAllowed.test("LogAgent skips a binary file with a warning, and sends text with odd bytes", async () => {
   const random = randomIntegers(2),
     noise = Buffer.from(Array.from({ length: 99_000 }, () => random(256)));
   const record = Buffer.concat([
@@ -271,7 +272,7 @@ Deno.test("LogAgent skips a binary file with a warning, and sends text with odd 
   assertEquals(afterNoise.lines.at(-1), "text again");
 });
 
-Deno.test("LogAgent gets past a hole of 500 GB, and serves other files meanwhile", {
+ifAllowed.test("LogAgent gets past a hole of 500 GB, and serves other files meanwhile", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using rig = setUp();

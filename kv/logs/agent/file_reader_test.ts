@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { EFFORT } from "../_test_helpers.ts";
 import { FileReader, type FileReaderOptions, type ReadRules } from "./_file_reader.ts";
@@ -86,7 +87,7 @@ class Rig implements Disposable {
   }
 }
 
-Deno.test("FileReader follows a renamed or deleted file while its writer has it open", async () => {
+ifAllowed.test("FileReader follows a renamed or deleted file while its writer has it open", async () => {
   using rig = new Rig();
   using writer = Deno.openSync(rig.path("app.log"), { create: true, append: true });
   const write = (text: string) => writer.writeSync(Buffer.from(text));
@@ -109,7 +110,7 @@ Deno.test("FileReader follows a renamed or deleted file while its writer has it 
   assertEquals(await rig.read(false), ["5"]);
 });
 
-Deno.test("FileReader notices new contents, also beyond the offset and behind a banner", async () => {
+ifAllowed.test("FileReader notices new contents, also beyond the offset and behind a banner", async () => {
   for (const banner of ["", `${"#".repeat(600)}\n`]) {
     using rig = new Rig();
     rig.append(`${banner}old 1\n`);
@@ -122,7 +123,7 @@ Deno.test("FileReader notices new contents, also beyond the offset and behind a 
   }
 });
 
-Deno.test("FileReader notices new contents of the same size and time", async () => {
+ifAllowed.test("FileReader notices new contents of the same size and time", async () => {
   for (const mustRestart of [false, true]) {
     using rig = new Rig();
     const seconds = Math.floor(rig.clock.now() / 1000);
@@ -135,7 +136,7 @@ Deno.test("FileReader notices new contents of the same size and time", async () 
   }
 });
 
-Deno.test("FileReader tells equal files apart, and knows a file that was copied over itself", async () => {
+ifAllowed.test("FileReader tells equal files apart, and knows a file that was copied over itself", async () => {
   using rig = new Rig("**/*.log", { exclude: ["debug*"] });
   for (const name of ["a.log", "b c.log", "x/y/a.log", "debug.log", "a.txt"]) {
     rig.append("ok\n", name);
@@ -157,7 +158,7 @@ Deno.test("FileReader tells equal files apart, and knows a file that was copied 
   assertEquals(await rig.read(), []);
 });
 
-Deno.test("FileReader reads files that were rotated before its first start only on request", async () => {
+ifAllowed.test("FileReader reads files that were rotated before its first start only on request", async () => {
   using rig = new Rig("app.log", { rotatedFolder: "old" });
   const names = ["app.log.2", "app.log-20250109", "app-2025-01-10.log", "old/app.log.7"];
   for (const name of [...names, "app.log.lock", "app-2.log", "app.log"]) {
@@ -177,7 +178,7 @@ Deno.test("FileReader reads files that were rotated before its first start only 
   }
 });
 
-Deno.test("FileReader starts at the end only of the files that it first finds", async () => {
+ifAllowed.test("FileReader starts at the end only of the files that it first finds", async () => {
   using rig = new Rig("*.log", { startsAtEnd: true });
   rig.append(`${"old\n".repeat(500)}half`);
   assertEquals(await rig.read(), []);
@@ -187,7 +188,7 @@ Deno.test("FileReader starts at the end only of the files that it first finds", 
   assertEquals((await rig.read()).sort(), ["first", "half a line"]);
 });
 
-Deno.test("FileReader keeps odd bytes, splits long lines and marks unfinished ones", async () => {
+ifAllowed.test("FileReader keeps odd bytes, splits long lines and marks unfinished ones", async () => {
   using rig = new Rig();
   const long = "é".repeat(2 ** 19);
   rig.append("\ufeffa\r\n\n\0b\0\n");
@@ -208,7 +209,7 @@ Deno.test("FileReader keeps odd bytes, splits long lines and marks unfinished on
   assertEquals(await rig.read(), ["after a hole"]);
 });
 
-Deno.test("FileReader joins the lines of a record, also across a restart", async () => {
+ifAllowed.test("FileReader joins the lines of a record, also across a restart", async () => {
   const multiline = { continues: (line: string) => line[0] === " ", maxLines: 3, timeoutMs: 1000 };
   using rig = new Rig("app.log", { multiline });
   rig.append("a\n 1\n 2\n 3\nb\n 1\n");
@@ -220,7 +221,7 @@ Deno.test("FileReader joins the lines of a record, also across a restart", async
   assertEquals(await rig.read(), ["b\n 1\n 2"]);
 });
 
-Deno.test("FileReader stays within its limit on open files, and reports what it loses", async () => {
+ifAllowed.test("FileReader stays within its limit on open files, and reports what it loses", async () => {
   using rig = new Rig("*.log", {}, { maxOpenFiles: 2 });
   for (let i = 0; i < 10; i++) rig.append(`${i}\n`, `${i}.log`);
   assertEquals((await rig.read()).sort().join(""), "0123456789");
@@ -243,7 +244,7 @@ Deno.test("FileReader stays within its limit on open files, and reports what it 
   assertEquals([...new Set(rig.problems)].sort(), [...unreadable, "lost 7"]);
 });
 
-Deno.test("FileReader saves the lines between a copy and its truncation, also when it is behind", async () => {
+ifAllowed.test("FileReader saves the lines between a copy and its truncation, also when it is behind", async () => {
   using rig = new Rig();
   rig.append("1\n");
   assertEquals(await rig.read(), ["1"]);
@@ -261,7 +262,7 @@ Deno.test("FileReader saves the lines between a copy and its truncation, also wh
   assertEquals(await rig.read(), []);
 });
 
-Deno.test("FileReader tells its lag, and serves each log in turn until the sink is full", async () => {
+ifAllowed.test("FileReader tells its lag, and serves each log in turn until the sink is full", async () => {
   using rig = new Rig("*.log");
   const line = (letter: string) => `${letter.repeat(60_000)}\n`;
   rig.append(line("a").repeat(2), "a.log");
@@ -285,7 +286,7 @@ Deno.test("FileReader tells its lag, and serves each log in turn until the sink 
   assertEquals([await rig.read(false), state()], [["half"], [false, 0]]);
 });
 
-Deno.test("FileReader lists a folder only after a change, or every two seconds", async () => {
+ifAllowed.test("FileReader lists a folder only after a change, or every two seconds", async () => {
   using rig = new Rig();
   rig.append("", "app.log.1.xz");
   rig.append("1\n");
@@ -305,7 +306,7 @@ Deno.test("FileReader lists a folder only after a change, or every two seconds",
   assertEquals([await listings(0), rig.reader.openFiles], [1, 1]);
 });
 
-Deno.test("FileReader keeps a file with unsent lines open, and a deleted one for a while", async () => {
+ifAllowed.test("FileReader keeps a file with unsent lines open, and a deleted one for a while", async () => {
   using rig = new Rig("*.log");
   for (const name of ["kept.log", "gone.log"]) rig.append("unsent\n", name);
   const openAfter = async (waitMs: number) => {
@@ -322,7 +323,7 @@ Deno.test("FileReader keeps a file with unsent lines open, and a deleted one for
   assertEquals(rig.reader.takeChanges()!.forgotten.length, 1);
 });
 
-Deno.test("FileReader closes finished files first, and a deleted one with unsent lines last", async () => {
+ifAllowed.test("FileReader closes finished files first, and a deleted one with unsent lines last", async () => {
   using rig = new Rig("*.log", {}, { maxOpenFiles: 2 });
   rig.append("a\n", "a.log");
   rig.append("b\n", "b.log");
@@ -337,7 +338,7 @@ Deno.test("FileReader closes finished files first, and a deleted one with unsent
   assertEquals([(await rig.read()).sort(), rig.problems], [["c", "d", "unsent"], []]);
 });
 
-Deno.test("FileReader warns once of a binary file, and reads the text after it or after a hole", async () => {
+ifAllowed.test("FileReader warns once of a binary file, and reads the text after it or after a hole", async () => {
   const warnings: string[] = [];
   using rig = new Rig("app.log", {}, { warn: (message) => warnings.push(message) });
   for (const text of ["\x01\x02\x03\x04\x05\x06", "more", "\x01\n"]) {
@@ -350,7 +351,7 @@ Deno.test("FileReader warns once of a binary file, and reads the text after it o
   assertEquals([await rig.read(), warnings.length], [["\x01\x02\x03\x04\x05\x06"], 1]);
 });
 
-Deno.test("FileReader holds a record for its rule's time, and an unfinished line for longer", async () => {
+ifAllowed.test("FileReader holds a record for its rule's time, and an unfinished line for longer", async () => {
   const multiline = { continues: (line: string) => line[0] === " ", maxLines: 9, timeoutMs: 1000 };
   using rig = new Rig("app.log", { multiline });
   rig.append("a\n 1\nhalf");
@@ -361,7 +362,7 @@ Deno.test("FileReader holds a record for its rule's time, and an unfinished line
   assertEquals(reads, [[], [], ["a\n 1"], [], ["half <no_newline>"]]);
 });
 
-Deno.test("FileReader starts where another agent stopped, at its first start only", async () => {
+ifAllowed.test("FileReader starts where another agent stopped, at its first start only", async () => {
   const inherited = new Map<string, string>();
   using rig = new Rig("*", {}, { inherited });
   const offsets = { a: "3", b: "99", "c.gz": "1", "d.gz": "0", later: "3", "later.gz": "1" };
@@ -374,7 +375,7 @@ Deno.test("FileReader starts where another agent stopped, at its first start onl
   assertEquals((await rig.read()).sort(), ["e1", "f1"]);
 });
 
-Deno.test("FileReader reads older generations first, whatever their names", async () => {
+ifAllowed.test("FileReader reads older generations first, whatever their names", async () => {
   using rig = new Rig("app.log", { readsRotated: true });
   for (
     const [name, seconds] of [["app.log", 1], ["app.log.1", 3], ["app.log.2", 4], [
@@ -393,7 +394,7 @@ Deno.test("FileReader reads older generations first, whatever their names", asyn
   ]);
 });
 
-Deno.test("FileReader waits with the twin of a file that it has, and reads one that only starts alike", async () => {
+ifAllowed.test("FileReader waits with the twin of a file that it has, and reads one that only starts alike", async () => {
   const cases: [plain: string, packed: string, read: string[]][] = [
     ["a\nb\n", "a\n", []],
     ["a\n", "a\nb\n", []],
@@ -410,7 +411,7 @@ Deno.test("FileReader waits with the twin of a file that it has, and reads one t
   }
 });
 
-Deno.test("FileReader takes a short file in another's place for the same only with its size and time", async () => {
+ifAllowed.test("FileReader takes a short file in another's place for the same only with its size and time", async () => {
   for (const [seconds, expected] of [[5, []], [6, ["done"]]] as const) {
     using rig = new Rig();
     for (const [name, time] of [["app.log", 5], [".next", seconds]] as const) {
@@ -423,7 +424,7 @@ Deno.test("FileReader takes a short file in another's place for the same only wi
   }
 });
 
-Deno.test("FileReader reads a log again that starts like the one that was moved away or truncated", async () => {
+ifAllowed.test("FileReader reads a log again that starts like the one that was moved away or truncated", async () => {
   const banner = "#".repeat(600);
   for (const isMoved of [true, false]) {
     using rig = new Rig();
@@ -439,7 +440,7 @@ Deno.test("FileReader reads a log again that starts like the one that was moved 
   }
 });
 
-Deno.test("FileReader knows a copy that lacks the last lines, and a file that only starts like one", async () => {
+ifAllowed.test("FileReader knows a copy that lacks the last lines, and a file that only starts like one", async () => {
   const banner = "#".repeat(600);
   for (
     const [copied, expected] of [["1\n", []], ["1\n2\n3\n", ["3"]], ["1\nx\n", [
@@ -457,7 +458,7 @@ Deno.test("FileReader knows a copy that lacks the last lines, and a file that on
   }
 });
 
-Deno.test("FileReader reads a file once that one source takes for rotated and another names", async () => {
+ifAllowed.test("FileReader reads a file once that one source takes for rotated and another names", async () => {
   using rig = new Rig();
   rig.append("a\n", "app.log.1");
   const rules = {
@@ -502,7 +503,7 @@ function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean)
   yield fs.rmSync(rig.path(name));
 }
 
-Deno.test("FileReader reads each line once, whenever it looks or restarts during rotations", async () => {
+ifAllowed.test("FileReader reads each line once, whenever it looks or restarts during rotations", async () => {
   for (let seed = 1; seed <= (EFFORT > 1 ? 96 : rounds(4)); seed++) {
     const random = randomIntegers(seed * 7919);
     using rig = new Rig(seed % 3 === 0 ? "app.log*" : "app.log", {}, {

@@ -10,6 +10,7 @@ import {
   fillDisk,
   onSmallDisk,
 } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { LogServer } from "../mod.ts";
 import { JournalExportParser } from "./_journal_export.ts";
@@ -17,7 +18,7 @@ import { findTime } from "./_line_time.ts";
 import { setUp } from "./_test_rig.ts";
 import { LogAgent, LogsError } from "./mod.ts";
 
-Deno.test("LogAgent repeats an unacknowledged batch after a restart, though its file is gone", async () => {
+ifAllowed.test("LogAgent repeats an unacknowledged batch after a restart, though its file is gone", async () => {
   await using rig = setUp();
   fs.writeFileSync(rig.path("a.log"), "same\nsame\n");
   rig.after = () => new Response("lost on the way", { status: 502 });
@@ -43,7 +44,7 @@ Deno.test("LogAgent repeats an unacknowledged batch after a restart, though its 
   assertEquals((await assertRejects(() => rig.start(), LogsError)).code, "unsupported");
 });
 
-Deno.test("LogAgent halves a batch that is too large, and goes on after refused lines", async () => {
+ifAllowed.test("LogAgent halves a batch that is too large, and goes on after refused lines", async () => {
   await using rig = setUp();
   const lines = Array.from({ length: 9 }, (_, i) => `${i}`.repeat(5000));
   fs.writeFileSync(rig.path("a.log"), `${lines.join("\n")}\n`);
@@ -66,7 +67,7 @@ Deno.test("LogAgent halves a batch that is too large, and goes on after refused 
   assert(!JSON.stringify(rig.logged).includes("s3cret"));
 });
 
-Deno.test("LogAgent serves one aggregator while another is away, which then catches up", async () => {
+ifAllowed.test("LogAgent serves one aggregator while another is away, which then catches up", async () => {
   await using rig = setUp();
   await using other = setUp();
   other.before = () => new Response("down", { status: 503 });
@@ -98,7 +99,7 @@ Deno.test("LogAgent serves one aggregator while another is away, which then catc
   });
 });
 
-Deno.test("LogAgent holds standard input back while its spool is full, and ends with it", async () => {
+ifAllowed.test("LogAgent holds standard input back while its spool is full, and ends with it", async () => {
   await using rig = setUp();
   rig.before = () => new Response("down", { status: 503 });
   let count = 0;
@@ -116,7 +117,7 @@ Deno.test("LogAgent holds standard input back while its spool is full, and ends 
   assertEquals(rig.lines(), Array.from({ length: 200 }, (_, i) => `${i}\n at x`));
 });
 
-Deno.test("LogAgent sends over TLS, and waits while its token is wrong", async () => {
+ifAllowed.test("LogAgent sends over TLS, and waits while its token is wrong", async () => {
   await using rig = setUp();
   const { ca, ...tls } = makeCertificates();
   await using server = await LogServer.start({
@@ -159,7 +160,7 @@ Deno.test(
     }),
 );
 
-Deno.test("LogAgent extracts times, labels and fields with each parser", async () => {
+ifAllowed.test("LogAgent extracts times, labels and fields with each parser", async () => {
   await using rig = setUp();
   const cases = {
     a: [
@@ -242,7 +243,7 @@ Deno.test("JournalExportParser gives the same entries wherever the stream is div
   }
 });
 
-Deno.test("LogAgent.start() names what is wrong with a configuration", async () => {
+ifAllowed.test("LogAgent.start() names what is wrong with a configuration", async () => {
   await using rig = setUp();
   const cases: [object, string][] = [
     [{ source: [] }, 'Did you mean "sources"?'],

@@ -1,11 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { FULL_SCALE, logrotate, rotateAndKill } from "./_test_rotation.ts";
 
 const SCALE = IS_SOAK ? FULL_SCALE : { lines: 20_000, kills: 1, writeIntervalMs: 10 };
 const options = { ignore: logrotate === undefined };
 
-Deno.test(
+ifAllowed.test(
   "logrotate's create with compress loses and doubles no line (needs logrotate)",
   options,
   async () => {
@@ -14,7 +15,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ifAllowed.test(
   "logrotate's copytruncate loses no line that the files hold (needs logrotate)",
   options,
   async () => {

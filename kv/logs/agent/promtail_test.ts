@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { createSocket } from "node:dgram";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { recordedCases, separateSteps } from "../../../_internal/testing/recorded_cases.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sortedJson } from "../_test_helpers.ts";
@@ -50,7 +51,7 @@ recordedCases("The stages of a Promtail file do what Promtail's do", {
   startOurs: () => separateSteps(runStages),
 });
 
-Deno.test("A Promtail file gives its labels, credentials and offsets", async () => {
+ifAllowed.test("A Promtail file gives its labels, credentials and offsets", async () => {
   await using rig = setUp();
   Deno.writeTextFileSync(rig.path("a.log"), "sent\nnew\n");
   Deno.writeTextFileSync(rig.path("shorter.log"), "again\n");
@@ -86,7 +87,7 @@ server: { http_listen_port: 9080 }`;
   assertEquals(rig.logged[0]!.keys, "server clients[0].batchwait");
 });
 
-Deno.test("All that a Promtail file cannot have is named at once", async () => {
+ifAllowed.test("All that a Promtail file cannot have is named at once", async () => {
   await using rig = setUp();
   const jobs = `- kubernetes_sd_configs: [role: pod]
   pipeline_stage: []
@@ -100,7 +101,7 @@ Deno.test("All that a Promtail file cannot have is named at once", async () => {
   assertEquals(message.split("\n").length, 8);
 });
 
-Deno.test("A Promtail job relabels the parts of a syslog message", async () => {
+ifAllowed.test("A Promtail job relabels the parts of a syslog message", async () => {
   await using rig = setUp();
   const job = `- syslog: { listen_address: "127.0.0.1:0", listen_protocol: udp, labels: { job: s },
     label_structured_data: true, use_incoming_timestamp: true }

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { compileLayout } from "../../../_internal/go_time_layout.ts";
@@ -25,7 +26,7 @@ function timesOf({ entries }: Rig): string[] {
 const little = (text: string) => Buffer.from(text, "utf16le"),
   big = (text: string) => little(text).swap16();
 
-Deno.test("`encoding` decodes UTF-16 in both orders, also after a restart and a hole", async () => {
+ifAllowed.test("`encoding` decodes UTF-16 in both orders, also after a restart and a hole", async () => {
   // Each of these letters has a line feed's byte, and two in a row have both of its bytes.
   const tricky = "\u0a05\u4e00\u0a05 \u010a😀";
   const cases = [["utf-16", little, "\ufeff"], ["utf-16", big, "\ufeff"], [
@@ -46,7 +47,7 @@ Deno.test("`encoding` decodes UTF-16 in both orders, also after a restart and a 
   }
 });
 
-Deno.test("`encoding` works from the end of a file, for legacy text and for standard input", async () => {
+ifAllowed.test("`encoding` works from the end of a file, for legacy text and for standard input", async () => {
   await using rig = setUp();
   await send(rig, { encoding: "utf-16le", start_at: "end" }, little("old\n"));
   await send(rig, { encoding: "utf-16le", start_at: "end" }, little("new\n"));
@@ -59,7 +60,7 @@ Deno.test("`encoding` works from the end of a file, for legacy text and for stan
   assertEquals(rig.lines(), ["new", "café €", "日本", "a", "b"]);
 });
 
-Deno.test("`time_format` finds a time in a line or a field, and `time_zone` takes a name", async () => {
+ifAllowed.test("`time_format` finds a time in a line or a field, and `time_zone` takes a name", async () => {
   await using rig = setUp();
   const zone = { time_zone: "Europe/Berlin" }, parser = { format: "logfmt", time_field: "at" };
   await send(rig, { ...zone, time_format: "02.01.2006 15:04" }, "[main] 25.12.2024 10:00 a\n");
@@ -84,7 +85,7 @@ Deno.test("A layout without a year gives a time that is at most a week ahead", (
   assertEquals(years.map(([text, now]) => yearOf(text!, now!)), [2024, 2026, 2025, 2024]);
 });
 
-Deno.test("The parsers `docker` and `cri` join pieces, and then lines", async () => {
+ifAllowed.test("The parsers `docker` and `cri` join pieces, and then lines", async () => {
   const records = [["stderr", "2025 Err", true], ["stdout", "2025 ok"], ["stderr", "or"], [
     "stderr",
     " at a",
@@ -104,7 +105,7 @@ Deno.test("The parsers `docker` and `cri` join pieces, and then lines", async ()
   }
 });
 
-Deno.test("The journal's fields become labels and metadata, and its message is still parsed", async () => {
+ifAllowed.test("The journal's fields become labels and metadata, and its message is still parsed", async () => {
   await using rig = setUp();
   const stdin = new Blob(["MESSAGE=id=7\nCONTAINER_NAME=web\n_UID=33\nOTHER=x\n\n"]).stream();
   const parser = { format: "logfmt", fields: ["id"] };
@@ -116,7 +117,7 @@ Deno.test("The journal's fields become labels and metadata, and its message is s
   ]);
 });
 
-Deno.test("A `docker` source reads frames and terminals, and goes on where it stopped", async () => {
+ifAllowed.test("A `docker` source reads frames and terminals, and goes on where it stopped", async () => {
   await using rig = setUp();
   const frame = (stream: number, text: string, second = 0) => {
     const body = Buffer.from(`2025-01-10T14:00:0${second}.000000000Z ${text}`);
@@ -157,7 +158,7 @@ Deno.test("A `docker` source reads frames and terminals, and goes on where it st
   assertEquals([...new Set(asked)], ['{"label":["a=b"]}', "0", "1736517600"]);
 });
 
-Deno.test("A source's wrong encoding, zone, address or filter is named", async () => {
+ifAllowed.test("A source's wrong encoding, zone, address or filter is named", async () => {
   await using rig = setUp();
   const cases: [object, string][] = [
     [{ path: "a", encoding: "ebcdic" }, "sources[0].encoding"],
@@ -171,7 +172,7 @@ Deno.test("A source's wrong encoding, zone, address or filter is named", async (
   }
 });
 
-Deno.test("An aggregator's incomplete certificates, and a source's empty label or pattern, are named", async () => {
+ifAllowed.test("An aggregator's incomplete certificates, and a source's empty label or pattern, are named", async () => {
   await using rig = setUp();
   const file = rig.path("secret"), secure = `https://${rig.url}`;
   Deno.writeTextFileSync(file, "text");

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertObjectMatch, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { immediate } from "../../../_internal/time.ts";
 import { compress } from "../../series/http/internal.ts";
@@ -273,7 +274,7 @@ Deno.test("Loki's queries take times in several forms, an interval and categorie
   assertMatch(await it.send("/logs/v1/query?query=vector(1)/0"), /"values":\["(?:NaN|Infinity)"\]/);
 });
 
-Deno.test("An internal error is logged and counted, and its message stays on the server", async () => {
+ifAllowed.test("An internal error is logged and counted, and its message stays on the server", async () => {
   const world = surroundings();
   await using it = await setUp({}, world);
   it.logs.count = () => Promise.reject(new Error("a secret"));

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { recordedCases, separateSteps } from "../../../_internal/testing/recorded_cases.ts";
 import { NOW, openStore, sortedJson, texts } from "../_test_helpers.ts";
 import { HEADERS } from "../protocol.ts";
@@ -112,7 +113,7 @@ Deno.test("Metadata keeps its name when a parser finds a field with the same", a
   assertEquals((await logs.count({ query })).lines, 1);
 });
 
-Deno.test("/metrics tells of requests, refused lines and agents, and needs the token", async () => {
+ifAllowed.test("/metrics tells of requests, refused lines and agents, and needs the token", async () => {
   await using logs = await openStore({ limits: { maxLineBytes: 5 } });
   await using handler = createHandler(logs, { token: "secret" });
   const headers = { authorization: "Bearer secret" };

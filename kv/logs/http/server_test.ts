@@ -5,6 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { connectWebSocket } from "../../../web/websocket/mod.ts";
@@ -20,7 +21,7 @@ import {
 } from "../_test_helpers.ts";
 import { createHandler, LogClient, LogsError, LogServer } from "../mod.ts";
 
-Deno.test("`LogClient` gives the results that the store gives", async () => {
+ifAllowed.test("`LogClient` gives the results that the store gives", async () => {
   await using server = await LogServer.start({
     port: 0,
     token: "secret",
@@ -81,7 +82,7 @@ async function serveUnreliably(limitBytes: number) {
   return { logs, client, faults, [Symbol.asyncDispose]: close };
 }
 
-Deno.test("`LogClient.tail()` reconnects in the history and in the live part, with no line lost or doubled", async () => {
+ifAllowed.test("`LogClient.tail()` reconnects in the history and in the live part, with no line lost or doubled", async () => {
   await using it = await serveUnreliably(500_000);
   const lines = numbered(1_600).map((line) => line.padEnd(1_000));
   await it.logs.write({ source: "a" }, lines.slice(0, 800));
@@ -93,7 +94,7 @@ Deno.test("`LogClient.tail()` reconnects in the history and in the live part, wi
   assert([history, live].every((events) => events.some(({ type }) => type === "warning")));
 });
 
-Deno.test("`LogClient.search()` asks for the rest of a broken response, and never ends early in silence", async () => {
+ifAllowed.test("`LogClient.search()` asks for the rest of a broken response, and never ends early in silence", async () => {
   await using it = await serveUnreliably(2_000);
   await it.logs.write({ source: "a" }, numbered(50));
   assertEquals(
@@ -103,7 +104,7 @@ Deno.test("`LogClient.search()` asks for the rest of a broken response, and neve
   await assertRejects(() => texts(it.client, { before: 1 }), LogsError, "ended early");
 });
 
-Deno.test("`LogClient.export()` goes on after a failure, and the file appears when it is whole", async () => {
+ifAllowed.test("`LogClient.export()` goes on after a failure, and the file appears when it is whole", async () => {
   using folder = temporaryFolder();
   await using it = await serveUnreliably(5_500_000);
   const lines = numbered(800).map((line) => line.padEnd(10_000)),
@@ -131,7 +132,7 @@ Deno.test("`LogClient.export()` goes on after a failure, and the file appears wh
   await assertRejects(() => it.client.export(folder.path), LogsError, "not a regular file");
 });
 
-Deno.test("`LogServer` tails by WebSocket as Loki does, and takes syslog", async () => {
+ifAllowed.test("`LogServer` tails by WebSocket as Loki does, and takes syslog", async () => {
   await using server = await LogServer.start({ port: 0, syslogPort: 0, ...surroundings() });
   await server.store.write({ app: "sshd" }, ["old", "recent"]);
   await using socket = await connectWebSocket(
@@ -162,7 +163,7 @@ Deno.test("`LogServer` tails by WebSocket as Loki does, and takes syslog", async
   assertEquals([code, server.stats().tails], [1001, 0]);
 });
 
-Deno.test("an alert fires after `forMs` and resolves, and a webhook that was down hears of both", async () => {
+ifAllowed.test("an alert fires after `forMs` and resolves, and a webhook that was down hears of both", async () => {
   const { clock, log } = surroundings(), heard: string[] = [];
   let status = 500;
   await using hook = serve({ port: 0, hostname: "127.0.0.1" }, async (request) => {

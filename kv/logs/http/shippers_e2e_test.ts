@@ -3,6 +3,7 @@ import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { found, numbered } from "../_test_helpers.ts";
 import { LogServer } from "../mod.ts";
@@ -59,7 +60,7 @@ async function receive(server: LogServer, command: string, args: string[]) {
 }
 
 for (const [name, [setUp, label]] of Object.entries(SHIPPERS)) {
-  Deno.test(`${name} delivers into \`LogServer\``, async () => {
+  ifAllowed.test(`${name} delivers into \`LogServer\``, async () => {
     await using server = await LogServer.start({ port: 0, token: "secret" });
     const source = `const url = "${server.url}"; ${setUp}
       for (const line of ${JSON.stringify(LINES)}) logger.info(line, { user: 7 });
@@ -86,26 +87,30 @@ function hasRsyslog(): boolean {
 const ignore = !hasRsyslog(), note = ignore ? " (ignored: needs rsyslog-elasticsearch)" : "";
 
 for (const bulk of ["on", "off"]) {
-  Deno.test(`rsyslog's omelasticsearch with bulkmode ${bulk} delivers into \`LogServer\`${note}`, {
-    ignore,
-  }, async () => {
-    using folder = temporaryFolder();
-    await using server = await LogServer.start({ port: 0, token: "secret" });
-    const [input, config, pid] = ["app.log", "rsyslog.conf", "pid"].map((name) =>
-      join(folder.path, name)
-    );
-    Deno.writeTextFileSync(input!, `${LINES.join("\n")}\n`);
-    Deno.writeTextFileSync(
-      config!,
-      `global(workDirectory="${folder.path}" localHostname="web-01")
+  ifAllowed.test(
+    `rsyslog's omelasticsearch with bulkmode ${bulk} delivers into \`LogServer\`${note}`,
+    {
+      ignore,
+    },
+    async () => {
+      using folder = temporaryFolder();
+      await using server = await LogServer.start({ port: 0, token: "secret" });
+      const [input, config, pid] = ["app.log", "rsyslog.conf", "pid"].map((name) =>
+        join(folder.path, name)
+      );
+      Deno.writeTextFileSync(input!, `${LINES.join("\n")}\n`);
+      Deno.writeTextFileSync(
+        config!,
+        `global(workDirectory="${folder.path}" localHostname="web-01")
       module(load="imfile")
       module(load="omelasticsearch")
       input(type="imfile" file="${input}" tag="shop" ruleset="ship")
       ruleset(name="ship") {
         action(type="omelasticsearch" server="127.0.0.1" serverport="${server.port}" bulkmode="${bulk}" uid="any" pwd="secret")
       }`,
-    );
-    const [first] = await receive(server, RSYSLOG, ["-n", "-f", config!, "-i", pid!]);
-    assertEquals([first!.source, first!.labels.index], ["web-01", "system"]);
-  });
+      );
+      const [first] = await receive(server, RSYSLOG, ["-n", "-f", config!, "-i", pid!]);
+      assertEquals([first!.source, first!.labels.index], ["web-01", "system"]);
+    },
+  );
 }

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { createSocket } from "node:dgram";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../../_internal/net/listen_error.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { FrameSplitter } from "./_frames.ts";
 import { type ReceivedMessage, SyslogListener } from "./listener.ts";
@@ -75,7 +76,7 @@ Deno.test("FrameSplitter gives the same messages wherever the stream is divided"
   }
 });
 
-Deno.test("SyslogListener takes UDP and TCP on one port, and nothing from a browser", async () => {
+ifAllowed.test("SyslogListener takes UDP and TCP on one port, and nothing from a browser", async () => {
   const received: ReceivedMessage[] = [], all = Promise.withResolvers<void>();
   const receive = (messages: ReceivedMessage[]) => {
     if (received.push(...messages) >= 3) all.resolve();
@@ -120,7 +121,7 @@ Deno.test("parseSyslog() takes priorities up to 191, and structured data only if
   assertEquals(Object.keys(syslogFields(parseSyslog(`<1>${header}[x${many}]`, 0))).length, 64);
 });
 
-Deno.test("SyslogListener cuts long datagrams, reports a failing receiver, and closes the quietest connection", async () => {
+ifAllowed.test("SyslogListener cuts long datagrams, reports a failing receiver, and closes the quietest connection", async () => {
   const heard: string[] = [];
   await using listener = await SyslogListener.start({
     port: 0,

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { SearchError, SearchIndex } from "../mod.ts";
 import { Folder } from "../storage/folder.ts";
@@ -19,7 +20,7 @@ Deno.test("a new index cannot have the Serbian stemmer", async () => {
   );
 });
 
-Deno.test("an index that was stored with the Serbian stemmer opens with a warning", async () => {
+ifAllowed.test("an index that was stored with the Serbian stemmer opens with a warning", async () => {
   const path = await Deno.makeTempDir();
   try {
     await (await SearchIndex.open(path, schemaOf("russian"))).close();

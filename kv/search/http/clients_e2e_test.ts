@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Clients and shippers of Elasticsearch and OpenSearch, unchanged. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { existsSync, readdirSync } from "node:fs";

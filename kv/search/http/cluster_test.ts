@@ -2,13 +2,14 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { placeOf } from "./_cluster.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { idsOf, open, startCluster } from "./_test_client.ts";
 import { compareSearches, makeDocuments, MAPPINGS } from "./_test_random.ts";
 
 const SEARCHES = IS_SOAK ? 3_000 : rounds(10);
 
-Deno.test("three servers have the hits, scores and buckets of one", async () => {
+ifAllowed.test("three servers have the hits, scores and buckets of one", async () => {
   await using cluster = await startCluster(3, { limits: { maxIndexes: 1 } });
   await using single = await open();
   for (const client of [single, cluster.clients[0]]) {
@@ -19,7 +20,7 @@ Deno.test("three servers have the hits, scores and buckets of one", async () => 
   assertEquals((await compareSearches([cluster.clients[1], single], seeds, false)).slice(0, 3), []);
 });
 
-Deno.test("any server continues a scroll, and ties neither repeat nor lose a hit", async () => {
+ifAllowed.test("any server continues a scroll, and ties neither repeat nor lose a hit", async () => {
   await using cluster = await startCluster(3, { password: "secret" });
   const headers = { authorization: "Bearer secret" }, seen = [];
   const ask = async (node, line, body) =>
@@ -41,7 +42,7 @@ Deno.test("any server continues a scroll, and ties neither repeat nor lose a hit
   assertEquals(cluster.handlers.map((handler) => handler.stats().openContexts), [0, 0, 0]);
 });
 
-Deno.test("a missing server is reported, and fails only its own documents", async () => {
+ifAllowed.test("a missing server is reported, and fails only its own documents", async () => {
   await using cluster = await startCluster(3);
   const [api] = cluster.clients, documents = Array(30).fill({ text: "hello" });
   await api.load("notes", documents);
@@ -67,7 +68,7 @@ Deno.test("a missing server is reported, and fails only its own documents", asyn
   assertEquals((await api.ok("GET /notes/_count")).count, 30);
 });
 
-Deno.test("ids stay on the servers that stored them in earlier versions", async () => {
+ifAllowed.test("ids stay on the servers that stored them in earlier versions", async () => {
   await using cluster = await startCluster(3);
   await cluster.clients[0].load("notes", Array(12).fill({}));
   const { hits } = (await cluster.clients[0].ok("POST /_search", { size: 12, sort: "_doc" })).hits;

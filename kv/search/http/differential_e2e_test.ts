@@ -1,5 +1,6 @@
 /** Random queries, sorts and aggregations over the same documents here and in OpenSearch. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { findProgram } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Client, open } from "./_test_client.ts";
@@ -10,7 +11,7 @@ const obstacle = !IS_SOAK
   ? "only `deno task soak` runs it"
   : !findProgram("opensearch") && "needs opensearch";
 
-Deno.test(
+ifAllowed.test(
   `10,000 random searches have OpenSearch's hits, scores and buckets${
     obstacle ? ` (ignored: ${obstacle})` : ""
   }`,

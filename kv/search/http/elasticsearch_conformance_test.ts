@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { join, parse as parsePath } from "@std/path";
 import { parse as parseYaml } from "@std/yaml";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { SearchServer } from "./server.ts";
@@ -111,7 +112,7 @@ class Run {
   }
 }
 
-Deno.test("SearchServer passes Quickwit's scenarios of Elasticsearch's API", async () => {
+ifAllowed.test("SearchServer passes Quickwit's scenarios of Elasticsearch's API", async () => {
   await using server = await SearchServer.start({ port: 0 });
   await using client = new HttpClient();
   const run = new Run(server.url, client);

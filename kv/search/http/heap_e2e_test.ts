@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 
 const BULK_MIB = IS_SOAK ? 99 : 10;
 
-Deno.test("with a heap of 128 MB, a long _bulk is streamed and a huge search is refused (soak)", async () => {
+ifAllowed.test("with a heap of 128 MB, a long _bulk is streamed and a huge search is refused (soak)", async () => {
   const output = await runWithHeap(
     128,
     `import { SearchServer } from "${import.meta.resolve("./server.ts")}";
@@ -23,7 +24,7 @@ Deno.test("with a heap of 128 MB, a long _bulk is streamed and a huge search is 
   assertEquals(JSON.parse(output), [[200, false], 429, 429, BULK_MIB * 1_024]);
 });
 
-Deno.test("with a heap of 128 MB, small documents that a search multiplies get 429", async () => {
+ifAllowed.test("with a heap of 128 MB, small documents that a search multiplies get 429", async () => {
   const output = await runWithHeap(
     128,
     `import { open } from "${import.meta.resolve("./_test_client.ts")}";

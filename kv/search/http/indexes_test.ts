@@ -2,13 +2,14 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { SearchError } from "../errors.ts";
 import { SearchIndex } from "../search_index.ts";
 import { open } from "./_test_client.ts";
 
 const KEYWORDS = [{ strings: { match_mapping_type: "string", mapping: { type: "keyword" } } }];
 
-Deno.test("mappings, settings, aliases and templates outlive a restart", async () => {
+ifAllowed.test("mappings, settings, aliases and templates outlive a restart", async () => {
   using folder = temporaryFolder();
   const properties = { title: { type: "text", analyzer: "folded" }, at: { type: "date_nanos" } };
   const analysis = { analyzer: { folded: { tokenizer: "standard", filter: ["asciifolding"] } } };
@@ -53,7 +54,7 @@ Deno.test("mappings, settings, aliases and templates outlive a restart", async (
   });
 });
 
-Deno.test("a definition that is not supported is refused by name, and leaves no index", async () => {
+ifAllowed.test("a definition that is not supported is refused by name, and leaves no index", async () => {
   using folder = temporaryFolder();
   await using api = await open({ dataDir: folder.path, limits: { maxIndexes: 1 } });
   const field = (a) => ({ mappings: { properties: { a } } });
@@ -113,7 +114,7 @@ Deno.test("aliases filter, choose the index of writes, and are swapped at once",
   assertEquals((await api.send("HEAD /_alias/x")).status, 404);
 });
 
-Deno.test("a folder's indexes are the library's, and a damaged one fails alone", async () => {
+ifAllowed.test("a folder's indexes are the library's, and a damaged one fails alone", async () => {
   using folder = temporaryFolder();
   for (const name of ["good", "bad"]) {
     await using index = await SearchIndex.open(join(folder.path, name));

@@ -2,6 +2,7 @@
 /** Numbers keep their digits and their kind. The expected values are OpenSearch 3.5's, except where noted. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { type Client, idsOf, open, startCluster } from "./_test_client.ts";
 
 const [A, B] = ["1234567890123456788", "1234567890123456789"];
@@ -94,7 +95,7 @@ Deno.test("a long has 64 bits in queries, orders, fields and buckets", async () 
   assertMatch(await api.error("PUT /n/_doc/1", '{"u":18446744073709551616}'), /^400/);
 });
 
-Deno.test("a long has 64 bits between several servers", async () => {
+ifAllowed.test("a long has 64 bits between several servers", async () => {
   await using cluster = await startCluster(3);
   await checkLongs(cluster.clients[0]);
   for (const api of cluster.clients) {
@@ -145,7 +146,7 @@ Deno.test("a new field takes its type from the way in which its number is writte
   assertEquals(text.match(/\d[\d.]*/g), ["10.0", "10.0", "10.0"]);
 });
 
-Deno.test("numbers in inner hits, suggestions, aliases and mappings keep their digits, also after a restart", async () => {
+ifAllowed.test("numbers in inner hits, suggestions, aliases and mappings keep their digits, also after a restart", async () => {
   using folder = temporaryFolder();
   const properties =
     `{"n":{"type":"nested"},"c":{"type":"completion"},"l":{"type":"long","null_value":${B}}}`;

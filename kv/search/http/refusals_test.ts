@@ -6,6 +6,7 @@ import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts"
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { check, followAdvice } from "../_test_store.ts";
 import { SearchIndex } from "../search_index.ts";
@@ -89,7 +90,7 @@ Deno.test("a page beyond maxPendingBytes gets 429, and the scroll stays where it
   }
 });
 
-Deno.test("a response counts against maxPendingBytes until its client has it or is gone", async () => {
+ifAllowed.test("a response counts against maxPendingBytes until its client has it or is gone", async () => {
   await using server = await SearchServer.start({ port: 0, limits: { maxPendingBytes: 4e7 } });
   const api = new Client(server.url);
   await api.ok("PUT /n", UNINDEXED);
@@ -108,7 +109,7 @@ Deno.test("a response counts against maxPendingBytes until its client has it or 
   await until("room", async () => await status() === 200);
 });
 
-Deno.test("a server notices the loss of an index's folder, and repairs its state with the aliases", async () => {
+ifAllowed.test("a server notices the loss of an index's folder, and repairs its state with the aliases", async () => {
   using folder = temporaryFolder();
   const dataDir = folder.path;
   {

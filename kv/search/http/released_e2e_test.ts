@@ -4,6 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { check } from "../_test_store.ts";
 import { open } from "./_test_client.ts";
@@ -19,7 +20,7 @@ function searchOfManual(): string {
   return /## Rounded numbers in Elasticsearch[^]*?```json\n([^]*?)```/.exec(page)![1]!;
 }
 
-Deno.test(
+ifAllowed.test(
   `a released folder opens, takes 64-bit longs, and shows what was rounded${
     RELEASED ? "" : " (needs GROUNDWORK_RELEASED)"
   }`,

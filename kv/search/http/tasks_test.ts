@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { open, startCluster } from "./_test_client.ts";
 
@@ -33,7 +34,7 @@ Deno.test("a task is throttled, rethrottled and cancelled, and a server closes w
   await start();
 });
 
-Deno.test("any server reports a task of another, and its error", async () => {
+ifAllowed.test("any server reports a task of another, and its error", async () => {
   await using cluster = await startCluster(2);
   const [one, other] = cluster.clients;
   const { task } = await one.ok("POST /none/_update_by_query?wait_for_completion=false");
@@ -41,7 +42,7 @@ Deno.test("any server reports a task of another, and its error", async () => {
   assertEquals([completed, error.type], [true, "index_not_found_exception"]);
 });
 
-Deno.test("pipelines, scripts and closed indexes outlast a restart", async () => {
+ifAllowed.test("pipelines, scripts and closed indexes outlast a restart", async () => {
   using folder = temporaryFolder();
   {
     await using api = await open({ dataDir: folder.path });

@@ -3,6 +3,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { type Client, open, startCluster } from "./_test_client.ts";
 
 const POINTS = [
@@ -57,7 +58,7 @@ Deno.test("OpenSearch's `knn` takes a least score or a greatest distance in plac
   assertStringIncludes(await client.error("POST /i/_search", near({})), "exactly one of k");
 });
 
-Deno.test("a search's `knn` has `k` hits over all indexes and servers", async () => {
+ifAllowed.test("a search's `knn` has `k` hits over all indexes and servers", async () => {
   await using cluster = await startCluster(2);
   const [client] = cluster.clients;
   await create(client, { type: "dense_vector", dims: 3 });
@@ -124,7 +125,7 @@ Deno.test("a vector that does not fit its field is refused", async () => {
   assertStringIncludes(await client.error("POST /i/_search", { sort: "v" }), "cannot be sorted");
 });
 
-Deno.test("vectors survive a merge and a restart, and only their index has format 3", async () => {
+ifAllowed.test("vectors survive a merge and a restart, and only their index has format 3", async () => {
   await using folder = await temporaryFolder();
   const dataDir = folder.path;
   {

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { open, startCluster } from "./_test_client.ts";
 
 const DENSE = { mappings: { properties: { v: { type: "dense_vector", dims: 2 } } } };
@@ -64,7 +65,7 @@ Deno.test("version 7 takes mapping types in paths and bodies", async () => {
   assertStringIncludes(await client.error("PUT /a/_doc/2", { n: "x" }), "mapper_parsing_exception");
 });
 
-Deno.test("a data stream and its policy outlive a restart, and the policy is logged once", async () => {
+ifAllowed.test("a data stream and its policy outlive a restart, and the policy is logged once", async () => {
   await using folder = await temporaryFolder();
   const warnings: string[] = [];
   const log = ({ level, message }) => void (level === "warn" && warnings.push(message));
@@ -123,7 +124,7 @@ Deno.test("the requests of set-up scripts and monitors are answered", async () =
   assertEquals(await client.ok("GET /_cat/aliases?expand_wildcards=all"), "");
 });
 
-Deno.test("`_terms_enum`, `top_metrics` and `rare_terms` merge the results of several servers", async () => {
+ifAllowed.test("`_terms_enum`, `top_metrics` and `rare_terms` merge the results of several servers", async () => {
   await using cluster = await startCluster(2);
   const [client] = cluster.clients;
   const words = ["kiwi", "Kite", "kind", "kiwi", "lime", "kin", "kiwi"];

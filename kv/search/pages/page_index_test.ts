@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { SearchError } from "../errors.ts";
 import { SearchIndex } from "../search_index.ts";
 import { readPage } from "./_page_text.ts";
@@ -96,7 +97,7 @@ Deno.test("PageIndex follows a canonical link within its host only", async () =>
   assertEquals((await found(pages, "tea")).sort(), ["/products/tea", "https://example.net/"]);
 });
 
-Deno.test("PageIndex.open() keeps the folder's analyzer, and refuses another kind of index", async () => {
+ifAllowed.test("PageIndex.open() keeps the folder's analyzer, and refuses another kind of index", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await using first = await PageIndex.open(`${folder}/pages`, { analyzer: "german" });

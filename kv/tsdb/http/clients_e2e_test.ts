@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Prometheus as a reader, a peer and a federating scraper, and the clients from npm. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects } from "@std/assert";
 import { PrometheusDriver } from "npm:prometheus-query@3.5.1";
 import { pushTimeseries } from "npm:prometheus-remote-write@0.5.1";

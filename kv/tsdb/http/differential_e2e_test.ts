@@ -5,6 +5,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomFractions } from "../../../_internal/testing/random.ts";
 import { writeBody } from "./_test_client.ts";
 import { ask, missing, send, startPrometheus } from "./_test_programs.ts";
@@ -112,7 +113,7 @@ async function pointsOf(server, query) {
 
 const note = missing("prometheus");
 
-Deno.test(`${QUERIES.length} range queries give the results of Prometheus${note}`, {
+ifAllowed.test(`${QUERIES.length} range queries give the results of Prometheus${note}`, {
   ignore: note !== "",
 }, async () => {
   assert(new Set(QUERIES).size >= 300);

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "
 import { join } from "@std/path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { TimeSeries } from "../time_series.ts";
 import { formOf, NOW_MS, testApi } from "./_test_client.ts";
@@ -136,7 +137,7 @@ Deno.test("Wrong requests get Prometheus' statuses and messages", async () => {
 /** Takes minutes. */
 const ENDLESS = "max_over_time(mad_over_time(vector(time())[1d:1s])[1d:1s])";
 
-Deno.test("A query ends at its `timeout`, and when its client leaves", async () => {
+ifAllowed.test("A query ends at its `timeout`, and when its client leaves", async () => {
   await using server = await TimeSeriesServer.start({
     port: 0,
     limits: { maxConcurrentQueries: 1 },
@@ -173,7 +174,7 @@ Deno.test("Long responses are streamed, with gzip on request, and only so many a
   assertEquals((await api.send(path(0.05))).status, 200);
 });
 
-Deno.test("Text import takes recent and old samples, and keeps the neighbours of a bad line", async () => {
+ifAllowed.test("Text import takes recent and old samples, and keeps the neighbours of a bad line", async () => {
   using folder = temporaryFolder();
   const options = { port: 0, dataDir: folder.path, retentionMs: 30 * 86_400_000, log() {} };
   await using server = await TimeSeriesServer.start(options);
@@ -268,7 +269,7 @@ Deno.test("The admin API is off unless it is asked for", async () => {
   assertEquals((await api.db.series("up")).length, 2);
 });
 
-Deno.test("The admin API deletes exactly what it is told, and takes snapshots", async () => {
+ifAllowed.test("The admin API deletes exactly what it is told, and takes snapshots", async () => {
   using folder = temporaryFolder();
   await using server = await TimeSeriesServer.start({ port: 0, dataDir: folder.path, admin: true });
   const admin = async (path) => {
@@ -343,7 +344,7 @@ Deno.test("Only pages of this server and of `allowedOrigins` are served", async 
   }
 });
 
-Deno.test("The status endpoints and `/metrics` describe the database", async () => {
+ifAllowed.test("The status endpoints and `/metrics` describe the database", async () => {
   await using api = await filled({}, { retentionMs: 86_400_000 });
   const { data } = await api.get("status/tsdb", { limit: 1 });
   assertEquals([data.headStats.numSeries, data.headStats.maxTime], [2, NOW_MS]);
@@ -356,7 +357,7 @@ Deno.test("The status endpoints and `/metrics` describe the database", async () 
   assertMatch(metrics, /^prometheus_http_requests_total\{.*status\/flags.*\} 1$/m);
 });
 
-Deno.test("`TimeSeriesServer` leaves a given database open, and refuses settings for it", async () => {
+ifAllowed.test("`TimeSeriesServer` leaves a given database open, and refuses settings for it", async () => {
   await using db = await TimeSeries.open();
   await (await TimeSeriesServer.start({ port: 0, db })).close();
   assertEquals(await db.labelNames(), []);

@@ -3,6 +3,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
@@ -17,7 +18,7 @@ const GROUPS = [{
   ],
 }];
 
-Deno.test("The API shows the rules, alerts and targets of a configuration, and reloads it", async () => {
+ifAllowed.test("The API shows the rules, alerts and targets of a configuration, and reloads it", async () => {
   using folder = temporaryFolder();
   await using target = serve(
     { port: 0 },
@@ -74,7 +75,7 @@ Deno.test("The API shows the rules, alerts and targets of a configuration, and r
   await (await TimeSeriesServer.start(options)).close();
 });
 
-Deno.test("External labels go out with remote read and federation, and replicas line up by them", async () => {
+ifAllowed.test("External labels go out with remote read and federation, and replicas line up by them", async () => {
   const start = (replica, more) =>
     TimeSeriesServer.start({
       port: 0,

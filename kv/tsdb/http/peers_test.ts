@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Remote read, as a server and as the client of peers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { compress, uncompress } from "../../series/http/internal.ts";
@@ -89,7 +90,7 @@ Deno.test("Remote read refuses what it cannot serve", async () => {
   }
 });
 
-Deno.test("Queries and look-ups see the peers' series, also when servers name each other", async () => {
+ifAllowed.test("Queries and look-ups see the peers' series, also when servers name each other", async () => {
   let first;
   await using front = listen((request) => first.handler(request));
   await using other = await testApi({ peers: [front.url], token: "s3cret" });
@@ -108,7 +109,7 @@ Deno.test("Queries and look-ups see the peers' series, also when servers name ea
   assertEquals(api.handler.stats().peerFailures, 0);
 });
 
-Deno.test("A second replica only fills the gaps of the first", async () => {
+ifAllowed.test("A second replica only fills the gaps of the first", async () => {
   await using other = await testApi();
   await using server = listen(other.handler);
   await using api = await testApi({
@@ -124,7 +125,7 @@ Deno.test("A second replica only fills the gaps of the first", async () => {
   assertEquals((await api.get("series", { "match[]": "m" })).data, [{ __name__: "m" }]);
 });
 
-Deno.test("A peer that is dead, silent or confused gives a warning beside the partial result", async () => {
+ifAllowed.test("A peer that is dead, silent or confused gives a warning beside the partial result", async () => {
   const samples = new Samples();
   samples.push(NOW_MS, 1);
   const damaged = encodeFrames(["__name__", "m"], samples, 0);

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Request bodies that Prometheus 2.42 and vmagent 1.79 have sent. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { snappyLength } from "../../series/http/internal.ts";
 import { formatLabels, toLabelList } from "../../series/internal.ts";
@@ -8,7 +9,7 @@ import { testApi } from "./_test_client.ts";
 
 const FOLDER = `${import.meta.dirname}/testdata`;
 
-Deno.test("Every recorded remote-write body is stored whole", async () => {
+ifAllowed.test("Every recorded remote-write body is stored whole", async () => {
   const expected = Deno.readTextFileSync(`${FOLDER}/expected.jsonl`);
   const cases = expected.trim().split("\n").map((line) => JSON.parse(line));
   assertEquals(cases.length, 9);

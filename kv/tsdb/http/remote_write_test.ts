@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { compress, uncompress } from "../../series/http/internal.ts";
 import { EMPTY_HISTOGRAM } from "../../series/internal.ts";
 import { writeInt64 } from "./protobuf.ts";
@@ -230,7 +231,7 @@ Deno.test("`SeriesCache` stays within its size, keeps part of a larger cycle, an
   assertEquals(Array.from({ length: 10 }, () => cycle(1e6, 1500)).at(-1), 1500);
 });
 
-Deno.test("Endless new series are refused on a heap of 128 MB, and the old ones go on (e2e)", async () => {
+ifAllowed.test("Endless new series are refused on a heap of 128 MB, and the old ones go on (e2e)", async () => {
   const output = await runWithHeap(
     128,
     `

@@ -16,13 +16,14 @@ import {
   writeConfig,
 } from "./_test_programs.ts";
 import { freePort } from "../../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { TimeSeriesServer } from "./server.ts";
 
 const [KILLS, BETWEEN_MS] = IS_SOAK ? [10, 60_000] : [2, 0];
 const SERIES = 50, SENDERS = ["prometheus", "vmagent"];
 const note = missing(...SENDERS);
 
-Deno.test(`Prometheus and vmagent write through ${KILLS} kills without a gap${note}`, {
+ifAllowed.test(`Prometheus and vmagent write through ${KILLS} kills without a gap${note}`, {
   ignore: note !== "",
 }, async () => {
   using folder = temporaryFolder();

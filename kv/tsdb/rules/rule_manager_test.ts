@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { mockServer, START_MS, startMonitor, tempFolder } from "../_test_monitor.ts";
 
@@ -44,7 +45,7 @@ Deno.test("Recording rules run in order, and their series end with their results
   assertEquals(await it.values('{team="x"}'), {});
 });
 
-Deno.test("Alerts wait, fire, keep firing and resolve, and both kinds of receivers hear of it", async () => {
+ifAllowed.test("Alerts wait, fire, keep firing and resolve, and both kinds of receivers hear of it", async () => {
   await using manager = mockServer();
   await using hook = mockServer(() =>
     new Response("", { status: hook.requests.length > 1 ? 200 : 503 })
@@ -85,7 +86,7 @@ Deno.test("Alerts wait, fire, keep firing and resolve, and both kinds of receive
   assertEquals(JSON.stringify([it.logs, it.monitor.configText()]).includes("hush"), false);
 });
 
-Deno.test("Alerts keep their state over a restart, without the outage counting towards for", async () => {
+ifAllowed.test("Alerts keep their state over a restart, without the outage counting towards for", async () => {
   using folder = tempFolder();
   await using hook = mockServer();
   const slow = { alert: "Slow", expr: "load > 1", for: "1m" };
@@ -119,7 +120,7 @@ Deno.test("Alerts keep their state over a restart, without the outage counting t
   assertEquals(resolvedAt(hook).sort(), ["High", "Slow"]);
 });
 
-Deno.test("Recording rules make up the evaluations that a stop has cost", async () => {
+ifAllowed.test("Recording rules make up the evaluations that a stop has cost", async () => {
   using folder = tempFolder();
   const rules = [{ record: "double", expr: "load * 2" }, { record: "more", expr: "double + 1" }];
   const config = { groups: [{ name: "main", interval: "1m", rules }] }, { path } = folder;
@@ -141,7 +142,7 @@ Deno.test("Recording rules make up the evaluations that a stop has cost", async 
   assertEquals([more.timesMs.at(-1) - more.timesMs[0], it.logs], [299 * 60_000, []]);
 });
 
-Deno.test("A reload keeps the alerts of rules that stay, and resolves those of rules that go", async () => {
+ifAllowed.test("A reload keeps the alerts of rules that stay, and resolves those of rules that go", async () => {
   using folder = tempFolder();
   await using hook = mockServer();
   const write = (...names) => {

@@ -1,12 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
 import { tempFolder } from "../_test_monitor.ts";
 import { missing } from "../http/_test_programs.ts";
 import { MISTAKES, writeCase } from "./_test_cases.ts";
 import { testRules } from "./test_rules.ts";
 
-Deno.test("testRules() passes right expectations, and explains wrong ones", async () => {
+ifAllowed.test("testRules() passes right expectations, and explains wrong ones", async () => {
   using folder = tempFolder();
   assertEquals(await testRules(writeCase(folder.path)), { passed: 11, failures: [] });
   for (const [from, to, reason] of MISTAKES) {
@@ -16,7 +17,7 @@ Deno.test("testRules() passes right expectations, and explains wrong ones", asyn
   }
 });
 
-Deno.test("testRules() takes Prometheus 3's start times, histograms and fuzzy comparison", async () => {
+ifAllowed.test("testRules() takes Prometheus 3's start times, histograms and fuzzy comparison", async () => {
   using folder = tempFolder();
   const yaml = (isFuzzy) => `
 fuzzy_compare: ${isFuzzy}

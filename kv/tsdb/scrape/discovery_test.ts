@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { Settings } from "../../../_internal/yaml/settings.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { getLabel } from "../../series/internal.ts";
 import { Discovery, DISCOVERY_KEYS } from "./discovery.ts";
 
-Deno.test("Discovery keeps the digits of numbers in a JSON file's labels", () => {
+ifAllowed.test("Discovery keeps the digits of numbers in a JSON file's labels", () => {
   using folder = temporaryFolder();
   const text = '[{"targets":["a:1"],"labels":{"id":676996931091701602,"v":1.10}}]';
   Deno.writeTextFileSync(`${folder.path}/a.json`, text);

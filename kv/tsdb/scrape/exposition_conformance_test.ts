@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** The parser tests of the OpenMetrics project. */
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
 import { parseExposition } from "./_test_exposition.ts";
@@ -15,7 +16,7 @@ function parses(text, strict) {
   }
 }
 
-Deno.test("parseExposition() agrees with the parser tests of OpenMetrics", () => {
+ifAllowed.test("parseExposition() agrees with the parser tests of OpenMetrics", () => {
   const folder = `${SUITES}/tsdb/openmetrics`;
   const names = [...Deno.readDirSync(folder)].filter((it) => it.isDirectory).map((it) => it.name);
   const wrong = names.filter((name) => {

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import client from "npm:prom-client@15.1.3";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serveTls } from "../../../web/http2/mod.ts";
 import { mockServer, startMonitor, tempFolder } from "../_test_monitor.ts";
@@ -16,7 +17,7 @@ const jobOf = (address, keys = {}) => ({
   ...keys,
 });
 
-Deno.test("Monitor scrapes prom-client in both of its formats", async () => {
+ifAllowed.test("Monitor scrapes prom-client in both of its formats", async () => {
   for (const contentType of [client.prometheusContentType, client.openMetricsContentType]) {
     const registry = new client.Registry(contentType),
       common = { help: 'A "b"\nc', registers: [registry] };
@@ -45,7 +46,7 @@ Deno.test("Monitor scrapes prom-client in both of its formats", async () => {
   }
 });
 
-Deno.test("Monitor checks a target's certificate as tls_config says, and presents its own", async () => {
+ifAllowed.test("Monitor checks a target's certificate as tls_config says, and presents its own", async () => {
   using folder = tempFolder();
   const authority = new TestAuthority(), own = authority.issue("monitor", []);
   const tls = { ...authority.issue("api", ["api.test"]), authorities: [authority.cert] };
@@ -68,7 +69,7 @@ Deno.test("Monitor checks a target's certificate as tls_config says, and present
   assertEquals(it.monitor.configText().includes("PRIVATE KEY"), false);
 });
 
-Deno.test("Monitor survives a target with endless series on a heap of 128 MB", async () => {
+ifAllowed.test("Monitor survives a target with endless series on a heap of 128 MB", async () => {
   const output = await runWithHeap(
     128,
     `
@@ -88,7 +89,7 @@ Deno.test("Monitor survives a target with endless series on a heap of 128 MB", a
   assertMatch(output, /^out of memory\nup$/);
 });
 
-Deno.test({
+ifAllowed.test({
   name: `Monitor and Prometheus make the same series and alerts of one configuration${
     missing("prometheus")
   }`,

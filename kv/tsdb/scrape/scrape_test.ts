@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { gzipSync } from "node:zlib";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
 import { mockServer, startMonitor, tempFolder } from "../_test_monitor.ts";
@@ -15,7 +16,7 @@ function configOf(address, job = {}) {
   };
 }
 
-Deno.test("Monitor scrapes a target, and marks series stale when they or the target go", async () => {
+ifAllowed.test("Monitor scrapes a target, and marks series stale when they or the target go", async () => {
   await using target = mockServer(text("# HELP a Some.\n# TYPE a gauge\na 1\nb 2\n"));
   await using it = await startMonitor({ config: configOf(target.address) });
   const byName = async () => {
@@ -49,7 +50,7 @@ Deno.test("Monitor scrapes a target, and marks series stale when they or the tar
   assertEquals(timesMs.slice(1).map((timeMs, i) => timeMs - timesMs[i]), Array(4).fill(10_000));
 });
 
-Deno.test("Monitor stores nothing of a scrape that is malformed or over a limit", async () => {
+ifAllowed.test("Monitor stores nothing of a scrape that is malformed or over a limit", async () => {
   await using target = mockServer();
   const limits = {
     sample_limit: 3,
@@ -85,7 +86,7 @@ Deno.test("Monitor stores nothing of a scrape that is malformed or over a limit"
   assertEquals(await it.db.series("a"), []);
 });
 
-Deno.test("Monitor gives up on a target that stalls, and reports samples that were refused", async () => {
+ifAllowed.test("Monitor gives up on a target that stalls, and reports samples that were refused", async () => {
   await using target = mockServer(() => new Response(new ReadableStream()));
   {
     const config = configOf(target.address, { scrape_timeout: "20ms" });
@@ -105,7 +106,7 @@ Deno.test("Monitor gives up on a target that stalls, and reports samples that we
   assertMatch(lastError, /^1 sample was refused: /);
 });
 
-Deno.test("Monitor relabels targets and series, and keeps clashing labels and own times", async () => {
+ifAllowed.test("Monitor relabels targets and series, and keeps clashing labels and own times", async () => {
   const body = 'a{job="x",exported_job="y"} 1\ndebug 1\nold 5 1699999999000\n' +
     '# TYPE h histogram\nh_bucket{le="1"} 1\n';
   await using target = mockServer(text(body));
@@ -135,7 +136,7 @@ scrape_configs:
   assertEquals(await it.values("sum(timestamp(old))"), { "{}": 1_699_999_999 });
 });
 
-Deno.test("Monitor sends credentials only to the target's origin, and shows none", async () => {
+ifAllowed.test("Monitor sends credentials only to the target's origin, and shows none", async () => {
   using folder = tempFolder();
   await using other = mockServer(text("a 1"));
   await using target = mockServer(() => Response.redirect(`http://${other.address}/moved`));
@@ -158,7 +159,7 @@ Deno.test("Monitor sends credentials only to the target's origin, and shows none
   }
 });
 
-Deno.test("Monitor follows files of targets and reloads, and survives broken ones", async () => {
+ifAllowed.test("Monitor follows files of targets and reloads, and survives broken ones", async () => {
   using folder = tempFolder();
   await using target = mockServer(text("a 1"));
   const groups = (...names) =>

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { TimeSeries, TimeSeriesError } from "../mod.ts";
 import { Matcher, Samples } from "../../series/internal.ts";
 import { toSettings } from "../options.ts";
@@ -26,7 +27,7 @@ async function fill(path: string): Promise<string[]> {
   return fs.readdirSync(path).filter((name) => name.length === 26).sort();
 }
 
-Deno.test("a lost checkpoint or block is named, and a repair keeps the other samples", async () => {
+ifAllowed.test("a lost checkpoint or block is named, and a repair keeps the other samples", async () => {
   for (const isBlock of [true, false]) {
     using folder = temporaryFolder();
     const [block] = await fill(folder.path);
@@ -42,7 +43,7 @@ Deno.test("a lost checkpoint or block is named, and a repair keeps the other sam
   }
 });
 
-Deno.test("a folder without an inventory is refused for a missing index or first segment", async () => {
+ifAllowed.test("a folder without an inventory is refused for a missing index or first segment", async () => {
   for (const isBlock of [true, false]) {
     using folder = temporaryFolder();
     const [block] = await fill(folder.path);
@@ -57,7 +58,7 @@ Deno.test("a folder without an inventory is refused for a missing index or first
   }
 });
 
-Deno.test("a block that Prometheus has removed in the meantime is no loss", async () => {
+ifAllowed.test("a block that Prometheus has removed in the meantime is no loss", async () => {
   using folder = temporaryFolder();
   const [block] = await fill(folder.path);
   fs.mkdirSync(`${folder.path}/chunks_head`);

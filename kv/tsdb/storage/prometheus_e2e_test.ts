@@ -2,6 +2,7 @@
 /** Prometheus and its tools read our folders, and we read theirs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { TimeSeries } from "../time_series.ts";
 
@@ -21,7 +22,7 @@ async function testWith(programs, name, fn) {
     programs.map((program) => run(program, "--help").catch(() => false)),
   );
   const ignore = found.includes(false);
-  Deno.test({
+  ifAllowed.test({
     name: name + (ignore ? ` (ignored: it needs ${programs.join(" and ")})` : ""),
     ignore,
     fn,

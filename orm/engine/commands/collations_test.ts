@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 import { restore } from "../session/_test_folders.ts";
@@ -7,7 +8,7 @@ import { restore } from "../session/_test_folders.ts";
 // In that folder, `a.ci` ignores case. The table `users` and the view `same` name it without its schema. The view
 // `lax` has two forms that now mean something else: `mood('ok'::varchar)`, which called a function that returns
 // `sad`, and a column definition list beside WITH ORDINALITY.
-Deno.test("collations and calls of format 10 keep their meaning", async () => {
+ifAllowed.test("collations and calls of format 10 keep their meaning", async () => {
   using folder = temporaryFolder();
   await restore(folder.path, "global_collations.tsv");
   {

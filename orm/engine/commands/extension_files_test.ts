@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 
 const FILES = {
   "greet.control": `# A comment.
@@ -17,7 +18,7 @@ const FILES = {
     "CREATE FUNCTION greet() RETURNS text LANGUAGE sql AS 'SELECT word::text FROM @extschema@.words'",
 };
 
-Deno.test("CREATE EXTENSION reads an extension from a readable folder, and it outlasts its files", async () => {
+ifAllowed.test("CREATE EXTENSION reads an extension from a readable folder, and it outlasts its files", async () => {
   const root = await Deno.makeTempDir();
   try {
     const folder = `${root}/extensions`;
@@ -70,7 +71,7 @@ Deno.test("CREATE EXTENSION reads an extension from a readable folder, and it ou
   }
 });
 
-Deno.test("file_fdw reads the columns of a CSV or text file by position", async () => {
+ifAllowed.test("file_fdw reads the columns of a CSV or text file by position", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.writeTextFile(`${folder}/people.csv`, "name,id\n1,Ada\n");
@@ -102,7 +103,7 @@ Deno.test("file_fdw reads the columns of a CSV or text file by position", async 
   }
 });
 
-Deno.test("an update of an extension may replace and drop its members", async () => {
+ifAllowed.test("an update of an extension may replace and drop its members", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const define = (name: string) => `FUNCTION ${name}() RETURNS int LANGUAGE sql RETURN 1;`;
@@ -126,7 +127,7 @@ Deno.test("an update of an extension may replace and drop its members", async ()
   }
 });
 
-Deno.test("objects are members while the script runs, which may be in pg_catalog", async () => {
+ifAllowed.test("objects are members while the script runs, which may be in pg_catalog", async () => {
   using folder = temporaryFolder();
   const files = {
     "own.control": "default_version = '1'\nschema = pg_catalog",
@@ -162,7 +163,7 @@ Deno.test("objects are members while the script runs, which may be in pg_catalog
   );
 });
 
-Deno.test("an extension's script and a routine copy from a readable file", async () => {
+ifAllowed.test("an extension's script and a routine copy from a readable file", async () => {
   using folder = temporaryFolder();
   const copy = `COPY codes FROM '${folder.path}/codes.txt'`;
   const files = {
@@ -183,7 +184,7 @@ Deno.test("an extension's script and a routine copy from a readable file", async
   );
 });
 
-Deno.test("a control file's directory has the scripts, if that folder is readable too", async () => {
+ifAllowed.test("a control file's directory has the scripts, if that folder is readable too", async () => {
   using share = temporaryFolder();
   const [controls, scripts] = [`${share.path}/extension`, `${share.path}/apart`];
   for (const folder of [controls, scripts]) await Deno.mkdir(folder);

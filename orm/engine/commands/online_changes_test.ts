@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { assertFails, engineWith, untilBlocked, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../engine.ts";
 
@@ -79,7 +80,7 @@ Deno.test("EXPLAIN VERBOSE names the columns of the result", async () => {
   assertEquals((await valuesOf(db, "explain (verbose, costs off) table t"))[1], "  Output: a, b");
 });
 
-Deno.test("statistics, publications and event triggers survive a restart", async () => {
+ifAllowed.test("statistics, publications and event triggers survive a restart", async () => {
   const path = await Deno.makeTempDir();
   try {
     {
@@ -200,7 +201,7 @@ Deno.test("CREATE INDEX CONCURRENTLY includes what is written while it runs", as
   assertEquals(indexed.length, 19_901);
 });
 
-Deno.test("text search configurations and the members of extensions survive a restart", async () => {
+ifAllowed.test("text search configurations and the members of extensions survive a restart", async () => {
   const path = await Deno.makeTempDir();
   try {
     {

@@ -1,5 +1,6 @@
 // Definitions as other sessions and databases see them.
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 import { assertFails, engineWith, untilBlocked, valuesOf } from "../_test_helpers.ts";
 import { Engine, EngineServer } from "../mod.ts";
@@ -18,7 +19,7 @@ Deno.test("REVOKE reaches the prepared statements of another session when it com
   assertEquals(await valuesOf(fork, "set role r; table t"), [1]);
 });
 
-Deno.test("databases share roles, and a login gets its own settings and rights", async () => {
+ifAllowed.test("databases share roles, and a login gets its own settings and rights", async () => {
   await using engine = await engineWith(
     "create user app password 'secret' createrole; create table seed ()",
   );
@@ -75,7 +76,7 @@ Deno.test("FOR UPDATE through a view locks only the rows that the query keeps", 
   assertEquals(await valuesOf(db, "select n from v order by n for update skip locked"), [1, 2]);
 });
 
-Deno.test("roles, policies, rules and changed row types are there after reopening", async () => {
+ifAllowed.test("roles, policies, rules and changed row types are there after reopening", async () => {
   const folder = await Deno.makeTempDir();
   try {
     {

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { findPrograms } from "../../postgres/_test_cluster.ts";
 import { run } from "../../testdata/run.ts";
@@ -37,7 +38,7 @@ async function compare(count: number): Promise<void> {
   assertEquals(failures, []);
 }
 
-Deno.test({
+ifAllowed.test({
   name: `random statements have PostgreSQL's effects${
     programs ? "" : " (ignored: needs PostgreSQL)"
   }`,
@@ -45,7 +46,7 @@ Deno.test({
   fn: () => compare(40),
 });
 
-Deno.test({
+ifAllowed.test({
   name: "5,000 random statements have the effects of PostgreSQL 17 (soak)" +
     (version === 17 ? "" : " (ignored: needs that version in GROUNDWORK_POSTGRES_BIN)"),
   ignore: version !== 17,

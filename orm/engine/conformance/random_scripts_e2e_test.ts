@@ -1,3 +1,4 @@
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { fail } from "@std/assert";
 import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";

@@ -1,4 +1,5 @@
 /** A part of each SQL suite; `run.ts` runs them in full. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";

@@ -1,5 +1,6 @@
 // Slow: it needs a lot of data.
 import { assertEquals, assertMatch } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { assertFails, engineWith, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
@@ -59,7 +60,7 @@ Deno.test("streams and cursors compute only the rows that are read, from their s
   await session.query("drop table t");
 });
 
-Deno.test("what passes work_mem goes to disk, and the results stay the same", async () => {
+ifAllowed.test("what passes work_mem goes to disk, and the results stay the same", async () => {
   await using db = await engineWith(`create table t as
     select n, nullif(n * 7 % 601, 5) k, md5(n::text) s
     from generate_series(1, 1200) n; alter table t add primary key (n), add p point default '(1,2)'`);
@@ -89,7 +90,7 @@ Deno.test("what passes work_mem goes to disk, and the results stay the same", as
   );
 });
 
-Deno.test("maxQueryBytes covers all that a statement holds, but not what it has spilled or dropped", async () => {
+ifAllowed.test("maxQueryBytes covers all that a statement holds, but not what it has spilled or dropped", async () => {
   await using db = await Engine.open(undefined, { maxQueryBytes: 300_000 });
   const rows = "from generate_series(1, 12000) n", sorted = `select n ${rows} order by -n`;
   for (

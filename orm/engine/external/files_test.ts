@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine, SqlError } from "../mod.ts";
 import { engineWithFiles } from "./_test_files.ts";
@@ -13,7 +14,7 @@ const ROWS = [
 const COLUMNS = "zip text, name text, price numeric, sold date";
 const GERMAN = 'zip;name;price;sold\n01067;"Café, ""A""";1.234,5;1.2.2024\n20095;5" nail;;31.12.24';
 
-Deno.test("a CSV file reads the same however it was saved", async () => {
+ifAllowed.test("a CSV file reads the same however it was saved", async () => {
   await using files = await engineWithFiles();
   const saved: [content: string | Uint8Array, options?: string][] = [
     [CSV],
@@ -36,7 +37,7 @@ Deno.test("a CSV file reads the same however it was saved", async () => {
   }
 });
 
-Deno.test("CSV columns are matched by name, and a field may span lines and reads", async () => {
+ifAllowed.test("CSV columns are matched by name, and a field may span lines and reads", async () => {
   await using files = await engineWithFiles();
   const long = "é\r\n".repeat(70_000);
   const db = await files.load(
@@ -49,7 +50,7 @@ Deno.test("CSV columns are matched by name, and a field may span lines and reads
   assertEquals(await valuesOf(db, "select column2 from t where column1 = 1"), ["a"]);
 });
 
-Deno.test("a file that is ambiguous or malformed is refused with the cause", async () => {
+ifAllowed.test("a file that is ambiguous or malformed is refused with the cause", async () => {
   await using files = await engineWithFiles();
   const refused: [content: string | Uint8Array, message: string, options?: string][] = [
     [GERMAN, '"1.2.2024" can be read in more than one way'],
@@ -72,7 +73,7 @@ Deno.test("a file that is ambiguous or malformed is refused with the cause", asy
   }
 });
 
-Deno.test("JSON lines keep exact numbers, nested values and missing keys", async () => {
+ifAllowed.test("JSON lines keep exact numbers, nested values and missing keys", async () => {
   await using files = await engineWithFiles();
   const lines = '\ufeff{"id": 9007199254740993, "tags": ["a"]}\r\n\r\n{"id": 2, "unitPrice": 0.10}';
   assertEquals((await (await files.load("a.jsonl", lines)).query("table t")).rows, [
@@ -83,7 +84,7 @@ Deno.test("JSON lines keep exact numbers, nested values and missing keys", async
   assertEquals(await valuesOf(db, "select tags[1], unit_price from t"), ["a", null, null, 0.1]);
 });
 
-Deno.test("a foreign table reaches only the readable folders, and only a superuser creates one", async () => {
+ifAllowed.test("a foreign table reaches only the readable folders, and only a superuser creates one", async () => {
   await using files = await engineWithFiles();
   await using other = await engineWithFiles();
   await other.load("a.csv", CSV);
@@ -108,7 +109,7 @@ Deno.test("a foreign table reaches only the readable folders, and only a superus
   await assertFails(files.db.query("table t"), "42501");
 });
 
-Deno.test("a foreign table is read-only", async () => {
+ifAllowed.test("a foreign table is read-only", async () => {
   await using files = await engineWithFiles();
   const db = await files.load("a.csv", CSV);
   for (
@@ -129,7 +130,7 @@ Deno.test("a foreign table is read-only", async () => {
   }
 });
 
-Deno.test("a CSV column that is text for lack of an option gets a notice", async () => {
+ifAllowed.test("a CSV column that is text for lack of an option gets a notice", async () => {
   await using files = await engineWithFiles();
   await Deno.writeTextFile(
     `${files.folder}/a.csv`,
@@ -152,7 +153,7 @@ Deno.test("a CSV column that is text for lack of an option gets a notice", async
 /** More records than a sample of a file's start would have. */
 const MANY = 10_001;
 
-Deno.test("a guessed type holds the values of a file's last line too", async () => {
+ifAllowed.test("a guessed type holds the values of a file's last line too", async () => {
   await using files = await engineWithFiles();
   const db = await files.load("a.csv", `id,zip\n${"1,12345\n".repeat(MANY)}2.5,01234\n`);
   assertEquals(await valuesOf(db, "select * from t where id > 1"), ["2.5", "01234"]);
@@ -161,7 +162,7 @@ Deno.test("a guessed type holds the values of a file's last line too", async () 
   assertEquals(await valuesOf(db, "select zip from t where late"), ["01234"]);
 });
 
-Deno.test("a guessed type refuses, with the line, a new value that it would change", async () => {
+ifAllowed.test("a guessed type refuses, with the line, a new value that it would change", async () => {
   await using files = await engineWithFiles();
   const changes = [
     ["a.csv", "zip\n12345\n", "01234", 3],
@@ -189,13 +190,13 @@ Deno.test("a type that was guessed from attached objects refuses a value that it
   }
 });
 
-Deno.test("a field does not fill a column of a similar name beside its own", async () => {
+ifAllowed.test("a field does not fill a column of a similar name beside its own", async () => {
   await using files = await engineWithFiles();
   const db = await files.load("a.csv", "userid\n1\n", "user_id int, userid int");
   await assertRejects(() => db.query("table t"), SqlError, 'no column "user_id"');
 });
 
-Deno.test("a key of JSON that is too long for a name still fills its column", async () => {
+ifAllowed.test("a key of JSON that is too long for a name still fills its column", async () => {
   await using files = await engineWithFiles();
   const db = await files.load("a.jsonl", `{"${"é".repeat(40)}":1}`);
   assertEquals(await valuesOf(db, "table t"), [1]);

@@ -1,6 +1,7 @@
 // Slow: it opens a store again after each of many faults.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
@@ -169,7 +170,7 @@ Deno.test("a fork has its own copy of a slot, and a database from a template has
   assertEquals(await valuesOf(db, NAMES), ["s"]);
 });
 
-Deno.test("neither a backup nor a repaired folder has slots", async () => {
+ifAllowed.test("neither a backup nor a repaired folder has slots", async () => {
   using folder = temporaryFolder();
   const [data, backup] = [`${folder.path}/data`, `${folder.path}/backup`];
   {

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
@@ -151,7 +152,7 @@ postgresTest(
   { needsPrivate: true, needsReplication: true },
 );
 
-Deno.test("a transaction whose changes exceed the heap is recorded, streamed and freed (soak)", async () => {
+ifAllowed.test("a transaction whose changes exceed the heap is recorded, streamed and freed (soak)", async () => {
   using folder = temporaryFolder();
   const output = await runWithHeap(
     96,

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Database } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
@@ -8,7 +9,7 @@ import { restore } from "./_test_folders.ts";
 import { HEADER, keyOf, OBJECT, operation, parseJson, ROW } from "./folder_keys.ts";
 
 function folderTest(name: string, run: (path: string) => Promise<void>): void {
-  Deno.test(name, async () => {
+  ifAllowed.test(name, async () => {
     const path = await Deno.makeTempDir();
     await run(path).finally(() => Deno.remove(path, { recursive: true }));
   });

@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
@@ -45,7 +46,7 @@ function releasedTest(name: string, sql: string, run: (path: string) => Promise<
 /** Runs it also on one that this version has written. */
 function bothTest(name: string, sql: string, run: (path: string) => Promise<void>): void {
   releasedTest(name, sql, run);
-  Deno.test(name, async () => {
+  ifAllowed.test(name, async () => {
     using folder = temporaryFolder();
     await write(folder.path, sql);
     await run(folder.path);
@@ -154,7 +155,7 @@ releasedTest(
   },
 );
 
-Deno.test("the keys of indexes last through changes, REINDEX, TRUNCATE and backups", async () => {
+ifAllowed.test("the keys of indexes last through changes, REINDEX, TRUNCATE and backups", async () => {
   using folder = temporaryFolder();
   const [data, backup] = [join(folder.path, "data"), join(folder.path, "backup")];
   await write(

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { systemClock } from "../../../_internal/time.ts";
@@ -99,7 +100,7 @@ Deno.test("only a statement that needs a large value reads it", async () => {
   assertEquals(await valuesOf(db, "select length(body) from p"), [BODY_BYTES]);
 });
 
-Deno.test("snapshots, forks, backups and open transactions keep large values through a compaction", async () => {
+ifAllowed.test("snapshots, forks, backups and open transactions keep large values through a compaction", async () => {
   using folder = temporaryFolder();
   const [data, backup] = [join(folder.path, "data"), join(folder.path, "backup")];
   {
@@ -155,7 +156,7 @@ Deno.test("a full disk cuts off the large values of a failed statement, and not 
   assertEquals(await valuesOf(db, INTACT), [1, 2, 3, 4, 6]);
 });
 
-Deno.test("Engine.repair() keeps large values, and sets aside the rows that have lost one", async () => {
+ifAllowed.test("Engine.repair() keeps large values, and sets aside the rows that have lost one", async () => {
   using folder = temporaryFolder();
   const whole = join(folder.path, "whole");
   {

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Database, MemoryFileSystem } from "../../../kv/mod.ts";
 import { parseConnectionUrl, PostgresConnection } from "../../postgres/mod.ts";
@@ -68,7 +69,7 @@ Deno.test("updates of a thousand rows leave the folder level in size", async () 
   assertEquals(await valuesOf(db, "select min(n), max(n) from t"), [rounds, rounds]);
 });
 
-Deno.test("snapshots and forks outlast the file of their pages, and a fork its origin", async () => {
+ifAllowed.test("snapshots and forks outlast the file of their pages, and a fork its origin", async () => {
   using folder = temporaryFolder();
   const db = await Engine.open(folder.path, { cacheBytes: SMALL_CACHE_BYTES });
   await db.query(numbers(500));
@@ -108,7 +109,7 @@ Deno.test("a database shares the pages of its template, also after a compaction"
   assertEquals([roots.length, roots[0].offset], [2, roots[1].offset]);
 });
 
-Deno.test("a backup has one moment of a database that is being changed", async () => {
+ifAllowed.test("a backup has one moment of a database that is being changed", async () => {
   using folder = temporaryFolder();
   const backup = join(folder.path, "backup");
   await using db = await Engine.open(join(folder.path, "data"), { cacheBytes: SMALL_CACHE_BYTES });
@@ -122,7 +123,7 @@ Deno.test("a backup has one moment of a database that is being changed", async (
   assertEquals(await copy.verify(), []);
 });
 
-Deno.test("a page file that is deleted in use stops writes, and a backup still saves all", async () => {
+ifAllowed.test("a page file that is deleted in use stops writes, and a backup still saves all", async () => {
   using folder = temporaryFolder();
   const [data, backup] = [join(folder.path, "data"), join(folder.path, "backup")];
   const db = await Engine.open(data, { cacheBytes: 2 ** 20 });
@@ -200,7 +201,7 @@ Deno.test("an index that is sorted in runs has all rows in order", async () => {
   }
 });
 
-Deno.test("COPY reads records that cross the chunks of its input", async () => {
+ifAllowed.test("COPY reads records that cross the chunks of its input", async () => {
   await using engine = await openOn(undefined, { cacheBytes: 2 ** 19 });
   await using server = await EngineServer.start({ engine });
   await using connection = await PostgresConnection.connect(parseConnectionUrl(server.url));
@@ -246,7 +247,7 @@ Deno.test("an index that another runtime has ordered is built anew if its order 
   ]);
 });
 
-Deno.test("a folder without the keys of an index computes them", async () => {
+ifAllowed.test("a folder without the keys of an index computes them", async () => {
   const files = new MemoryFileSystem({ record: false });
   await restore(FOLDER, "format_5.tsv", { fileSystem: files });
   {
@@ -283,7 +284,7 @@ async function earlierFolder(name: string): Promise<{ files: MemoryFileSystem; r
   return { files, row };
 }
 
-Deno.test("a folder of format 11 opens whole, with definitions that are now refused", async () => {
+ifAllowed.test("a folder of format 11 opens whole, with definitions that are now refused", async () => {
   const { files } = await earlierFolder("format_11.json");
   await using db = await openOn(files);
   assertEquals(await valuesOf(db, "select n, tenant() from parts"), [5, "a"]);
@@ -294,7 +295,7 @@ Deno.test("a folder of format 11 opens whole, with definitions that are now refu
   assertEquals(await valuesOf(db, "select (p).a from t where seen notnull order by p"), [0, 1, 2]);
 });
 
-Deno.test("definitions of format 10 keep the members of extensions outside the search path", async () => {
+ifAllowed.test("definitions of format 10 keep the members of extensions outside the search path", async () => {
   const { files } = await earlierFolder("format_10.json");
   await using db = await openOn(files);
   assertEquals(await valuesOf(db, "table v"), [true, "xnn", 1, "a "]);
@@ -324,7 +325,7 @@ Deno.test("definitions of format 10 keep the members of extensions outside the s
   );
 });
 
-Deno.test("a folder of format 8 with large values in its rows and a slot opens whole", async () => {
+ifAllowed.test("a folder of format 8 with large values in its rows and a slot opens whole", async () => {
   const { files } = await earlierFolder("format_8.json");
   const rows = "select id, n, body = repeat('v' || id, 4200) from t order by id";
   {
@@ -346,7 +347,7 @@ Deno.test("a folder of format 8 with large values in its rows and a slot opens w
 
 // Pages hold values in their shapes in JavaScript, and indexes their ranks and terms. If this fails, a change to
 // one of those needs a new format.
-Deno.test("a folder of format 7 with values of all shapes and a log opens whole", async () => {
+ifAllowed.test("a folder of format 7 with values of all shapes and a log opens whole", async () => {
   const { files, row } = await earlierFolder("format_7.json");
   await using db = await openOn(files);
   assertEquals(await valuesOf(db, "select shapes::text from shapes"), [row]);

@@ -1,5 +1,6 @@
 // Slow: it opens a store again after each of many faults.
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
@@ -84,7 +85,7 @@ Deno.test("a power cut at any step loses no acknowledged commit, and leaves no p
   assert(compacted > 0);
 });
 
-Deno.test("a power cut at any step of the conversion of format 5 loses nothing", async () => {
+ifAllowed.test("a power cut at any step of the conversion of format 5 loses nothing", async () => {
   const files = new MemoryFileSystem(), random = randomIntegers(5);
   await restore(FOLDER, "format_5.tsv", { fileSystem: files });
   const start = files.changes;
@@ -135,7 +136,7 @@ Deno.test("a disk that is full from any call on refuses writes, loses nothing an
   }
 });
 
-Deno.test("a conversion that finds the disk full leaves the folder as it was", async () => {
+ifAllowed.test("a conversion that finds the disk full leaves the folder as it was", async () => {
   const files = new MemoryFileSystem({ record: false });
   await restore(FOLDER, "format_5.tsv", { fileSystem: files });
   files.fail = ({ name, path }) =>

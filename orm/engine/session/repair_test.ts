@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Database } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
@@ -14,7 +15,7 @@ const SCHEMA = `create schema app; create type mood as enum ('ok');
   create table posts (author int references app.users, m mood); insert into posts values (1, 'ok');
   create index on posts (twice(author)); create view v as table posts`;
 
-Deno.test("Engine.repair() makes a folder work that has lost any one key", async () => {
+ifAllowed.test("Engine.repair() makes a folder work that has lost any one key", async () => {
   using folder = temporaryFolder();
   const whole = join(folder.path, "whole");
   {
@@ -53,7 +54,7 @@ Deno.test("Engine.repair() makes a folder work that has lost any one key", async
   assertEquals(withUser, keys.length - 2);
 });
 
-Deno.test("Engine.repair() says what it calls a database whose name is lost", async () => {
+ifAllowed.test("Engine.repair() says what it calls a database whose name is lost", async () => {
   using folder = temporaryFolder();
   {
     await using db = await Engine.open(folder.path);
@@ -76,7 +77,7 @@ Deno.test("Engine.repair() says what it calls a database whose name is lost", as
   assertEquals(await valuesOf(db, "select count(*) from pg_database where datname = 'other'"), [1]);
 });
 
-Deno.test("a row of an earlier format that cannot be read names the repair, which sets it aside", async () => {
+ifAllowed.test("a row of an earlier format that cannot be read names the repair, which sets it aside", async () => {
   using folder = temporaryFolder();
   await restore(folder.path, "format_5.tsv");
   {
@@ -102,7 +103,7 @@ Deno.test("a row of an earlier format that cannot be read names the repair, whic
   assertEquals(await valuesOf(db, "select id from t where id < 4 order by id"), [1, 3]);
 });
 
-Deno.test("Engine.repair() keeps all rows but those of a damaged page", async () => {
+ifAllowed.test("Engine.repair() keeps all rows but those of a damaged page", async () => {
   using folder = temporaryFolder();
   {
     await using db = await Engine.open(folder.path);
@@ -142,7 +143,7 @@ async function afterTwoStarts(folder: string, query: string): Promise<unknown[]>
 
 const NUMBERS = "create table a as select generate_series(1, 10000) id";
 
-Deno.test("Engine.repair() keeps the pages of a table whose commit the log has lost", async () => {
+ifAllowed.test("Engine.repair() keeps the pages of a table whose commit the log has lost", async () => {
   for (const isDeleted of [false, true]) {
     using folder = temporaryFolder();
     const pages = await written(folder.path, NUMBERS);
@@ -164,7 +165,7 @@ Deno.test("Engine.repair() keeps the pages of a table whose commit the log has l
   }
 });
 
-Deno.test("a start keeps the pages that no root reaches, unless the inventory vouches for the log", async () => {
+ifAllowed.test("a start keeps the pages that no root reaches, unless the inventory vouches for the log", async () => {
   using folder = temporaryFolder();
   const pages = await written(folder.path, NUMBERS);
   for (const name of ["000002.log", "INVENTORY"]) rmSync(join(folder.path, name));
@@ -174,7 +175,7 @@ Deno.test("a start keeps the pages that no root reaches, unless the inventory vo
   assertEquals(new Uint8Array(readFileSync(join(folder.path, "lost", "000001.pages"))), pages);
 });
 
-Deno.test("Engine.repair() finds all rows under a root that is damaged or cut off", async () => {
+ifAllowed.test("Engine.repair() finds all rows under a root that is damaged or cut off", async () => {
   using whole = temporaryFolder();
   // The file also has a table with the same columns, a dropped one, and outdated rows.
   await written(whole.path, `${NUMBERS}; create table b as table a; create table c as table a`);
@@ -198,7 +199,7 @@ Deno.test("Engine.repair() finds all rows under a root that is damaged or cut of
   }
 });
 
-Deno.test("Engine.repair() puts the first half of a cut file back, unless two tables fit it", async () => {
+ifAllowed.test("Engine.repair() puts the first half of a cut file back, unless two tables fit it", async () => {
   for (const type of ["text", "int"]) {
     using folder = temporaryFolder();
     const pages = await written(folder.path, `create table b (id ${type}); ${NUMBERS}`);
@@ -216,7 +217,7 @@ Deno.test("Engine.repair() puts the first half of a cut file back, unless two ta
   }
 });
 
-Deno.test("Engine.repair() leaves a store with other data alone", async () => {
+ifAllowed.test("Engine.repair() leaves a store with other data alone", async () => {
   using folder = temporaryFolder();
   {
     await using store = await Database.open(folder.path);
@@ -225,7 +226,7 @@ Deno.test("Engine.repair() leaves a store with other data alone", async () => {
   await assertFails(Engine.repair(folder.path), "55000");
 });
 
-Deno.test("Engine.repair() tells a folder without a database from a missing one", async () => {
+ifAllowed.test("Engine.repair() tells a folder without a database from a missing one", async () => {
   using folder = temporaryFolder();
   await assertRejects(() => Engine.repair(folder.path), Error, "it holds no SQL database");
   await assertRejects(() => Engine.repair(join(folder.path, "x")), Error, "no such folder");

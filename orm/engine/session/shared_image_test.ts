@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { readdirSync, readFileSync } from "node:fs";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
 import { statementsIn } from "../../internal.ts";
@@ -68,7 +69,7 @@ async function compareForks(name: string): Promise<void> {
   }
 }
 
-Deno.test("A fork from shared pages answers as a fork on the same thread does", async () => {
+ifAllowed.test("A fork from shared pages answers as a fork on the same thread does", async () => {
   const all = readdirSync(SCRIPTS).filter((name) => name.endsWith(".sql"));
   for (const name of IS_SOAK ? all : USUAL_SCRIPTS) await compareForks(name);
 });

@@ -3,6 +3,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { Engine } from "../mod.ts";
 
@@ -38,19 +39,23 @@ for (const variable of RELEASES) {
   const mark = variable === RELEASES[0] ? "" : " (soak)";
   const name = `views over system relations that ${variable} stored mean the same${mark}`;
 
-  Deno.test(checkout ? name : `${name} (needs ${variable})`, { ignore: !checkout }, async () => {
-    using folder = temporaryFolder();
-    const previous = await import(toFileUrl(join(checkout, "orm/engine/mod.ts")).href);
-    const old = await previous.Engine.open(folder.path);
-    await old.query(MAKE_VIEWS);
-    const expected = await describe(old);
-    await old.close();
-    await using db = await Engine.open(folder.path);
-    assertEquals(await describe(db), expected);
-  });
+  ifAllowed.test(
+    checkout ? name : `${name} (needs ${variable})`,
+    { ignore: !checkout },
+    async () => {
+      using folder = temporaryFolder();
+      const previous = await import(toFileUrl(join(checkout, "orm/engine/mod.ts")).href);
+      const old = await previous.Engine.open(folder.path);
+      await old.query(MAKE_VIEWS);
+      const expected = await describe(old);
+      await old.close();
+      await using db = await Engine.open(folder.path);
+      assertEquals(await describe(db), expected);
+    },
+  );
 
   const replacing = `a view that ${variable} stored can be replaced by its own definition${mark}`;
-  Deno.test(
+  ifAllowed.test(
     checkout ? replacing : `${replacing} (needs ${variable})`,
     { ignore: !checkout },
     async () => {

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { assertFails } from "../_test_helpers.ts";
 import { Engine } from "../engine.ts";
 
@@ -11,7 +12,7 @@ async function openWithFiles(path: string): Promise<Engine> {
   return await Engine.open(undefined, { readableFolders: [`${path}/open`] });
 }
 
-Deno.test("the file functions read, list and import the files of a readable folder", async () => {
+ifAllowed.test("the file functions read, list and import the files of a readable folder", async () => {
   using folder = temporaryFolder();
   await using db = await openWithFiles(folder.path);
   const [open, seed, absent] = ["", "/seed.txt", "/absent"].map((name) =>
@@ -40,7 +41,7 @@ Deno.test("the file functions read, list and import the files of a readable fold
   await assertFails(db.query(`select pg_read_file(${seed}, 0, -1)`), "22023");
 });
 
-Deno.test("the file functions reach no other folder, and serve no ordinary role", async () => {
+ifAllowed.test("the file functions reach no other folder, and serve no ordinary role", async () => {
   using folder = temporaryFolder();
   const { path } = folder;
   await using db = await openWithFiles(path);

@@ -1,3 +1,4 @@
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import pg from "npm:pg@8.16.3";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import process from "node:process";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { betterAuth } from "npm:better-auth@1.3.34";
 import { getMigrations } from "npm:better-auth@1.3.34/db";

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Each member and option that `@types/pg` declares behaves as in `pg`, or says that it does not. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import pg from "npm:pg@8.16.3";
 import { cluster, postgresTest } from "../_test_cluster.ts";

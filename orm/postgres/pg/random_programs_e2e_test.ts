@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Random programs give `pg`'s results on the adapter, unless it has warned of the difference. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import pg from "npm:pg@8.16.3";
 import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";

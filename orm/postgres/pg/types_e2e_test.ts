@@ -1,4 +1,5 @@
 /** The manual's ways to give other libraries a pool. The test checks this file's types. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 // @ts-types="npm:@types/pg@8.15.5"
 import pg from "npm:pg@8.16.3";
 import type { BetterAuthOptions } from "npm:better-auth@1.3.34";

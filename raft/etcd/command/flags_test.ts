@@ -2,6 +2,7 @@ import { createPublicKey } from "node:crypto";
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { UsageError } from "../../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { temporaryFolder } from "../../testdata/cluster.ts";
 import { SERVE_ETCD } from "./etcd_command.ts";
@@ -13,7 +14,7 @@ function flagsOf(config: string, ...args: string[]): Flags {
   return Flags.parse(["--config-file", `${folder.path}/etcd.yml`, ...args]) as Flags;
 }
 
-Deno.test("--config-file takes etcd's YAML in place of flags", async () => {
+ifAllowed.test("--config-file takes etcd's YAML in place of flags", async () => {
   const flags = flagsOf(
     `
 name: 'west' # a comment
@@ -50,7 +51,7 @@ peer-transport-security:
   );
 });
 
-Deno.test("--config-file refuses settings that it would not honour", () => {
+ifAllowed.test("--config-file refuses settings that it would not honour", () => {
   const cases = {
     "client-transport-security:\n  client-cert-aut: true": "client-cert-aut is not supported",
     "peer-transport-security: true": "name: value",
@@ -64,7 +65,7 @@ Deno.test("--config-file refuses settings that it would not honour", () => {
   }
 });
 
-Deno.test("the flags that Kubernetes' installers pass are taken", async () => {
+ifAllowed.test("the flags that Kubernetes' installers pass are taken", async () => {
   const optionsOf = (...args: string[]) => serverOptionsOf(Flags.parse(args) as Flags);
   assertEquals(
     await optionsOf("--metrics=extensive", "--grpc-keepalive-min-time=5s"),
@@ -98,7 +99,7 @@ function withFiles() {
   return { argsOf, optionsOf, [Symbol.dispose]: () => folder[Symbol.dispose]() };
 }
 
-Deno.test("flags become a server's options", async () => {
+ifAllowed.test("flags become a server's options", async () => {
   using files = withFiles();
   const pair = "--cert-file=@cert --key-file=@key";
   const peerPair = pair.replaceAll("--", "--peer-");
@@ -207,7 +208,7 @@ Deno.test("flags become a server's options", async () => {
   }
 });
 
-Deno.test("flags that contradict each other or lack a part are refused", async () => {
+ifAllowed.test("flags that contradict each other or lack a part are refused", async () => {
   using files = withFiles();
   const cases = {
     "--data=a": "Give --data or --data-dir, not both.",
@@ -235,7 +236,7 @@ Deno.test("flags that contradict each other or lack a part are refused", async (
   }
 });
 
-Deno.test("`etcd serve` logs etcd's words at its level and in its format", async () => {
+ifAllowed.test("`etcd serve` logs etcd's words at its level and in its format", async () => {
   using files = withFiles();
   const serve = async (line: string) => {
     const stop = new AbortController();

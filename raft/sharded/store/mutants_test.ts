@@ -1,12 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../../testdata/plant_bug.ts";
 import { LISTS, listWorkload } from "./_test_lists.ts";
 import { MUTANTS } from "./testdata/mutants.ts";
 
-Deno.test("the table of mutants fits the sources", async () => {
+ifAllowed.test("the table of mutants fits the sources", async () => {
   for (const { name, file, from } of MUTANTS) {
     const text = await Deno.readTextFile(new URL(file, SOURCES));
     assertEquals(text.split(from).length, 2, `${name}: its line is not in ${file} once`);
@@ -17,7 +18,7 @@ Deno.test("the table of mutants fits the sources", async () => {
 const QUICK = "a split leaves old routes valid";
 
 for (const mutant of MUTANTS.filter(({ name }) => IS_SOAK || name === QUICK)) {
-  Deno.test(`simulate() catches: ${mutant.name}`, async () => {
+  ifAllowed.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
       const { simulate } = await importMutant(

@@ -2,6 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { firstMembers, SharedLog } from "../../multi/internal.ts";
 import { firstClusterState } from "./_cluster_machine.ts";
 import {
@@ -95,7 +96,7 @@ const CASES: [name: string, Partial<typeof WHOLE>, outcome: string][] = [
 ];
 
 for (const [name, left, outcome] of CASES) {
-  Deno.test(`repairStore() keeps or moves aside what is due for ${name}`, async () => {
+  ifAllowed.test(`repairStore() keeps or moves aside what is due for ${name}`, async () => {
     using folder = temporaryFolder();
     await fill(folder.path, left);
     const sentence = await repairStore(folder.path);
@@ -112,7 +113,7 @@ for (const [name, left, outcome] of CASES) {
   });
 }
 
-Deno.test("repairStore() refuses a foreign folder and a newer one, and placeIn() reads a place", async () => {
+ifAllowed.test("repairStore() refuses a foreign folder and a newer one, and placeIn() reads a place", async () => {
   using folder = temporaryFolder();
   fs.writeFileSync(`${folder.path}/notes`, "");
   await assertRejects(() => repairStore(folder.path), ShardedError, "it is not a store's folder");

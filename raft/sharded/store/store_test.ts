@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Stores on real sockets and folders. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { bytes, LISTS, read, write } from "./_test_lists.ts";
 import { Router } from "./router.ts";
@@ -35,7 +36,7 @@ function folder() {
   return { path, [Symbol.dispose]: () => Deno.removeSync(path, { recursive: true }) };
 }
 
-Deno.test("a large region reaches new stores as a snapshot, and outlives the first store", async () => {
+ifAllowed.test("a large region reaches new stores as a snapshot, and outlives the first store", async () => {
   using second = folder();
   await using a = await serve();
   const value = "x".repeat(30_000);
@@ -59,7 +60,7 @@ Deno.test("a large region reaches new stores as a snapshot, and outlives the fir
   await until(async () => (await router.status()).stores[1].address === again.address);
 });
 
-Deno.test("stores that have all moved find each other through their seeds", async () => {
+ifAllowed.test("stores that have all moved find each other through their seeds", async () => {
   using stack = new DisposableStack();
   const paths = [0, 1, 2].map(() => stack.use(folder()).path);
   {
@@ -87,7 +88,7 @@ Deno.test("stores that have all moved find each other through their seeds", asyn
   assertEquals(await read(client, "k"), "1");
 });
 
-Deno.test("clients need the token, and stores the cluster's secret", async () => {
+ifAllowed.test("clients need the token, and stores the cluster's secret", async () => {
   await using a = await serve({ clusterSecret: "inner" });
   const refused = async (attempt: Promise<unknown>, message: string) =>
     assertEquals((await assertRejects(() => attempt, ShardedError, message)).code, "unauthorized");
@@ -99,7 +100,7 @@ Deno.test("clients need the token, and stores the cluster's secret", async () =>
   assertEquals((await router.status()).stores.length, 1);
 });
 
-Deno.test("a connection that speaks another protocol is closed", async () => {
+ifAllowed.test("a connection that speaks another protocol is closed", async () => {
   await using a = await serve();
   for (
     const start of [bytes("GET / HTTP/1.1\r\n\r\n"), Uint8Array.of(0xf7, 1, 255, 255, 255, 127)]
@@ -113,7 +114,7 @@ Deno.test("a connection that speaks another protocol is closed", async () => {
   }
 });
 
-Deno.test("a client never goes on with another cluster", async () => {
+ifAllowed.test("a client never goes on with another cluster", async () => {
   await using a = await serve();
   await using other = await serve();
   await using router = await Router.connect([a.address, other.address], {
@@ -124,7 +125,7 @@ Deno.test("a client never goes on with another cluster", async () => {
   await assertRejects(() => router.timestamp(), ShardedError, "cannot serve");
 });
 
-Deno.test("a folder is refused if it is in use, foreign, or has lost a part", async () => {
+ifAllowed.test("a folder is refused if it is in use, foreign, or has lost a part", async () => {
   const refusal = async (path: string) => {
     const { code, message } = await assertRejects(() => serve({ path }), ShardedError);
     return `${code}: ${message}`;

@@ -1,9 +1,10 @@
 import { Buffer } from "node:buffer";
 import { assertEquals } from "@std/assert";
 import amqp from "npm:amqplib@2.0.1";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Broker } from "../mod.ts";
 
-Deno.test("amqplib publishes a message of many frames, rejects it, and reads its dead letter", async () => {
+ifAllowed.test("amqplib publishes a message of many frames, rejects it, and reads its dead letter", async () => {
   await using broker = await Broker.start({ port: 0 });
   const connection = await amqp.connect(`${broker.url}?frameMax=4096`);
   const channel = await connection.createConfirmChannel();

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Broker, DefinitionsError } from "../mod.ts";
 import { AmqpClient } from "./client.ts";
 import { readDefinitions } from "./definitions_file.ts";
@@ -39,7 +40,7 @@ function connect(broker: Broker, login: string, vhost = "shop"): Promise<AmqpCli
   return AmqpClient.connect(`${broker.url.replace("//", `//${login}@`)}/${vhost}`);
 }
 
-Deno.test("`definitions` declares what is missing at each start, and names what has no effect", async () => {
+ifAllowed.test("`definitions` declares what is missing at each start, and names what has no effect", async () => {
   using folder = temporaryFolder();
   for (const ready of [1, 2]) {
     const warnings: string[] = [];
@@ -59,7 +60,7 @@ Deno.test("`definitions` declares what is missing at each start, and names what 
   }
 });
 
-Deno.test("the users of `definitions` log in by their hashes, where they have permissions", async () => {
+ifAllowed.test("the users of `definitions` log in by their hashes, where they have permissions", async () => {
   await using broker = await Broker.start({ port: 0, definitions: SHOP });
   using _app = await connect(broker, "app:secret");
   for (const login of ["app:wrong", "nobody:", "guest:guest"]) {
@@ -69,7 +70,7 @@ Deno.test("the users of `definitions` log in by their hashes, where they have pe
   await assertRejects(() => connect(broker, "app:secret", ""), Error, refusal);
 });
 
-Deno.test("the permissions of `definitions` limit each method as RabbitMQ's do", async () => {
+ifAllowed.test("the permissions of `definitions` limit each method as RabbitMQ's do", async () => {
   await using broker = await Broker.start({ port: 0, definitions: SHOP });
   const letters = { "x-dead-letter-exchange": "events" };
   const cases: [Parameters<AmqpClient["call"]>[1], object, string?][] = [
@@ -95,7 +96,7 @@ Deno.test("the permissions of `definitions` limit each method as RabbitMQ's do",
   }
 });
 
-Deno.test("`definitions` or `topics` with a fault are refused before the data folder is made", async () => {
+ifAllowed.test("`definitions` or `topics` with a fault are refused before the data folder is made", async () => {
   using folder = temporaryFolder();
   const dataDir = `${folder.path}/data`;
   const cases: [object, pointer: string, reason: string][] = [

@@ -1,5 +1,6 @@
 // The right values are from the source of rabbitmq/rabbitmq-delayed-message-exchange.
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { deadline } from "../../../_internal/time.ts";
@@ -32,7 +33,7 @@ async function take(amqp: AmqpHost, queue: string, count = 1): Promise<string[]>
   return bodies;
 }
 
-Deno.test("A delayed message goes by the bindings that exist when its delay ends", async () => {
+ifAllowed.test("A delayed message goes by the bindings that exist when its delay ends", async () => {
   const clock = new ManualClock();
   await using broker = await Broker.start({ port: 0, clock, vhosts: ["app"] });
   const amqp = broker.vhost("app");
@@ -55,7 +56,7 @@ Deno.test("A delayed message goes by the bindings that exist when its delay ends
   assertEquals(await amqp.peek("unbound"), []);
 });
 
-Deno.test("A delayed message keeps its exchange and its BCC, and its header is negated", async () => {
+ifAllowed.test("A delayed message keeps its exchange and its BCC, and its header is negated", async () => {
   const clock = new ManualClock();
   await using broker = await Broker.start({ port: 0, clock });
   const { amqp } = broker;
@@ -72,7 +73,7 @@ Deno.test("A delayed message keeps its exchange and its BCC, and its header is n
   assertEquals({ ...headersOf(got) }, { "x-delay": -50 });
 });
 
-Deno.test("A confirmed delayed message survives a crash, and a full queue takes it", async () => {
+ifAllowed.test("A confirmed delayed message survives a crash, and a full queue takes it", async () => {
   const [disk, clock] = [new MemoryFileSystem(), new ManualClock()];
   await using first = await startOn(disk, { clock });
   await declareLater(first.broker.amqp);

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
@@ -7,7 +8,7 @@ import { connect, headersOf, seeded, startOn, text } from "../_test_helpers.ts";
 import { AmqpError, Broker } from "../mod.ts";
 import { AmqpClient } from "./client.ts";
 
-Deno.test("A restart keeps durable things, with priorities, delays and delivery counts", async () => {
+ifAllowed.test("A restart keeps durable things, with priorities, delays and delivery counts", async () => {
   const [disk, clock] = [new MemoryFileSystem(), new ManualClock()];
   {
     await using running = await startOn(disk, { clock });
@@ -37,7 +38,7 @@ Deno.test("A restart keeps durable things, with priorities, delays and delivery 
   assertEquals(await client.drain("q"), ["late"]);
 });
 
-Deno.test("The logs shrink as messages are consumed and queues come and go", async () => {
+ifAllowed.test("The logs shrink as messages are consumed and queues come and go", async () => {
   const disk = new MemoryFileSystem();
   {
     await using running = await startOn(disk);
@@ -66,7 +67,7 @@ Deno.test("The logs shrink as messages are consumed and queues come and go", asy
   assertEquals(await running.broker.amqp.publish({ exchange: "hub" }, ""), 0);
 });
 
-Deno.test("A full store blocks publishers, serves consumers, and then unblocks", async () => {
+ifAllowed.test("A full store blocks publishers, serves consumers, and then unblocks", async () => {
   const limits = { maxMemoryBytes: 2 ** 19, maxTransientBytes: 1 };
   await using broker = await Broker.start({ port: 0, limits });
   using publisher = await connect(broker);
@@ -83,7 +84,7 @@ Deno.test("A full store blocks publishers, serves consumers, and then unblocks",
   await publisher.expect("connection.unblocked");
 });
 
-Deno.test("A blocked publisher's messages are stored though it has left, as in RabbitMQ", async () => {
+ifAllowed.test("A blocked publisher's messages are stored though it has left, as in RabbitMQ", async () => {
   const limits = { maxMemoryBytes: 2 ** 19, maxTransientBytes: 1 };
   await using broker = await Broker.start({ port: 0, limits });
   using filler = await connect(broker);
@@ -155,6 +156,6 @@ async function cutPower(seed: number, cuts: number): Promise<void> {
   }
 }
 
-Deno.test("A power cut loses no confirmed message, also on its way to a dead-letter queue", async () => {
+ifAllowed.test("A power cut loses no confirmed message, also on its way to a dead-letter queue", async () => {
   for (let seed = 0; seed < (IS_SOAK ? 100 : 2); seed++) await cutPower(seed, IS_SOAK ? 100 : 25);
 });

@@ -1,11 +1,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { connect } from "../_test_helpers.ts";
 import { AmqpError, Broker } from "../mod.ts";
 
 const loginOf = (login: string) => ({ authorization: `Basic ${btoa(login)}` });
 
-Deno.test("the management API has a port, and refuses other sites and names", async () => {
+ifAllowed.test("the management API has a port, and refuses other sites and names", async () => {
   await using broker = await Broker.start({ port: 0, managementPort: 0 });
   const headers = loginOf("guest:guest");
   const response = await fetch(`${broker.managementUrl}/api/whoami`, { headers });
@@ -17,7 +18,7 @@ Deno.test("the management API has a port, and refuses other sites and names", as
   assertEquals(await statusOf("localhost", {}), 401);
 });
 
-Deno.test("settings outlive a restart, and a stored guest stays on this machine", async () => {
+ifAllowed.test("settings outlive a restart, and a stored guest stays on this machine", async () => {
   using folder = temporaryFolder();
   const options = { port: 0, dataDir: folder.path, password: "p" };
   {
@@ -42,7 +43,7 @@ Deno.test("settings outlive a restart, and a stored guest stays on this machine"
   }
 });
 
-Deno.test("a queue from before the rules of its type keeps its arguments, and can be declared again", async () => {
+ifAllowed.test("a queue from before the rules of its type keeps its arguments, and can be declared again", async () => {
   await using broker = await Broker.start({ port: 0 });
   await broker.amqp.declareQueue("q", { arguments: { "x-delivery-limit": 0 } });
   using client = await connect(broker);
@@ -53,7 +54,7 @@ Deno.test("a queue from before the rules of its type keeps its arguments, and ca
   assertEquals(await client.count("q"), 0);
 });
 
-Deno.test("a connection that the API closes is told the reason in X-Reason", async () => {
+ifAllowed.test("a connection that the API closes is told the reason in X-Reason", async () => {
   await using broker = await Broker.start({ port: 0 });
   using client = await connect(broker);
   const [connection] = await broker.manage("GET", "connections") as { name: string }[];

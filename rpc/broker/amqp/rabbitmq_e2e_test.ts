@@ -1,4 +1,5 @@
 import { assert } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { connect } from "../_test_helpers.ts";
 import { HAS_RABBITMQ, spawnRabbitMq } from "../_test_processes.ts";
@@ -8,7 +9,7 @@ import { compareEpisode, type Manage } from "./_test_random_operations.ts";
 
 const obstacle = !HAS_RABBITMQ ? "rabbitmq-server is not installed" : !IS_SOAK && "only in a soak";
 
-Deno.test({
+ifAllowed.test({
   name: `100,000 random operations look as they do on RabbitMQ${obstacle ? ` (${obstacle})` : ""}`,
   ignore: obstacle !== false,
   async fn() {

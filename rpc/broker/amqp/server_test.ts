@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { bytes, connect, headersOf, seeded, TestClient, text } from "../_test_helpers.ts";
 import { AmqpError, Broker, type BrokerOptions, type FieldTable } from "../mod.ts";
@@ -17,7 +18,7 @@ interface Rig {
 }
 
 function amqpTest(name: string, run: (rig: Rig) => Promise<void>, options: BrokerOptions = {}) {
-  Deno.test(`AMQP: ${name}`, async () => {
+  ifAllowed.test(`AMQP: ${name}`, async () => {
     const clock = new ManualClock();
     await using broker = await Broker.start({ port: 0, clock, ...options });
     using client = await connect(broker);
@@ -314,7 +315,7 @@ amqpTest("broken frames end their connection with the protocol's error", async (
   await served;
 });
 
-Deno.test("AMQP: damaged traffic never causes an internal error", async () => {
+ifAllowed.test("AMQP: damaged traffic never causes an internal error", async () => {
   const errors: unknown[] = [];
   const log = ({ level, error }: { level: string; error?: unknown }) =>
     void (error !== undefined || level === "error" ? errors.push(error) : 0);

@@ -1,6 +1,7 @@
 /** The expected values are those of RabbitMQ 3.13.7 and 4.2.5. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { connect } from "../_test_helpers.ts";
 import { AmqpError, Broker, type FieldTable } from "../mod.ts";
 
@@ -13,7 +14,7 @@ for (
     [4, { full: "4.2.5", takesLarge: false, deliveries: 21, order: "34056127" }],
   ] as const
 ) {
-  Deno.test(`RabbitMQ ${version} has its version, its largest message and its quorum queues`, async () => {
+  ifAllowed.test(`RabbitMQ ${version} has its version, its largest message and its quorum queues`, async () => {
     await using broker = await Broker.start({ port: 0, managementPort: 0, version });
     using client = await connect(broker);
     const headers = { authorization: `Basic ${btoa("guest:guest")}` };
@@ -38,7 +39,7 @@ for (
   });
 }
 
-Deno.test("a consistent-hash exchange spreads keys by weight, and moves only those of a queue that leaves", async () => {
+ifAllowed.test("a consistent-hash exchange spreads keys by weight, and moves only those of a queue that leaves", async () => {
   using folder = temporaryFolder();
   const options = { port: 0, dataDir: folder.path, sync: "never" } as const;
   const spread = async (broker: Broker): Promise<string[][]> => {
@@ -67,7 +68,7 @@ Deno.test("a consistent-hash exchange spreads keys by weight, and moves only tho
   assert([0, 1].every((at) => before[at]!.every((key) => after[at]!.includes(key))));
 });
 
-Deno.test("a consistent-hash exchange hashes a header or a property, and refuses what RabbitMQ does", async () => {
+ifAllowed.test("a consistent-hash exchange hashes a header or a property, and refuses what RabbitMQ does", async () => {
   await using broker = await Broker.start({ port: 0 });
   using client = await connect(broker);
   const declare = (name: string, table: FieldTable) =>

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { codecs } from "../../../kv/mod.ts";
@@ -11,7 +12,7 @@ import { Broker } from "../mod.ts";
 import { MAX_RECORDS } from "./offsets.ts";
 import { KafkaClient, KafkaError } from "./mod.ts";
 
-Deno.test("KafkaClient logs in by each mechanism over TLS, and is refused with a wrong password", async () => {
+ifAllowed.test("KafkaClient logs in by each mechanism over TLS, and is refused with a wrong password", async () => {
   await using broker = testBroker();
   const { ca, cert, key } = makeCertificates();
   const passwordOf = (user: string) => user === "a,=" ? "pä:ss" : undefined;
@@ -31,7 +32,7 @@ Deno.test("KafkaClient logs in by each mechanism over TLS, and is refused with a
   }
 });
 
-Deno.test("KafkaClient keeps to the address by which it reached a single broker", async () => {
+ifAllowed.test("KafkaClient keeps to the address by which it reached a single broker", async () => {
   await using broker = testBroker();
   await using relay = await startRelay(await broker.listen());
   broker.service.advertised = { port: 0 };
@@ -41,7 +42,7 @@ Deno.test("KafkaClient keeps to the address by which it reached a single broker"
   ]);
 });
 
-Deno.test("sends keep their order and are stored once while connections are dropped", async () => {
+ifAllowed.test("sends keep their order and are stored once while connections are dropped", async () => {
   await using broker = testBroker();
   await using client = await KafkaClient.connect(`127.0.0.1:${await broker.listen()}`);
   const producer = client.producer({ compression: "snappy" });
@@ -138,7 +139,7 @@ Deno.test("a consumer yields the records before one that it cannot decode, and n
   assertEquals(values, [1, 3]);
 });
 
-Deno.test("a poll of tiny records is bounded, and the next ones bring the rest in order", async () => {
+ifAllowed.test("a poll of tiny records is bounded, and the next ones bring the rest in order", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { kafka } = broker;
   const [partitions, each] = [3, IS_SOAK ? 70_000 : MAX_RECORDS / 2];

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { KafkaClient } from "../client/mod.ts";
 import { COMPRESSIONS } from "../log/compression.ts";
 import { RecordBatch } from "../log/record_batch.ts";
@@ -24,7 +25,11 @@ function testWith(
   } catch {
     // The program is not installed.
   }
-  Deno.test({ name: ignore ? `${name} (ignored: ${needed} is not installed)` : name, ignore, fn });
+  ifAllowed.test({
+    name: ignore ? `${name} (ignored: ${needed} is not installed)` : name,
+    ignore,
+    fn,
+  });
 }
 
 async function run(program: string, args: string[], input = ""): Promise<string> {

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { KafkaClient } from "../client/mod.ts";
 import { bytes, type requester, testBroker } from "./_test_broker.ts";
@@ -53,7 +54,7 @@ Deno.test("a repeated login keeps its user and its mechanism", async () => {
   }
 });
 
-Deno.test("`KafkaClient` repeats a login on its connection", async () => {
+ifAllowed.test("`KafkaClient` repeats a login on its connection", async () => {
   // The broker's clock stands still, so a slow machine loses no connection.
   const configs = { "connections.max.reauth.ms": "1" };
   await using broker = testBroker({ clock: new ManualClock(), configs });

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { streamPair } from "../../../_internal/net/byte_stream.ts";
 import { TestCluster } from "../_test_cluster.ts";
 import type { Broker } from "../mod.ts";
@@ -65,14 +66,14 @@ Deno.test("a broker describes its defaults for new topics in the order of their 
   );
 });
 
-Deno.test("a cluster reports all of its brokers as replicas by default", async () => {
+ifAllowed.test("a cluster reports all of its brokers as replicas by default", async () => {
   await using cluster = await TestCluster.start();
   const send = connect(cluster.brokers[0]!);
   assertEquals(await create(send, "t", 1), 3);
   assertEquals((await replicaLists(send, "t"))[0], [1, 2, 3]);
 });
 
-Deno.test("`reportedReplicas` makes a cluster report the replicas that were asked for", async () => {
+ifAllowed.test("`reportedReplicas` makes a cluster report the replicas that were asked for", async () => {
   await using cluster = await TestCluster.start({
     reportedReplicas: "requested",
     kafkaConfigs: { "default.replication.factor": 1 },

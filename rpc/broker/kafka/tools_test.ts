@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { recordedCases, type Session } from "../../../_internal/testing/recorded_cases.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
@@ -131,7 +132,7 @@ Deno.test("a jump of the clock expels no connected member, and ages no later rec
   assertEquals([await beat(), await readAll(broker.client, "t")], ["unknown_member_id", []]);
 });
 
-Deno.test({
+ifAllowed.test({
   name: "`zstdDecompress()` reads what libzstd writes at all levels, and refuses what is cut off",
   ignore: !runtimeHas.zstd,
   fn() {

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { grpcClient, GrpcError, GrpcServer, status } from "../../grpc/mod.ts";
 import { chatService, type Message } from "./_schema.ts";
 import { type Screen, TerminalScreen } from "./_terminal.ts";
@@ -63,7 +64,7 @@ class Terminal {
   }
 }
 
-Deno.test("chat connect looks as a person expects it", async () => {
+ifAllowed.test("chat connect looks as a person expects it", async () => {
   let now = Date.now();
   await using chat = await startChat({ now: () => now });
   const say = (user: string, text: string) =>
@@ -126,7 +127,7 @@ Disconnected.
   assertEquals((await Deno.stat(`${chat.uploads}/image.png`)).size, 2_300_000);
 });
 
-Deno.test("ChatRooms sends messages to a room alone, and lets go of clients that vanish", async () => {
+ifAllowed.test("ChatRooms sends messages to a room alone, and lets go of clients that vanish", async () => {
   await using chat = await startChat();
   const join = async (room: string, user: string) => {
     const call = chat.client.chat!();
@@ -152,7 +153,7 @@ Deno.test("ChatRooms sends messages to a room alone, and lets go of clients that
   assertEquals(chat.rooms.stats().one, 0);
 });
 
-Deno.test("ChatRooms stores files under plain names only, and no larger than allowed", async () => {
+ifAllowed.test("ChatRooms stores files under plain names only, and no larger than allowed", async () => {
   await using chat = await startChat({ maxUploadBytes: 10 });
   const upload = (name: string, size: number) =>
     chat.client.uploadFile!([{ name }, { data: new Uint8Array(size) }]);

@@ -1,4 +1,5 @@
 /** Python's gRPC, as Debian has it, talks to the chat service with code that protoc made. */
+import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { GrpcServer } from "../../grpc/mod.ts";
 import { ChatRooms } from "./chat_rooms.ts";

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { heapGuard } from "../../../../_internal/memory.ts";
 import { temporaryFolder } from "../../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
 import { sleep, systemClock } from "../../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
@@ -18,7 +19,7 @@ import { SearchThreads, type ThreadReply, type ThreadRequest } from "./search_th
 
 const SEARCHES = IS_SOAK ? 8 : 1;
 
-Deno.test("a thread finds what the server's own does, through writes, deletes and merges", async () => {
+ifAllowed.test("a thread finds what the server's own does, through writes, deletes and merges", async () => {
   using folder = temporaryFolder();
   const { schema, dynamicField, source, isRouted } = readMappings(MAPPINGS, {});
   await using index = await SearchIndex.open(folder.path, schema);

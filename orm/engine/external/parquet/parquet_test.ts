@@ -1,4 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
+import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
 import { assertFails, valuesOf } from "../../_test_helpers.ts";
@@ -35,7 +36,7 @@ function read(name: string): Uint8Array {
   return Deno.readFileSync(new URL(`../../testdata/parquet/${name}.parquet`, import.meta.url));
 }
 
-Deno.test("Parquet files of pyarrow and DuckDB have the types and values that were written", async () => {
+ifAllowed.test("Parquet files of pyarrow and DuckDB have the types and values that were written", async () => {
   await using files = await engineWithFiles();
   await files.db.query(EXPECTED);
   for (const name of FILES) {
@@ -59,7 +60,7 @@ Deno.test("Parquet files of pyarrow and DuckDB have the types and values that we
   ]);
 });
 
-Deno.test("a Parquet scan reads only the columns and row groups that it needs", async () => {
+ifAllowed.test("a Parquet scan reads only the columns and row groups that it needs", async () => {
   await using files = await engineWithFiles();
   // The damage is in the first group's chunk of `id`.
   const db = await files.load(
@@ -72,7 +73,7 @@ Deno.test("a Parquet scan reads only the columns and row groups that it needs", 
   await assertFails(db.query("select from t where id >= 15"), "22P04");
 });
 
-Deno.test("damaged Parquet files never cause an internal error (seed 1)", async () => {
+ifAllowed.test("damaged Parquet files never cause an internal error (seed 1)", async () => {
   await using files = await engineWithFiles();
   const random = randomIntegers(1);
   for (let round = 0; round < (IS_SOAK ? 5000 : 40); round++) {

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { generateKeyPairSync } from "node:crypto";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { cluster, postgresTest } from "../../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../../postgres/mod.ts";
 import { Engine } from "../../mod.ts";
@@ -44,7 +45,7 @@ Deno.test("`vector` searches exactly, whatever the index", async () => {
   }
 });
 
-Deno.test("extensions' values and collations survive a restart, also under another locale", async () => {
+ifAllowed.test("extensions' values and collations survive a restart, also under another locale", async () => {
   using folder = temporaryFolder();
   const row = `("[0.1,2]","[-6.1035156e-05,1.5]",{2:3}/9,"""a""=>NULL",a.b,*.a@,"a & !b",Ada)`;
   {

@@ -1,6 +1,7 @@
 // `testdata/cases/statistics.cases` compares the counters with PostgreSQL's. These tests need a
 // clock or a folder.
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../../../_internal/manual_clock.ts";
 import { MemoryFileSystem } from "../../../../kv/mod.ts";
 import { engineWith, valuesOf } from "../../_test_helpers.ts";
@@ -64,7 +65,7 @@ Deno.test("the counters of a relation go when it does", async () => {
   assertEquals(clusters.get(db)!.first.activity.size, 0);
 });
 
-Deno.test("a sleeping session shows its wait, and a deadlock and a spill are counted", async () => {
+ifAllowed.test("a sleeping session shows its wait, and a deadlock and a spill are counted", async () => {
   const clock = new ManualClock();
   await using db = await Engine.open(undefined, { clock, version: 17 });
   await using other = db.session();

@@ -1,5 +1,6 @@
 // Slow: it comments on every row of the catalogs.
 import { assert, assertEquals } from "@std/assert";
+import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
 import { valuesOf } from "../../_test_helpers.ts";
 import { Engine } from "../../mod.ts";
@@ -7,7 +8,7 @@ import { Engine } from "../../mod.ts";
 const SCRIPT = new URL("../../testdata/listed_rows.sql", import.meta.url);
 
 for (const version of IS_SOAK ? [15, 16, 17, 18] : [18]) {
-  Deno.test(`OID aliases and COMMENT find every row of the catalogs of version ${version}`, async () => {
+  ifAllowed.test(`OID aliases and COMMENT find every row of the catalogs of version ${version}`, async () => {
     await using db = await Engine.open(undefined, { version });
     await db.query(await Deno.readTextFile(SCRIPT));
     for (const name of await valuesOf(db, "select name from pg_available_extensions")) {
