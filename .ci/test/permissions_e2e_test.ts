@@ -1,7 +1,8 @@
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStrictEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { ROOT } from "../_project.ts";
 
 async function deno(cwd: string, command: string, ...rest: string[]) {
@@ -31,25 +32,64 @@ for (const { granted, module, args, flag } of DENIED) {
   });
 }
 
-const TESTS = `
-  import { assertEquals } from "${import.meta.resolve("./assert_in_tests.ts")}";
-  Deno.test("reads", () => void Deno.readDirSync(".").next());
-  Deno.test("hides the denial", async () => assertEquals(await Deno.makeTempDir().catch(() => 1), 2));
-  Deno.test("declares", { permissions: { net: true } }, () => {});
-  Deno.test("passes", () => {});
-  Deno.test("is wrong", () => assertEquals(1, 2));
-  Deno.env.get("HOME");`;
+const TESTING = import.meta.resolve("../../_internal/testing/");
+const FILES = {
+  "a_test.ts": `
+    import "@std/assert";
+    import { ifAllowed } from "${TESTING}permissions.ts";
+    const read = () => void Deno.statSync(".");
+    Deno.test("needs nothing", () => {});
+    Deno.test("is not marked", read);
+    ifAllowed.test("is marked", read);
+    ifAllowed.test("has options", { ignore: false }, read);
+    ifAllowed.test({ name: "is ignored anyway", ignore: true, fn: read });`,
+  "b_test.ts": `
+    import "${TESTING}whole_file_if_allowed.ts";
+    import "./reads.ts";
+    Deno.test("has loaded", () => {});`,
+  "reads.ts": `Deno.statSync(".");`,
+};
 
-Deno.test("plain `deno test` skips what lacks a permission, and nothing else", async () => {
+/** Runs `deno test` on the files above, and returns the outcome of each test by its name. */
+async function outcomesWith(...flags: string[]) {
   using folder = temporaryFolder();
-  Deno.writeTextFileSync(join(folder.path, "a_test.ts"), TESTS);
-  const { out } = await deno(folder.path, "test", "--reporter=pretty", "a_test.ts");
+  for (const [name, text] of Object.entries(FILES)) {
+    Deno.writeTextFileSync(join(folder.path, name), text);
+  }
 
-  assertMatch(out, /reads \.\.\.\s+skipped: needs --allow-read/);
-  assertMatch(out, /hides the denial \.\.\.\s+skipped: needs --allow-write/);
-  assertStringIncludes(out, "declares (ignored: needs --allow-net)");
-  assertStringIncludes(out, "the rest of this file (ignored: needs --allow-env)");
-  assertStringIncludes(out, "passes ... ok");
-  assertStringIncludes(out, "is wrong ... FAILED");
-  assertStringIncludes(out, "| 1 failed |");
+  const { success, out } = await deno(folder.path, "test", "--reporter=pretty", ...flags, ".");
+  const lines = out.matchAll(/^(?<name>.+) \.\.\. (?<outcome>ok|ignored|FAILED) /gm);
+  const outcomes = Array.from(lines, ({ groups }) => [groups!["name"], groups!["outcome"]]);
+  return { success, outcomes: Object.fromEntries(outcomes), out };
+}
+
+Deno.test("plain `deno test` ignores the marked tests, and fails others that lack a permission", async () => {
+  const { outcomes, out } = await outcomesWith();
+  assertEquals(outcomes, {
+    "needs nothing": "ok",
+    "is not marked": "FAILED",
+    "is marked": "ignored",
+    "has options": "ignored",
+    "is ignored anyway": "ignored",
+    "the whole file (ignored: needs -A)": "ignored",
+  });
+  assertStringIncludes(out, "1 passed | 1 failed | 4 ignored");
+});
+
+Deno.test("`deno test -A` runs the marked tests", async () => {
+  const { success, outcomes, out } = await outcomesWith("-A");
+  assert(success, out);
+  assertEquals(outcomes, {
+    "needs nothing": "ok",
+    "is not marked": "ok",
+    "is marked": "ok",
+    "has options": "ok",
+    "is ignored anyway": "ignored",
+    "has loaded": "ok",
+  });
+});
+
+Deno.test("the marked tests run in the project's tasks", () => {
+  assert(IS_ALLOWED);
+  assertStrictEquals(ifAllowed.test, Deno.test);
 });
