@@ -179,7 +179,7 @@ ifAllowed.test("RpcServer.register() takes a list of methods, plain objects and 
     },
     echo: () => undefined as never,
   };
-  server.register("Checked", new Arith(), { schemas });
+  server.register("Checked", new Arith() as never, { schemas });
   assertEquals(await client.call("Checked.multiply", [{ a: 2, b: 3 }]), 8);
   const refused = await assertRejects(
     () => client.call("Checked.multiply", [{ a: "2", b: 3 }]),

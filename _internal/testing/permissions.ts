@@ -7,6 +7,7 @@ type Body = Deno.TestDefinition["fn"];
 /** The forms of `Deno.test()` that the project uses. */
 interface Register {
   (definition: Deno.TestDefinition): void;
+  (options: Omit<Deno.TestDefinition, "fn">, fn: Body): void;
   (name: string, fn: Body): void;
   (name: string, options: Omit<Deno.TestDefinition, "name" | "fn">, fn: Body): void;
 }

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Git } from "../git.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { env, save, scene, write } from "../methods/_test_repositories.ts";

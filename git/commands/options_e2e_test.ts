@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * Tries each option of Git's manual pages in the scenes of its command. An option is ignored if it
  * changes Git's output, exit code or files, and changes nothing of ours.

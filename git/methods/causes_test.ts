@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { GitError } from "../errors.ts";

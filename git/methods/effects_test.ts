@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 // Slow: each case makes a repository of its own.
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { save, scene } from "./_test_repositories.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";

@@ -213,7 +213,7 @@ Deno.test("pg_dump orders the rows of an extension's tables by their foreign key
 
 Deno.test("pg_dump names a full disk", { ignore: !existsSync("/dev/full") }, async () => {
   await using server = await startServer();
-  const stdout = (bytes) => writeFileSync("/dev/full", bytes);
+  const stdout = (bytes: Uint8Array) => writeFileSync("/dev/full", bytes);
   const { code, stderr } = await server.attempt("pg_dump", { stdout });
   assertEquals([code, stderr], [1, "pg_dump: write error: No space left on device\n"]);
 });
