@@ -1,139 +1,125 @@
 /**
- * The tests of the previous release that expect a wrong result, which has since been corrected. Any
- * other change of behaviour does not belong here: restore the old one, and make the new one an option.
+ * The steps and assertions of the previous release's tests that expect a wrong result, each with the
+ * result that has replaced it. Any other change of behaviour does not belong here: restore the old
+ * one, and make the new one an option.
  */
+import type { Correction } from "./_correct.ts";
 
-export interface Correction {
-  file: string;
-  /** The names of the tests that must fail. */
-  tests: readonly string[];
-  /** Why the release's result was wrong. */
-  reason: string;
-}
+const OBJECTS_AND_WARNING = `9d079548a8352bac5a65e1427397a764455ae991
+1b0c03c29964df0a83499b3ece1a6ee04ca9a763\\x20
+dc3cbcacc0aa4d57be904d9f0f45511000835697 a.txt
+(stderr) warning: ...`;
 
-function gitCases(titles: readonly string[]): string[] {
-  return titles.map((title) => `The commands print, exit and change files as Git does: ${title}`);
-}
+const REFS_WITHOUT_HEAD = `499ff7b50e2f81703cc7bf3a8134ddbd5359cf04\trefs/heads/new/er
+7f350d334624a565494bb69c42f8966937982f86\trefs/heads/side
+f382487678a49428d3328c96d791661c69d616e0\trefs/tags/far
+079e35af575506d00414b5b7a16ae35073a1da3c\trefs/tags/v1
+499ff7b50e2f81703cc7bf3a8134ddbd5359cf04\trefs/tags/v1^{}
+1a672c0ac4c6cfdfc73696d18d44bf4a068cc470\trefs/tags/v2
+f09d7dc3f47776f32c8cb2283d0b4e3f2ecbe219\trefs/tags/v2^{}
+(stderr) From ../up.git
+(stderr) error: ...
+(exit) 0 0 0 1
+(file) ../up.git/config:
+    7 +[uploadpack]
+    8 +\thideRefs = refs/heads/main
+(file) .git/FETCH_HEAD: (empty)`;
 
 export const CORRECTIONS: readonly Correction[] = [
   {
-    file: "cache/tiered_cache_test.ts",
-    tests: ["two `TieredCache`s on one store keep their values apart by `prefix`"],
-    reason: "Refusing a second cache without a prefix broke released programs. It now warns.",
+    file: "git/testdata/cases/diff_text.cases",
+    line: 1909,
+    step: "git -c diff.x.textconv=../up show --textconv :f",
+    reason: "The blob was shown without its conversion.",
   },
   {
-    file: "parser/mistakes_test.ts",
-    tests: ["`Lexer` refuses a rule that can never match"],
-    reason: "Refusing such a rule broke released programs. It now warns.",
+    file: "git/testdata/cases/fetch.cases",
+    line: 975,
+    step: "git -C ../up.git config uploadpack.hideRefs refs/heads/main",
+    ours: REFS_WITHOUT_HEAD,
+    reason: "`HEAD` gave out a hidden branch, although the manual promised to hide its commits.",
   },
   {
-    file: "orm/engine/planner/plans_test.ts",
-    tests: ["the planner follows: plans, its rules"],
-    reason: "EXPLAIN showed a node `With`, which PostgreSQL does not have.",
+    file: "git/testdata/cases/log.cases",
+    line: 938,
+    step: "git log --oneline --children",
+    reason: "The children were missing.",
   },
   {
-    file: "web/app_test.ts",
-    tests: ["`Middleware` that misbehaves is a 500 that names the mistake"],
-    reason: "Middleware that reads `c.res` before `next()`, as Hono's `cors()` does, got a 500.",
+    file: "git/testdata/cases/log_formats.cases",
+    line: 282,
+    step: "git log --format='%ad / %cd' -3 topic --date='format:%U %W %V %G %g %P %-d %q'",
+    reason: "Four placeholders of a date were printed as they were written.",
   },
   {
-    file: "cloud/parallel/parallel_e2e_test.ts",
-    tests: ["a command without a known runner runs as it is, and says so"],
-    reason: "It said that the tests of an unknown runner ran serially, which it had not observed.",
+    file: "git/testdata/cases/log_formats.cases",
+    line: 980,
+    step: "git log -3 --children",
+    reason: "The children were missing.",
   },
   {
-    file: "cloud/parallel/reuse_e2e_test.ts",
-    tests: [
-      "a package's state fails a file only in the reused worker",
-      "a package's state fails a file only in the reused worker > Vitest 3",
-      "the second try hides no failure of the serial run",
-      "the second try hides no failure of the serial run > Vitest 4",
-    ],
-    reason: "These expect the control runs of a failed file, which could hide a real failure.",
+    file: "git/testdata/cases/rev_list.cases",
+    line: 463,
+    step: "git rev-list --objects-edge topic~1..topic ^other",
+    ours: OBJECTS_AND_WARNING,
+    reason: "The list lacked the edge, and passed for complete.",
   },
   {
-    file: "git/cases_test.ts",
-    tests: gitCases([
-      "add, clean and embedded repositories",
-      "add, clean and embedded repositories, continued",
-      "am, options, continued",
-      "branch, further forms, continued",
-      "grep, options",
-      "listing, check-attr",
-      "listing, check-attr, continued",
-      "log, show and whatchanged",
-      "log, show and whatchanged, continued",
-      "rebase, commands of the list, continued",
-      "rev_parse, approximate dates",
-      "status, an embedded repository",
-      "status, files that are intended to be added, continued",
-      "status, a detached HEAD",
-      "worktree, repairing",
-      "worktree, subcommands, continued",
-      "worktree, repairing, continued",
-    ]),
-    reason: "These pin a known difference from Git, where we now give Git's result.",
+    file: "git/testdata/cases/rev_list.cases",
+    line: 472,
+    step: "git rev-list --objects-edge-aggressive topic~1..topic ^other",
+    ours: OBJECTS_AND_WARNING,
+    reason: "The list lacked the edge, and passed for complete.",
   },
   {
-    file: "git/cases_test.ts",
-    tests: gitCases([
-      "add, interactive clean",
-      "add, interactive clean, continued",
-      "am, a mail without a patch, continued",
-      "conflicts, further commands",
-      "conflicts, further commands, continued",
-      "interactive, add -i",
-      "interactive, add -i, continued",
-      "merge, mergetool",
-      "merge, mergetool, continued",
-      "push, to a branch that is checked out",
-      "push, further refusals",
-      "remote, a remote that settings refer to, continued",
-    ]),
-    reason: "Messages for people had Git's wording, which this project may not copy. " +
-      "Exit codes, refs and files are the same.",
+    file: "orm/postgres/pg/as_pg_pool_test.ts",
+    line: 136,
+    was: 'assertThrows(() => adapter.query("SELECT $1", "a")',
+    now: 'await assertRejects(() => adapter.query("SELECT $1", "a")',
+    reason: "The error was thrown past `.catch()`. `pg` rejects.",
   },
   {
-    file: "cache/redis/cases_test.ts",
-    tests: [
-      "replies are those of Redis: values, HyperLogLog",
-      "replies are those of Redis: values, scores",
-    ],
-    reason: "These pin a known difference from Redis, where we now give Redis' reply.",
+    file: "orm/postgres/pg/as_pg_pool_test.ts",
+    line: 137,
+    was: 'assertThrows(() => adapter.query("start transaction;")',
+    now: 'await assertRejects(() => adapter.query("start transaction;")',
+    reason: "The error was thrown past `.catch()`. A query of `pg` fails by rejecting.",
   },
   {
-    file: "cache/redis/server_test.ts",
-    tests: ["`RedisServer` answers the session of the transcript"],
-    reason: "INFO began with another product's name. That field is still there, further down.",
+    file: "parser/json/schema_strict_test.ts",
+    line: 61,
+    row: '[{ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }, a],',
+    now: `assertEquals(check({ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }), {
+      issues: [{ message: "must fit one alternative only, and fits 2", path: [] }],
+    })`,
+    reason: "The returned value broke the schema, since it fits both alternatives.",
   },
   {
-    file: "cache/redis/real_redis_e2e_test.ts",
-    tests: [
-      "a dump with every type loads in redis-server with equal DEBUG DIGEST, and passes redis-check-rdb",
-      "DUMP of redis-server is read by RESTORE here, and the other way round",
-      "rdb/dumps: DEBUG DIGEST equals that of redis-server",
-    ],
-    reason: "A server of version 7.2 digested scores as 7.0 does. These fail beside Redis 7.0, " +
-      "which Debian 12 and Ubuntu 24.04 have.",
-  },
-  {
-    file: "web/openapi_test.ts",
-    tests: ["`openApi()` describes a route by its validators"],
-    reason: "The document left out the 413 that such a route can return.",
+    file: "parser/json/schema_strict_test.ts",
+    line: 68,
+    row: "[{ ...A, not: { properties: { admin: STRING } } }, all, a],",
+    now: `assertEquals(
+      check({ ...A, not: { properties: { admin: STRING } } }, { a: "a", b: "b", admin: true }),
+      { issues: [{ message: "must not fit the schema under \`not\`", path: [] }] },
+    )`,
+    reason: "The returned value broke the schema, since it fits the one under `not`.",
   },
   {
     file: "parser/json/schema_test.ts",
-    tests: ["`JsonSchema()` refuses schemas that are wrong, of another draft, or lead nowhere"],
-    reason: "This pins the refusal of draft-07, which now loads.",
+    line: 45,
+    row: '[{ $schema: "http://json-schema.org/draft-07/schema#" }, "dialect", "prefixItems"],',
+    now: `assertEquals(
+      new JsonSchema({ $schema: "http://json-schema.org/draft-07/schema#" }).isValid(1),
+      true,
+    )`,
+    reason: "A valid schema was refused.",
   },
   {
-    file: "orm/edges_test.ts",
-    tests: ["a row schema revives what JSON holds, and describes itself"],
-    reason: "The JSON Schema admitted any text for a bigint or a decimal, unlike the validator.",
-  },
-  {
-    file: "orm/engine/text_search/text_search_test.ts",
-    tests: ["a generated tsvector column with a GIN index is searched"],
-    reason: "This pins an error for an empty text in Tamil, which needs no stemmer.",
+    file: "web/openapi_test.ts",
+    line: 38,
+    was: '204: { description: "No Content" },',
+    now: `204: { description: "No Content" },
+      413: { description: "Content Too Large", content: { "text/plain": { schema: STRING } } },`,
+    reason: "The document left out the 413 that such a route can return.",
   },
 ];
