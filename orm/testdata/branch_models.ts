@@ -349,6 +349,7 @@ const EDITS: Record<Declaration, ((e: Editor, dialect: string) => void) | "not i
   codec: inProgram("codec"),
   makeDefault: inProgram("makeDefault"),
   makeOnUpdate: "not in the schema",
+  validator: "not in the schema",
   softDelete: "not in the schema",
   version: "not in the schema",
   schema: (e, dialect) =>
