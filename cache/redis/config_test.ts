@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { Config, ConfigError } from "./_config.ts";
 import { quote } from "./_quote.ts";
@@ -61,7 +62,6 @@ for (
     ["sentinel monitor a 127.0.0.1 1 1", "sentinel is not supported"],
     ["constructor 1", 'unknown parameter "constructor"'],
     ["include a b", "Line 2: include: wrong number of arguments"],
-    ["include missing.conf", "missing.conf: "],
     ["rename-command get", "Line 2: rename-command: wrong number of arguments"],
     ["maxmemory -1", "Line 2: maxmemory: argument must be a memory value"],
   ] as const
@@ -70,6 +70,11 @@ for (
     assertThrows(() => new Config().load(`port 1\n${line}\n`), ConfigError, message);
   });
 }
+
+ifAllowed.test("`Config.load()` refuses include missing.conf", () => {
+  const load = () => new Config().load("port 1\ninclude missing.conf\n");
+  assertThrows(load, ConfigError, "missing.conf: ");
+});
 
 Deno.test("`Config.load()` stores what only tunes Redis, and warns of what it does not do", () => {
   const config = new Config();
@@ -99,7 +104,7 @@ hash-max-ziplist-value 1kb
   assertEquals(["0", "7", "501"].map((value) => config.check("hz", value)), ["1", "7", "500"]);
 });
 
-Deno.test("`Config.load()` includes files in their order, from the `dir` so far", () => {
+ifAllowed.test("`Config.load()` includes files in their order, from the `dir` so far", () => {
   using folder = temporaryFolder();
   const files = {
     "b é.conf": "timeout 2\nsave 2 2\nuser ada on",
@@ -131,7 +136,7 @@ Deno.test("`Config.load()` includes files in their order, from the `dir` so far"
   );
 });
 
-Deno.test("`rename-command` holds for requests, transactions and scripts, and files outlive it", async () => {
+ifAllowed.test("`rename-command` holds for requests, transactions and scripts, and files outlive it", async () => {
   using folder = temporaryFolder();
   const config = ['FLUSHALL ""', "set tmp", "tmp Put", "config set"].map((names) =>
     `rename-command ${names}`
@@ -173,7 +178,7 @@ Deno.test("`rename-command` holds for requests, transactions and scripts, and fi
   }
 });
 
-Deno.test("a replica without a folder warns when it becomes a primary", async () => {
+ifAllowed.test("a replica without a folder warns when it becomes a primary", async () => {
   await using primary = await RedisServer.start({ port: 0 });
   const log: string[] = [];
   const config = `replicaof 127.0.0.1 ${primary.port}`;
