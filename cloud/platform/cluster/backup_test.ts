@@ -38,7 +38,9 @@ ifAllowed.test("a backup has the state, the keys and the artifacts of all nodes,
   fs.writeFileSync(pathOf(one.folder, near), near);
   fs.writeFileSync(pathOf(one.folder, far), "a damaged copy");
   two.handle("/artifacts/", ({ url }) => {
-    return url.endsWith(digestOf(far)) ? new Response(far) : new Response(null, { status: 404 });
+    return url.endsWith(digestOf(far))
+      ? new Response(new Uint8Array(far))
+      : new Response(null, { status: 404 });
   });
   const kept = new Map([
     ["cluster", "{}"],
