@@ -1,7 +1,13 @@
-/** `JsonSchema.strict()` beside Zod. Both check a parsed value, and remove its undeclared properties. */
-import "./_optional_variables.ts";
+/**
+ * `JsonSchema.strict()` beside Zod. Both check a parsed value, and remove its undeclared properties.
+ * A call is so short that the machine's speed varies more than theirs, so they take turns in short rounds.
+ */
 import { z } from "npm:zod@4.6.7";
+import { formatTable } from "../_internal/cli/table.ts";
 import { JsonSchema } from "../parser/json/mod.ts";
+
+const ROUNDS = 61;
+const CALLS = 4_000;
 
 const text = { type: "string", minLength: 1 } as const;
 const integer = { type: "integer" } as const;
@@ -50,12 +56,36 @@ const CASES: Record<string, [source: object, peer: z.ZodType, value: object]> = 
   "union": [contact, zodContact, { phone: "123" }],
 };
 
-for (const [name, [source, peer, declared]] of Object.entries(CASES)) {
+function nanosecondsOf(schema: { parse(value: unknown): unknown }, value: unknown): number {
+  const startMs = performance.now();
+  for (let call = 0; call < CALLS; call++) {
+    if (schema.parse(value) === undefined) throw new Error("A schema has returned nothing");
+  }
+  return (performance.now() - startMs) * 1e6 / CALLS;
+}
+
+function median(values: number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
+}
+
+const groups = Object.entries(CASES).flatMap(([name, [source, peer, declared]]) => {
   const schema = JsonSchema.strict(source);
   const values = { [name]: declared, [`${name}, undeclared property`]: { ...declared, admin: 1 } };
-  for (const [group, written] of Object.entries(values)) {
-    const value = JSON.parse(JSON.stringify(written));
-    Deno.bench("groundwork", { group, baseline: true }, () => void schema.parse(value));
-    Deno.bench("zod", { group }, () => void peer.parse(value));
+  return Object.entries(values).map(([title, written]) => {
+    const value: unknown = JSON.parse(JSON.stringify(written));
+    return { title, schema, peer, value, ours: [] as number[], theirs: [] as number[] };
+  });
+});
+
+for (let round = 0; round < ROUNDS; round++) {
+  for (const { schema, peer, value, ours, theirs } of groups) {
+    ours.push(nanosecondsOf(schema, value));
+    theirs.push(nanosecondsOf(peer, value));
   }
 }
+
+const rows = groups.map(({ title, ours, theirs }) => {
+  const ratio = median(ours.map((time, round) => theirs[round]! / time));
+  return [title, median(ours).toFixed(0), median(theirs).toFixed(0), ratio.toFixed(2)];
+});
+console.log(formatTable([["", "groundwork, ns", "zod, ns", "ratio"], ...rows]));
