@@ -114,7 +114,9 @@ export class Chromium implements AsyncDisposable {
 
   /** Opens `url` in a window of this size. */
   async open(url: string, width: number, height: number, isDark = false): Promise<Page> {
-    const { targetId } = await this.send("Target.createTarget", { url: "about:blank" });
+    // A tab behind another is hidden, and the console's pages then stop their updates.
+    const target = { url: "about:blank", newWindow: true };
+    const { targetId } = await this.send("Target.createTarget", target);
     const { sessionId } = await this.send("Target.attachToTarget", { targetId, flatten: true });
     const page = new Page(this, sessionId, targetId);
     for (const domain of ["Page", "Runtime", "Log", "Network"]) await page.send(`${domain}.enable`);

@@ -128,9 +128,14 @@ ifAllowed.test(`the console works in a browser${reason}`, {
   });
 
   await t.step("it says when the stack is gone, and connects again", async () => {
+    // The page's clock decides between two states, so it stands still from the next event on.
+    await page.evaluate(`window.nowMs = Date.now(); Date.now = () => nowMs;
+      new Promise((resolve) => document.addEventListener("stack:second", () => resolve()))`);
     await stack.stop();
-    await page.waitFor(`document.getElementById("live").dataset.state === "reconnecting"`);
+    await page.waitForValue(`document.getElementById("live").textContent`, "Reconnecting");
     assertEquals(await page.evaluate("document.body.classList.contains('stale')"), true);
+    await page.evaluate("nowMs += 9_000");
+    await page.waitForValue(`document.getElementById("live").textContent`, "Offline");
     await using again = new Stack([fileHost({ port: 0 }), webConsole({ port })], { dataDir });
     await again.start();
     await page.waitFor(isLive);
