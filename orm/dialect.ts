@@ -263,6 +263,8 @@ export interface Dialect {
     strings: readonly string[],
     kinds: readonly (ValueKind | undefined)[],
   ): readonly string[];
+  /** Warns of SQL that may not give PostgreSQL's result, or refuses it. */
+  onDifference?(place: string, reason: string): void;
   /** What makes an aggregate of an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
   /**

@@ -12,6 +12,7 @@ function createExactDialect(): Dialect {
   const key = sqliteDialect.comparable("numeric")!;
   const dialect: Dialect = {
     ...sqliteDialect,
+    onDifference: refuseDifference,
     decimalTemplate: (strings, isDecimal) =>
       compareDecimals(strings, isDecimal, key, refuseDifference),
     timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),

@@ -161,6 +161,7 @@ export const sqliteDialect: Dialect = {
   timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, warnOfDifference),
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
+  onDifference: warnOfDifference,
   typeName,
   castName: typeName,
   generated: (stored) => stored ? "STORED" : "VIRTUAL",
