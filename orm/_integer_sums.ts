@@ -61,5 +61,8 @@ export function markFraction<T extends Sql>(
   return result;
 }
 
-/** Subqueries with such doubles, and a function that writes the named fields with all of their digits. */
+/**
+ * Subqueries with such doubles, or with fractions in later selects, and a function that gives the named
+ * fields with all of their digits, for an insert.
+ */
 export const FRACTION_QUERIES: WeakMap<object, (keys: readonly string[]) => object> = new WeakMap();

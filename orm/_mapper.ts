@@ -6,6 +6,7 @@ import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { dialectText, join, Sql, type SqlChunk } from "./sql.ts";
 import { primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
+import { storedScale } from "./values/scales.ts";
 
 type Decode = (kind: ValueKind, cell: unknown, index: number) => unknown;
 type MapperFactory = (
@@ -58,8 +59,11 @@ export interface Selection {
   readonly wide: boolean;
   /** The expressions as a list, where they are columns: written once, since they stay the same. */
   readonly list?: Sql;
-  /** Makes the function that turns a driver's row into the program's. */
-  mapper(dialect: Dialect): (rows: DriverValue[][]) => unknown[];
+  /**
+   * Makes the function that turns a driver's row into the program's. With `keepsDigits`, decimals are
+   * not brought to their columns' scales.
+   */
+  mapper(dialect: Dialect, keepsDigits?: boolean): (rows: DriverValue[][]) => unknown[];
 }
 
 /** The columns of a table as fields. */
@@ -140,9 +144,10 @@ function layOutAnew(fields: SelectionFields): Selection {
     kind === "bigint" || kind === "dynamic" || kind === undefined
   );
   let made: { dialect: Dialect; map: (rows: DriverValue[][]) => unknown[] } | undefined;
-  const mapper = (dialect: Dialect) => {
+  const mapper = (dialect: Dialect, keepsDigits = false) => {
+    if (keepsDigits) return generate(parts, wide, dialect, expressions, () => undefined);
     if (made?.dialect !== dialect) {
-      made = { dialect, map: generate(parts, wide, dialect, expressions) };
+      made = { dialect, map: generate(parts, wide, dialect, expressions, columnScale) };
     }
     return made.map;
   };
@@ -210,6 +215,7 @@ function generate(
   wide: boolean,
   dialect: Dialect,
   expressions: readonly Sql[],
+  scaleOf: typeof columnScale,
 ): (rows: DriverValue[][]) => unknown[] {
   const read = ({ index, kind, declared }: Leaf): string => {
     const cell = `r[${index}]`;
@@ -240,7 +246,7 @@ function generate(
   const decode: Decode = (kind, cell, index) => {
     try {
       const expression = expressions[index]!;
-      const stored = dialect.decode(kind, cell, scaleOf(expression));
+      const stored = dialect.decode(kind, cell, scaleOf(expression, cell));
       return expression.codec === undefined ? stored : expression.codec.read(stored);
     } catch (error) {
       throw withColumn(error, expressions[index]);
@@ -273,8 +279,10 @@ function buildObject(parts: readonly (Leaf | Group)[], row: DriverValue[], decod
   return Object.fromEntries(parts.map((part) => [part.key, read(part)]));
 }
 
-function scaleOf(expression: Sql): number | undefined {
-  return expression instanceof Column ? expression.definition.scale : undefined;
+/** A view's scale serves only to tidy the doubles that plain SQL calculates on SQLite. */
+function columnScale(expression: Sql, cell: unknown): number | undefined {
+  if (!(expression instanceof Column)) return undefined;
+  return typeof cell === "string" ? storedScale(expression) : expression.definition.scale;
 }
 
 /** The error of a value that cannot be read, with the column that holds it. */

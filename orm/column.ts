@@ -7,6 +7,7 @@ import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
+import { DECLARED_VIEWS } from "./values/scales.ts";
 
 /**
  * The values that an insert may give a column: nothing or NULL (`optional`), always a value (`required`),
@@ -531,6 +532,7 @@ function storedColumn(
   const columns = STORED.get(table) ?? new Map<string, StoredColumn>();
   if (!columns.has(name)) {
     const isComputed = generated !== undefined || preset instanceof Sql;
+    if (DECLARED_VIEWS.has(table)) scale = undefined;
     STORED.set(table, columns.set(name, { table, name, kind, scale, isComputed }));
   }
   return columns.get(name);

@@ -10,6 +10,7 @@ import {
 import {
   comparedWith,
   conversionOf,
+  difference,
   EXTREMES,
   hasMilliseconds,
   inKind,
@@ -670,6 +671,20 @@ export function countDistinct(expression: Sql): Sql<number> {
     "integer",
   );
 }
+
+/** The kinds of which SQLite would add up the leading digits, and that PostgreSQL does not add. */
+const TIMES_AS_TEXT: readonly (ValueKind | undefined)[] = [
+  "date",
+  "time",
+  "timestamp",
+  "datetime",
+  "instant",
+];
+
+function addsTexts(name: string, { kind }: Sql): readonly SqlChunk[] {
+  return difference(`${name}() of ${kind}`, "it takes dates, times and intervals as text").chunks;
+}
+
 function aggregate<T>(
   name: "sum" | "avg" | "min" | "max",
   expression: Sql,
@@ -677,8 +692,9 @@ function aggregate<T>(
 ): Sql<T> {
   const part = (index: 0 | 1) => text((dialect) => dialect.aggregate(name, expression.kind)[index]);
   const head = part(0);
-  if (name === "min" || name === "max") EXTREMES.add(head);
   const chunks = [head, ...typed(expressionOf(expression)).chunks, part(1)];
+  if (name === "min" || name === "max") EXTREMES.add(head);
+  else if (TIMES_AS_TEXT.includes(expression.kind)) chunks.push(...addsTexts(name, expression));
   if (name === "avg") return new Sql<T>(chunks, kind);
   return markFraction(new Sql<T>(chunks, kind, expression.codec), [expression], () => {
     const decimal = withAllDigits(expression);
@@ -686,14 +702,16 @@ function aggregate<T>(
   });
 }
 /**
- * The sum; null for no rows.
+ * The sum; null for no rows. The sum of times of day is an interval.
  *
  * @see {@linkcode count} for an example.
  *
  * @category Expressions
  */
 export function sum<T>(expression: Sql<T>): Sql<T | null> {
-  return markSum(aggregate("sum", expression, expression.kind ?? "real"));
+  // PostgreSQL adds times of day as intervals.
+  const term = expression.kind === "time" ? typed(expression).reads("interval") : expression;
+  return markSum(aggregate("sum", term, term.kind ?? "real"));
 }
 /**
  * The mean as a decimal with at least 16 significant digits, as PostgreSQL gives it; null for no rows.
@@ -720,7 +738,11 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   const decimal = expressionOf(expression).kind === "real"
     ? inKind(withAllDigits(expression), "numeric")
     : expression;
-  return new Sql([head, ...decimal.chunks, tail], "numeric");
+  const isTime = decimal.kind === "interval" || TIMES_AS_TEXT.includes(decimal.kind);
+  return new Sql(
+    [head, ...decimal.chunks, tail, ...isTime ? addsTexts("avg", decimal) : []],
+    "numeric",
+  );
 }
 /**
  * The least value; null for no rows.

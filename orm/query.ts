@@ -3,11 +3,20 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
-import { combinedRows, distinctRows, hasSeveralSpellings } from "./values/equal_rows.ts";
+import {
+  combinedRows,
+  distinctRows,
+  type Fields,
+  hasAmbiguousRows,
+  hasMixedForms,
+  hasMixedScales,
+  hasSeveralSpellings,
+  leadingField,
+} from "./values/equal_rows.ts";
 import { DETACHED, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { isKeyed } from "./values/keys.ts";
-import { inFormatOf, withPlainList } from "./values/kinds.ts";
+import { difference, inFormatOf, inTypeOf, withPlainList } from "./values/kinds.ts";
 import {
   layOut,
   layOutJoin,
@@ -333,6 +342,8 @@ const LATERAL = dialectText(({ name }) => {
   );
 });
 
+const BY_STORED_VALUES = "it compares the stored values";
+
 const LOCK_RULES = { of: "array", skipLocked: truthy, noWait: truthy } as const;
 
 /** The fields of the first select of a compound, which the others follow. */
@@ -343,6 +354,9 @@ type FirstFields = Pick<Selection, "names" | "expressions">;
  * `compared` says that the operation compares its rows.
  */
 let aligned: (query: SqlSource, first: FirstFields, compared: boolean) => Sql;
+
+/** The fields of an operand's selects, for each of the first select's. They are unknown for plain SQL. */
+let fieldsBeside: (query: SqlSource, first: FirstFields) => Fields[];
 
 /**
  * A select. Immutable: each method returns a new one, and nothing runs before a terminal.
@@ -376,6 +390,13 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   static {
     aligned = (query, first, compared) =>
       #state in query ? query.#inOrderOf(first, compared) : query.toSql();
+    fieldsBeside = (query, { names }) => {
+      const unknown = names.map(() => [new Sql([])]);
+      if (!(#state in query)) return unknown;
+      const selection = query.#select();
+      const fields = query.#fieldsOfAll(selection);
+      return positionsOf(names, selection)?.map((at) => fields[at]!) ?? unknown;
+    };
   }
 
   /** Programs call `db.select()`. */
@@ -919,7 +940,8 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * ```
    */
   as<const N extends string>(name: N): Subquery<N, ResultOf<F, S, J, string>> {
-    const { names, expressions } = this.#select();
+    const selection = this.#select();
+    const { names, expressions } = selection;
     const columns = new Map(names.map((key, index) => {
       const inner = expressions[index]!;
       if (!(inner instanceof Column)) return [key, computedColumn(name, key, inner)];
@@ -939,6 +961,14 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     const comparesRows = distinct || compounds.length > 0;
     if (!comparesRows && expressions.some((one) => DECIMAL_FRACTIONS.has(one))) {
       FRACTION_QUERIES.set(subquery, (keys) => this.#withAllDigits(keys).as(name));
+    }
+    if (compounds.length > 0) {
+      FRACTION_QUERIES.set(subquery, () => {
+        const widest = this.#fieldsOfAll(selection).map((fields, at) =>
+          [names[at]!, computedColumn(name, names[at]!, leadingField(fields))] as const
+        );
+        return makeTable({ ...info, columns: new Map(widest) });
+      });
     }
     return subquery as unknown as Subquery<N, ResultOf<F, S, J, string>>;
   }
@@ -960,18 +990,25 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return new Sql(this.#toSql(true, selection).chunks, kind);
   }
 
-  /** Fields are matched by name if both sides have the same names, and otherwise by position. */
+  /** For each field, the fields that all selects of the compound have there. */
+  #fieldsOfAll(selection: Selection): Fields[] {
+    const others = this.#state.compounds.map(({ query }) => fieldsBeside(query, selection));
+    return selection.expressions.map((field, at) => [field, ...others.flatMap((all) => all[at]!)]);
+  }
+
+  /** Brings a field into the form of the first select's. A view keeps the SQL of earlier releases. */
+  #converted(first: Sql, field: Sql): Sql {
+    return this.#executor === DETACHED ? inFormatOf(first, field) : inTypeOf(first, field);
+  }
+
   #inOrderOf(first: FirstFields, compared: boolean): Sql {
     const selection = this.#select();
-    if (first.names.length !== selection.names.length) {
-      return this.#toSql(true, selection, compared);
-    }
-    const isByName = first.names.every((name) => selection.names.includes(name));
-    const names = isByName ? first.names : selection.names;
-    const fields = names.map((name, at) =>
-      selection.expressions[isByName ? selection.names.indexOf(name) : at]!
-    );
-    const expressions = fields.map((field, at) => inFormatOf(first.expressions[at]!, field));
+    const positions = positionsOf(first.names, selection);
+    if (positions === undefined) return this.#toSql(true, selection, compared);
+
+    const names = positions.map((at) => selection.names[at]!);
+    const fields = positions.map((at) => selection.expressions[at]!);
+    const expressions = fields.map((field, at) => this.#converted(first.expressions[at]!, field));
     const isSame = expressions.every((field, at) =>
       field === selection.expressions[at] && names[at] === selection.names[at]
     );
@@ -980,7 +1017,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     if (this.#state.compounds.length > 0 || this.#state.distinctOn.length > 0) {
       const list = names.map((name, at) => {
         const field = new Sql(identifier(name).chunks, fields[at]!.kind);
-        const converted = inFormatOf(first.expressions[at]!, field);
+        const converted = this.#converted(first.expressions[at]!, field);
         return converted === field ? field : sql`${converted} AS ${identifier(name)}`;
       });
       const inner = this.#toSql(true, selection, compared);
@@ -991,6 +1028,14 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   }
 
   #select(): Selection {
+    const selection = this.#layOut();
+    if (this.#state.compounds.length === 0) return selection;
+    return this.#fieldsOfAll(selection).some(hasMixedScales)
+      ? { ...selection, mapper: (dialect) => selection.mapper(dialect, true) }
+      : selection;
+  }
+
+  #layOut(): Selection {
     const { fields, source, joins } = this.#state;
     if (fields !== undefined) return layOut(fields);
     if (source === undefined) throw new DatabaseError("bad_query", "A select needs from()");
@@ -1045,26 +1090,50 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return outer.#toSql(true, selection, compared);
   }
 
-  /** Whether SQLite has to compare whole rows by their keys. A view must do without our functions. */
-  #comparesKeys({ expressions }: Selection): boolean {
-    const { distinct, compounds, orderBy } = this.#state;
-    if (!distinct && compounds.every(({ operator }) => operator === "UNION ALL")) return false;
-    if (this.#executor === DETACHED || this.#executor.dialect.name !== "sqlite") return false;
+  #comparesRows(): boolean {
+    const { distinct, compounds } = this.#state;
+    return distinct || compounds.some(({ operator }) => operator !== "UNION ALL");
+  }
 
-    const sorted = orderBy.map((order) => order instanceof Order ? order.expression : order);
-    return expressions.some(hasSeveralSpellings) &&
-      sorted.every((one) => expressions.includes(one));
+  /** The fields by whose keys SQLite has to compare whole rows. A view must do without our functions. */
+  #keyedFields(selection: Selection): Selection | undefined {
+    if (!this.#comparesRows() || this.#executor === DETACHED) return undefined;
+    if (this.#executor.dialect.name !== "sqlite") return undefined;
+
+    const fields = this.#fieldsOfAll(selection);
+    const isSelected = (order: Sql | Order) =>
+      selection.expressions.includes(order instanceof Order ? order.expression : order);
+    return fields.some(hasSeveralSpellings) && this.#state.orderBy.every(isSelected)
+      ? { ...selection, expressions: fields.map(leadingField) }
+      : undefined;
+  }
+
+  /** Whether SQLite may tell rows apart that are equal on PostgreSQL. */
+  #mayMissEqualRows(selection: Selection): boolean {
+    if (!this.#comparesRows()) return false;
+    const positions = this.#fieldsOfAll(selection);
+    const converted = positions.map((fields) =>
+      fields.map((one) => this.#converted(fields[0]!, one))
+    );
+    if (converted.some(hasMixedForms)) return true;
+
+    return this.#executor === DETACHED &&
+      hasAmbiguousRows(
+        positions,
+        (fields) => hasSeveralSpellings(fields) || fields[0]!.kind === "json",
+      );
   }
 
   #toSql(named: boolean, selection: Selection = this.#select(), compared = false): Sql {
     const state = this.#state;
     if (state.distinctOn.length > 0) return this.#firstOfEach(selection, compared);
-    const comparesKeys = !compared && this.#comparesKeys(selection);
+    const keyedFields = compared ? undefined : this.#keyedFields(selection);
+    const comparesKeys = keyedFields !== undefined;
     const compound = state.compounds.length > 0 || comparesKeys;
     // PostgreSQL sees two expressions where one and the same value has two numbers.
     const grouped = state.groupBy.length > 0 || (state.distinct && state.orderBy.length > 0);
     const share = grouped ? sharing() : same;
-    compared ||= state.distinct || state.compounds.some(({ operator }) => operator !== "UNION ALL");
+    compared ||= this.#comparesRows();
     // Where whole rows are compared, JSON must not differ by the order of its keys.
     const expressions = compared
       ? selection.expressions.map((one) => one.kind === "json" ? comparable(one) : one)
@@ -1108,11 +1177,11 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       body.push(sql`GROUP BY ${share(join(state.groupBy.map((one) => comparable(one))))}`);
     }
     if (state.having !== undefined) body.push(sql`HAVING ${share(state.having)}`);
-    if (comparesKeys && state.distinct) body = [distinctRows(join(body, " "), selection)];
+    if (comparesKeys && state.distinct) body = [distinctRows(join(body, " "), keyedFields)];
     for (const [index, { operator, query }] of state.compounds.entries()) {
+      const other = aligned(query, selection, compared && !comparesKeys);
       if (comparesKeys && operator !== "UNION ALL") {
-        const other = aligned(query, selection, false);
-        body = [combinedRows(join(body, " "), operator, other, selection)];
+        body = [combinedRows(join(body, " "), operator, other, keyedFields)];
         continue;
       }
       // INTERSECT binds closer than the others in PostgreSQL, and as close as they in SQLite.
@@ -1122,21 +1191,21 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       body.push(
         new Sql([
           `${operator} `,
-          ...sql`SELECT * FROM (${aligned(query, selection, compared)}) AS ${identifier("other")}`
+          ...sql`SELECT * FROM (${other}) AS ${identifier("other")}`
             .chunks,
         ]),
       );
     }
     parts.push(...body);
-    if (compound && state.orderBy.map(kindOf).some(isKeyed)) {
+    const orders = compound
+      ? state.orderBy.map((order) => orderByName(order, selection, this.#fieldsOfAll(selection)))
+      : state.orderBy;
+    if (compound && orders.map(kindOf).some(isKeyed)) {
       // A compound is sorted by names only, and decimals, intervals, JSON and lists need more than that.
       const inner = parts.splice(state.with.length > 0 ? 1 : 0);
       parts.push(sql`SELECT * FROM (${join(inner, " ")}) AS ${identifier("compound")}`);
     }
     if (state.orderBy.length > 0) {
-      const orders = compound
-        ? state.orderBy.map((order) => orderByName(order, selection))
-        : state.orderBy;
       const outer = state.joins.some(({ kind }) => kind !== "INNER JOIN" && kind !== "CROSS JOIN");
       parts.push(sql`ORDER BY ${share(orderList(orders, outer || compound))}`);
     }
@@ -1146,7 +1215,11 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       if (state.limit === undefined) parts.push(dialectText((to) => to.noLimit));
       parts.push(sql`OFFSET ${value(state.offset, "integer")}`);
     }
-    const result = join(parts, " ");
+    let result = join(parts, " ");
+    if (this.#mayMissEqualRows(selection)) {
+      const place = `the distinct rows of (${selection.names.join(", ")})`;
+      result = join([result, difference(place, BY_STORED_VALUES)], "");
+    }
     const { lock } = state;
     if (lock === undefined) return result;
     // A lock holds names only, no values.
@@ -1436,13 +1509,24 @@ function sharing(): (piece: Sql) => Sql {
   };
 }
 
-function orderByName(order: Sql | Order, { names, expressions }: Selection): Order {
+/** Fields are matched by name if both sides have the same names, and otherwise by position. */
+function positionsOf(first: readonly string[], { names }: Selection): number[] | undefined {
+  if (first.length !== names.length) return undefined;
+  const isByName = first.every((name) => names.includes(name));
+  return first.map((name, at) => isByName ? names.indexOf(name) : at);
+}
+
+function orderByName(
+  order: Sql | Order,
+  { names, expressions }: Selection,
+  fields: readonly Fields[],
+): Order {
   const { expression, direction, nulls } = order instanceof Order ? order : new Order(order, "ASC");
   const index = expressions.indexOf(expression);
   if (index < 0) {
     throw new DatabaseError("bad_query", "A compound query is ordered by what it selects");
   }
-  const name = new Sql(identifier(names[index]!).chunks, expression.kind);
+  const name = new Sql(identifier(names[index]!).chunks, leadingField(fields[index]!).kind);
   return new Order(name, direction, nulls);
 }
 
@@ -1453,7 +1537,8 @@ function kindOf(order: Sql | Order): ValueKind | undefined {
 /**
  * A query that reads itself: the rows of `base`, and again and again those that `step` makes of the
  * rows that came last. Give it to `with()` and select from it. With `all`, rows that were there
- * already come again.
+ * already come again. Without it, SQLite tells `1.0` from `1.00` and `P1D` from `PT24H`, and warns
+ * where that may matter.
  *
  * @example
  * ```ts
@@ -1490,7 +1575,20 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
   const { all } = checkOptions("recursive()", options, { all: truthy }, BAD_QUERY);
   const operator = new Sql([all ? " UNION ALL " : " UNION "]);
   const first = { names: [...info.columns.keys()], expressions: [...info.columns.values()] };
-  const source = sql`${aligned(base, first, !all)}${operator}${aligned(step(self), first, !all)}`;
+  const next = step(self);
+  const parts = [aligned(base, first, !all), operator, aligned(next, first, !all)];
+
+  // SQLite lets no subquery into the step, so its rows cannot be grouped by their keys.
+  const added = fieldsBeside(next, first);
+  const positions = fieldsBeside(base, first).map((fields, at) => [
+    ...fields,
+    ...added[at]!.filter((field) => field !== first.expressions[at]),
+  ]);
+  if (!all && hasAmbiguousRows(positions)) {
+    const reason = `${BY_STORED_VALUES}; with { all: true } it compares nothing`;
+    parts.push(difference(`the distinct rows of ${name}`, reason));
+  }
+  const source = join(parts, "");
   return makeTable({ ...info, source, recursive: true }) as unknown as Subquery<
     N,
     ResultOf<F, S, J>

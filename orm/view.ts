@@ -14,6 +14,7 @@ import {
   type TableBase,
   type TableInfo,
 } from "./table.ts";
+import { DECLARED_VIEWS } from "./values/scales.ts";
 
 /**
  * The builder of a view's query, which belongs to no database.
@@ -68,7 +69,16 @@ export function view(
     if (query !== undefined && !(query instanceof Sql)) {
       throw new DatabaseError("bad_query", "A view's query is made by sql`…`");
     }
-    return makeTable({ ...table(name, content)[TABLE], view: { query } });
+    const info = table(name, content)[TABLE];
+    const origin = { name };
+    DECLARED_VIEWS.add(origin);
+    const columns = new Map(
+      [...info.columns].map(([key, { definition }]) => [
+        key,
+        new Column(name, key, definition, origin),
+      ]),
+    );
+    return makeTable({ ...info, columns, view: { query } });
   }
   const { source, ...info }: TableInfo = content(BUILDER).as(name)[TABLE];
   const columns = new Map([...info.columns].map(([key, column]) => [

@@ -35,6 +35,14 @@ export function spelled<T>(
   return new Sql([...chunks, ...part(operands.length)], kind);
 }
 
+/** Adds no text, but warns on SQLite that the result may differ, or refuses the statement. */
+export function difference(place: string, reason: string): Sql {
+  return dialectText((dialect) => {
+    dialect.onDifference?.(place, reason);
+    return "";
+  });
+}
+
 /** Wraps an expression on SQLite only. */
 export function onSqlite(before: string, inner: Sql, after: string, kind = inner.kind): Sql {
   return spelled({ sqlite: [before, after], postgres: ["", ""] }, [inner], kind);
@@ -183,6 +191,17 @@ export function inFormatOf({ kind }: Sql, field: Sql): Sql {
   return kind === "seconds"
     ? onSqlite("(", inKind(field, "milliseconds"), " / 1000.0)", kind)
     : inKind(field, kind!);
+}
+
+/** Like {@linkcode inFormatOf}, and also for a field of another type that the first can hold. */
+export function inTypeOf(first: Sql, field: Sql): Sql {
+  const [to, from] = [first.kind, field.kind];
+  if (from === "numeric" && to === "real") {
+    return onSqlite("CAST(", withoutSortKey(field), " AS REAL)", to);
+  }
+  const isWidened = from !== to && isDated(from) && isDated(to) &&
+    (from === "date" || to === "instant");
+  return isWidened ? inKind(field, to) : inFormatOf(first, field);
 }
 
 /** How finely the kinds of days and moments tell the time; the others keep milliseconds. */
