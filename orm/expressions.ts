@@ -22,6 +22,7 @@ import {
   withoutSortKey,
 } from "./values/kinds.ts";
 import { EQUALITY_KEY, isKeyed, type Key, keyed, keyForEquality, SORT_KEY } from "./values/keys.ts";
+import { asOperand, asPostgresOperand, BINDING } from "./values/precedence.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { Column } from "./column.ts";
 import type { Dialect, JsonDialect, ValueKind } from "./dialect.ts";
@@ -229,10 +230,17 @@ function leftSide(left: Sql, key: Key, right?: unknown): Sql {
   return keyed(meetsMilliseconds ? withNow(given, "compared") : given, left.kind, key);
 }
 
+/** The expression before IS, IN or BETWEEN. */
+function asTested(expression: Sql): Sql {
+  return asOperand(expression, BINDING.equality);
+}
+
 function compare(left: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
   const key = sorts ? SORT_KEY : keyForEquality(expressionOf(left), [right]);
-  const { chunks } = leftSide(left, key, right);
-  return new Sql([...chunks, operator, ...operand(left, right, key).chunks], "boolean");
+  const binding = sorts ? BINDING.order : BINDING.equality;
+  const first = asOperand(leftSide(left, key, right), binding);
+  const second = asOperand(operand(left, right, key), binding + 1, "right");
+  return new Sql([...first.chunks, operator, ...second.chunks], "boolean");
 }
 
 /**
@@ -459,10 +467,10 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
       kind: left.kind,
       negated: operator !== "IN",
     } as const;
-    return dialectCondition([...leftSide(left, EQUALITY_KEY).chunks, list]);
+    return dialectCondition([...asTested(leftSide(left, EQUALITY_KEY)).chunks, list]);
   }
   const key = keyForEquality(expressionOf(left), right);
-  const { chunks } = leftSide(left, key);
+  const { chunks } = asTested(leftSide(left, key));
   const items = join(right.map((item) => operand(left, item, key)));
   return new Sql([...chunks, ` ${operator} (`, ...items.chunks, ")"], "boolean");
 }
@@ -528,8 +536,10 @@ export function ilike(
 
 function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<boolean> {
   const part = (index: 0 | 1 | 2) => text((dialect) => dialect.like(insensitive)[index]);
-  const chunks = [part(0), ...left.chunks, part(1), ...value(pattern, "text").chunks, part(2)];
-  return dialectCondition(chunks);
+  const [first, second] = [left, value(pattern, "text")].map((side) =>
+    asOperand(side, BINDING.order)
+  );
+  return dialectCondition([part(0), ...first!.chunks, part(1), ...second!.chunks, part(2)]);
 }
 /**
  * Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern.
@@ -554,8 +564,12 @@ export function between<T>(
   high: NoInfer<Operand<T>>,
 ): Sql<boolean> {
   refuseExtra("between", arguments, 3);
-  const [from, to] = [low, high].map((bound) => operand(expressionOf(left), bound, SORT_KEY));
-  return sql<boolean>`${leftSide(left, SORT_KEY, low)} BETWEEN ${from} AND ${to}`.reads("boolean");
+  const [from, to] = [low, high].map((bound) =>
+    asOperand(operand(expressionOf(left), bound, SORT_KEY), BINDING.order, "right")
+  );
+  return sql<boolean>`${asTested(leftSide(left, SORT_KEY, low))} BETWEEN ${from} AND ${to}`.reads(
+    "boolean",
+  );
 }
 /**
  * Whether it is NULL.
@@ -566,7 +580,7 @@ export function between<T>(
  */
 export function isNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNull", arguments, 1);
-  return sql<boolean>`${typed(enclosed(expression), true)} IS NULL`.reads("boolean");
+  return sql<boolean>`${asTested(typed(enclosed(expression), true))} IS NULL`.reads("boolean");
 }
 /**
  * Whether it is not NULL.
@@ -577,7 +591,7 @@ export function isNull(expression: Sql): Sql<boolean> {
  */
 export function isNotNull(expression: Sql): Sql<boolean> {
   refuseExtra("isNotNull", arguments, 1);
-  return sql<boolean>`${typed(enclosed(expression), true)} IS NOT NULL`.reads("boolean");
+  return sql<boolean>`${asTested(typed(enclosed(expression), true))} IS NOT NULL`.reads("boolean");
 }
 /**
  * Whether a query gives a row.
@@ -1269,8 +1283,9 @@ function jsonPart<T>(
   if (column.chunks.some((chunk) => typeof chunk === "object" && "value" in chunk)) {
     throw new DatabaseError("bad_query", "A part of JSON cannot be taken from a parameter");
   }
+  const whole = asOperand(column, BINDING.value);
   return new Sql<T>([text((dialect) => {
-    return dialect.json[what](column.prepare(dialect).text, path);
+    return dialect.json[what](whole.prepare(dialect).text, path);
   })], kind);
 }
 
@@ -1366,8 +1381,9 @@ export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null>
  */
 export function jsonContains(column: Sql, part: unknown): Sql<boolean> {
   const piece = (index: 0 | 1 | 2) => text((dialect) => dialect.json.contains[index]);
-  const right = value(part, "json").chunks;
-  return new Sql([piece(0), ...typed(column).chunks, piece(1), ...right, piece(2)], "boolean");
+  const left = asPostgresOperand(typed(column)).chunks;
+  const right = asPostgresOperand(value(part, "json")).chunks;
+  return new Sql([piece(0), ...left, piece(1), ...right, piece(2)], "boolean");
 }
 
 /** Compares two lists: by PostgreSQL's operator, or on SQLite by the elements of their JSON. */
@@ -1379,9 +1395,9 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
     text(({ name }) => name === "sqlite" ? sqlite : postgres);
   return new Sql([
     part(`(SELECT ${test} FROM (SELECT `, "("),
-    ...left.chunks,
+    ...asPostgresOperand(left).chunks,
     part(" AS a, ", ` ${operator} `),
-    ...right.chunks,
+    ...asPostgresOperand(right).chunks,
     part(" AS b) WHERE a IS NOT NULL AND b IS NOT NULL)", ")"),
   ], "boolean");
 }

@@ -201,6 +201,7 @@ databaseTest("`sum()` of times of day is an interval", async (db) => {
   const from = await fill(db);
   assertEquals(await valuesOf(from(orm.sum(clock))), ["PT32H30M0.5S"]);
   assertEquals(await valuesOf(from(orm.gt(orm.sum(clock), "P1D"))), [true]);
+  assertEquals(await valuesOf(from(orm.gt(orm.sum(clock), "20:00:00"))), [true]);
   const running = from(orm.over(orm.sum(clock), { orderBy: [id] })).orderBy(id);
   assertEquals(await valuesOf(running), ["PT9H", "PT32H30M0.5S"]);
 });

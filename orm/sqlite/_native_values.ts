@@ -52,7 +52,7 @@ function timestampOf(value: string, kind: string): string | undefined {
     case "seconds":
       return `strftime(${ISO}, ${value}, 'unixepoch')`;
     case "milliseconds":
-      return `strftime(${ISO}, ${value} / 1000.0, 'unixepoch')`;
+      return `strftime(${ISO}, (${value}) / 1000.0, 'unixepoch')`;
   }
 }
 
@@ -101,7 +101,7 @@ function castNumber(value: string, from: string, to: string): string | undefined
 
   const whole = `CAST(${value} AS INTEGER)`;
   if (from === "real") {
-    const even = `WHEN abs(${value} - ${whole}) = 0.5 THEN 2 * round(${value} / 2.0)`;
+    const even = `WHEN abs(${value} - ${whole}) = 0.5 THEN 2 * round((${value}) / 2.0)`;
     return `CAST(CASE ${even} ELSE round(${value}) END AS INTEGER)`;
   }
   return `(${whole} + (${value} GLOB '*.[5-9]*') * CASE WHEN ${value} GLOB '-*' THEN -1 ELSE 1 END)`;

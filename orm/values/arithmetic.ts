@@ -7,6 +7,7 @@ import {
   withAllDigits,
 } from "../_integer_sums.ts";
 import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
+import { asOperand, asPostgresOperand, BINDING } from "./precedence.ts";
 import { isDated } from "../_times.ts";
 import { Column } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
@@ -52,6 +53,37 @@ const AS_DECIMAL: NonNullable<Sql["codec"]> = {
 };
 /** PostgreSQL's limit for the scale of a column. */
 const MAX_ROUNDED_DIGITS = 1_000;
+
+/** The loosest operators that the left and the right side of each may have. */
+const LEAST: Readonly<Record<ArithmeticOperator, readonly [number, number]>> = {
+  "+": [BINDING.sum, BINDING.sum],
+  "-": [BINDING.sum, BINDING.quotient],
+  "*": [BINDING.quotient, BINDING.product],
+  "/": [BINDING.quotient, BINDING.value],
+};
+
+function readsDates({ chunks }: Sql): boolean {
+  return chunks.some((chunk) =>
+    typeof chunk === "object" && chunk.type === "identifier" && chunk.stored?.kind === "date"
+  );
+}
+
+/** The two sides of an operator, for which SQLite has a function if they are decimals or intervals. */
+function sidesOf(
+  left: Sql,
+  operator: ArithmeticOperator,
+  right: Sql,
+  kind: ValueKind | undefined,
+): [Sql, Sql] {
+  // An interval may be the difference of two moments, which must be taken first.
+  if (kind === "interval") return [asPostgresOperand(left), asPostgresOperand(right)];
+  const [first, usual] = LEAST[operator];
+  // PostgreSQL cannot regroup `nights + (end - start)`.
+  const second = readsDates(right) ? Math.max(usual, BINDING.quotient) : usual;
+  return kind === "numeric"
+    ? [asPostgresOperand(left, first), asPostgresOperand(right, second)]
+    : [asOperand(left, first), asOperand(right, second, "right")];
+}
 
 /** A plain `value()` of a text stands for a decimal. */
 function asNumber(expression: Sql): Sql {
@@ -101,9 +133,9 @@ function withDecimals(
 ): Sql {
   const part = (index: 0 | 1 | 2) =>
     dialectText((dialect) => (dialect.arithmetic?.(operator, "numeric") ?? postgres)[index]).chunks;
-  const [first, second] = [left, right].map(withAllDigits);
+  const [first, second] = sidesOf(withAllDigits(left), operator, withAllDigits(right), "numeric");
   return new Sql(
-    [...part(0), ...first!.chunks, ...part(1), ...second!.chunks, ...part(2)],
+    [...part(0), ...first.chunks, ...part(1), ...second.chunks, ...part(2)],
     "numeric",
   );
 }
@@ -117,7 +149,8 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
   if (isFractionFor(left, right)) {
     // As a decimal, which PostgreSQL rounds in the same way as SQLite if it is stored as an integer.
     const [whole, fraction] = [typed(left), value(right)];
-    const result = sql`(${whole} ${raw(operator)} CAST(${fraction} AS numeric))`.reads<T>("real");
+    const [side] = sidesOf(whole, operator, fraction, "real");
+    const result = sql`(${side} ${raw(operator)} CAST(${fraction} AS numeric))`.reads<T>("real");
     const postgres = ["(", ` ${operator} CAST(`, " AS numeric))"] as const;
     DECIMAL_FRACTIONS.set(result, () => withDecimals(whole, operator, fraction, postgres));
     return result;
@@ -139,8 +172,9 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
   // PostgreSQL gives an untyped parameter the type of the other side.
   const operands = [typed(left), other.kind === left.kind ? other : typed(other)];
   const [first, second] = kind === "real" ? operands.map(withoutSortKey) : operands;
+  const sides = sidesOf(first!, operator, second!, kind);
   const result = new Sql<T>(
-    [...part(0), ...first!.chunks, ...part(1), ...second!.chunks, ...part(2)],
+    [...part(0), ...sides[0].chunks, ...part(1), ...sides[1].chunks, ...part(2)],
     kind,
     kind === left.kind ? left.codec : left.kind === "numeric" ? AS_DECIMAL : undefined,
   );

@@ -2,6 +2,7 @@ import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { findTimeZone } from "../../_internal/time_zone.ts";
 import { check } from "../_encode.ts";
 import { adapted, spelled, typed, withNow } from "./kinds.ts";
+import { asPostgresOperand } from "./precedence.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { isDated } from "../_times.ts";
 import { subtract } from "./arithmetic.ts";
@@ -77,7 +78,7 @@ function moveLocally(start: Sql, sign: "+" | "-", span: Sql, zone: string, kind:
     sqlite: ["json_extract(moment_add(", `, '${start.kind}', '${sign}', `, `, '${zone}'), '$')`],
     postgres: [from[0] + to[0], `${to[1]} ${sign} `, from[1]],
   };
-  return spelled(spellings, [start, typed(span)], kind);
+  return spelled(spellings, [start, asPostgresOperand(typed(span))], kind);
 }
 
 /** Moves a moment by months and days on the calendar of a zone, and by the rest in elapsed time. */

@@ -16,6 +16,7 @@ import {
   type SqlChunk,
   valueFor,
 } from "../sql.ts";
+import { asOperand, BINDING } from "./precedence.ts";
 
 /** The texts before, between and after the operands of an expression. */
 interface Spellings {
@@ -189,7 +190,7 @@ export function inFormatOf({ kind }: Sql, field: Sql): Sql {
   if (field.kind === kind || !FORMATS.includes(kind) || !FORMATS.includes(field.kind)) return field;
   // Seconds are read with their fraction, which PostgreSQL keeps.
   return kind === "seconds"
-    ? onSqlite("(", inKind(field, "milliseconds"), " / 1000.0)", kind)
+    ? onSqlite("(", asOperand(inKind(field, "milliseconds"), BINDING.quotient), " / 1000.0)", kind)
     : inKind(field, kind!);
 }
 
