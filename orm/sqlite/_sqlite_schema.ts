@@ -26,7 +26,8 @@ import {
 } from "./sqlite_table.ts";
 import { translate } from "./sqlite_errors.ts";
 import { withExactDefinitions } from "./_definitions.ts";
-import type { OnDifference } from "./_differences.ts";
+import { type OnDifference, refuseDifference } from "./_differences.ts";
+import { refuseAmbiguousKeys } from "./_unique_keys.ts";
 import { addFunctions } from "./sqlite_functions.ts";
 import { prepareArrays } from "./sqlite_rows.ts";
 import type { Dialect, DriverValue, SchemaDialect, ValueKind } from "../dialect.ts";
@@ -457,6 +458,7 @@ export const sqliteSchema = (dialect: Dialect, onDifference: OnDifference): Sche
   statements: statementsOf,
   create: (models) => [
     ...tablesAmong(models).flatMap((model) => {
+      if (onDifference === refuseDifference) refuseAmbiguousKeys(model[TABLE]);
       const table = withExactDefinitions(dialect, model, onDifference);
       return [createTableSql(dialect, table), ...indexSql(dialect, table[TABLE]).values()];
     }),
