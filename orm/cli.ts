@@ -55,6 +55,7 @@ import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 
 const POSTGRES_PORT = 5432;
+const IN_MEMORY = "sqlite::memory:";
 const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
 const HISTORY_HELP = "The shell keeps what was typed in ~/.groundwork_sql_history.";
 
@@ -80,23 +81,28 @@ const databaseCommand: typeof command = (definition) =>
     },
   });
 
-function openDatabase(url: string | undefined, create = false): Database {
+function openDatabase(url: string | undefined, create = false, exact = false): Database {
   if (url === undefined || !/^(?:sqlite:.|postgres(?:ql)?:\/\/)/s.test(url)) {
     throw new UsageError("Give the database as sqlite:PATH or postgres://…");
   }
-  return open(url, url.startsWith("sqlite:") && !create ? { create } : {});
+  return open(url, url.startsWith("sqlite:") && !create ? { create, exact } : { exact });
 }
 
 /** Opens a database that is only looked at: a file that is not there is empty, and is not made. */
-function lookAt(url: string | undefined, mustExist: boolean): Database {
+function lookAt(url: string | undefined, mustExist: boolean, exact = false): Database {
   try {
-    return openDatabase(url);
+    return openDatabase(url, false, exact);
   } catch (error) {
     const isMissing = error instanceof DatabaseError &&
       error.cause instanceof Deno.errors.NotFound;
     if (!isMissing || mustExist) throw error;
-    return open("sqlite::memory:");
+    return open(IN_MEMORY, { exact });
   }
+}
+
+/** Opens the database that migrations are written for. Without one, they are for SQLite. */
+function openTarget(url: string | undefined, exact: boolean): Database | undefined {
+  return url === undefined && !exact ? undefined : lookAt(url ?? IN_MEMORY, false, exact);
 }
 
 /** Opens the database of `--shadow-database`, if it is given. */
@@ -148,7 +154,10 @@ const MIGRATE_OPTIONS = {
   "--shadow-database <url>": "An empty PostgreSQL database in which migrations are replayed. " +
     "[default: in memory]",
 } as const;
-const MODELS_OPTION = { "--models <file>": "The module that exports the tables." } as const;
+const MODELS_OPTIONS = {
+  "--models <file>": "The module that exports the tables.",
+  "--exact": "Fail on a model that SQLite may treat differently from PostgreSQL.",
+} as const;
 const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
 const CHANGE_OPTIONS = {
   ...MIGRATE_OPTIONS,
@@ -159,7 +168,7 @@ const CHANGE_OPTIONS = {
 
 const GENERATE_OPTIONS = {
   ...MIGRATE_OPTIONS,
-  ...MODELS_OPTION,
+  ...MODELS_OPTIONS,
   "--database <url>": "The PostgreSQL database that the migrations are for. It is not changed. " +
     "[default: migrations for SQLite]",
   "--rename <old=new>...": "A renamed table; TABLE.OLD=NEW for a column, and " +
@@ -224,7 +233,7 @@ function shellWord(word: string): string {
 
 /** Says whether the migrations have branches, whether those conflict, and which command joins them. */
 async function reportBranches(
-  { text }: Given<typeof MIGRATE_OPTIONS>,
+  { text, flags }: Given<typeof MIGRATE_OPTIONS & typeof MODELS_OPTIONS>,
   migrations: readonly Migration[],
   db: Database | undefined,
   shadowDatabase: Database | undefined,
@@ -252,6 +261,7 @@ async function reportBranches(
     ...text.dir === undefined ? [] : ["--dir", text.dir],
     ...database === undefined ? [] : ["--database", database],
     ...shadow === undefined ? [] : ["--shadow-database", shadow],
+    ...flags.exact ? ["--exact"] : [],
     ...toReplace.flatMap((name) => ["--replace", name]),
   ];
   console.error(
@@ -323,9 +333,8 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(text.models);
         const renames = renamesOf(given);
-        await using db = /^(?:postgres|sqlite:.)/.test(text.database ?? "")
-          ? lookAt(text.database, false)
-          : undefined;
+        const isUrl = /^(?:postgres|sqlite:.)/.test(text.database ?? "");
+        await using db = openTarget(isUrl ? text.database : undefined, given.flags.exact);
 
         await using shadowDatabase = openShadow(given);
 
@@ -354,7 +363,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const title = checkTitle(given.words[0] ?? "merge");
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(text.models);
-        await using db = text.database === undefined ? undefined : lookAt(text.database, false);
+        await using db = openTarget(text.database, given.flags.exact);
 
         const status = db === undefined ? [] : await migrationStatus(db, migrations);
         for (const name of lists.replace) {
@@ -398,14 +407,14 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
     }),
     check: databaseCommand({
       summary: "Fail unless the database is as the migrations and the models say.",
-      options: { ...MIGRATE_OPTIONS, ...MODELS_OPTION },
+      options: { ...MIGRATE_OPTIONS, ...MODELS_OPTIONS },
       details:
         "It also fails on a file that looks like a migration and is skipped, and reports\nbranches of migrations that are not joined yet.",
       examples: ["--database sqlite:app.db --models models.ts"],
       async run(given) {
         const { database, models } = given.text;
         const { migrations, skipped } = await readMigrations(given, models ? undefined : "fail");
-        await using db = lookAt(database, false);
+        await using db = lookAt(database, false, given.flags.exact);
         const list = await migrationStatus(db, migrations);
         await using shadowDatabase = openShadow(given);
         await reportBranches(given, migrations, db, shadowDatabase);
@@ -451,7 +460,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       summary: "Bring a development database straight to what the models say, without migrations.",
       options: {
         ...CHANGE_OPTIONS,
-        ...MODELS_OPTION,
+        ...MODELS_OPTIONS,
         "--dir <folder>": null,
         "--shadow-database <url>": null,
       },
@@ -459,7 +468,10 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       async run(given) {
         const { database, models } = given.text;
         const options = changeOptionsOf(given);
-        await using db = options.dryRun ? lookAt(database, false) : openDatabase(database, true);
+        const { exact } = given.flags;
+        await using db = options.dryRun
+          ? lookAt(database, false, exact)
+          : openDatabase(database, true, exact);
         const statements = await pushSchema(db, await readModels(models), options);
         for (const statement of statements) console.log(`${statement};`);
         if (statements.length === 0) console.log("Nothing to do.");

@@ -50,6 +50,33 @@ ifAllowed.test("`main()` generates, applies, checks and takes back migrations", 
   }
 });
 
+ifAllowed.test("`--exact` refuses models that SQLite treats differently (Deno)", async () => {
+  using folder = temporaryFolder();
+  const models = `${folder.path}/models.ts`;
+  await Deno.writeTextFile(
+    models,
+    `import { interval, table } from "${new URL("./mod.ts", import.meta.url)}";
+    export const plans = table("plans", { term: interval().unique() });`,
+  );
+  const dir = ["--dir", `${folder.path}/m`];
+  const database = ["--database", `sqlite:${folder.path}/a.db`];
+  const commands = [
+    ["generate", "start", ...dir],
+    ["generate", "start", ...dir, ...database],
+    ["merge", ...dir],
+    ["check", ...dir, ...database],
+    ["push", "--dry-run", ...database],
+    ["push", ...database],
+  ];
+  for (const words of commands) {
+    const { code, lines } = await running("migrate", ...words, "--models", models, "--exact");
+    assertEquals(code, 1, words.join(" "));
+    assertStringIncludes(lines.join(), "the unique key plans.term on SQLite");
+  }
+  assertEquals(existsSync(`${folder.path}/m`), false);
+  assertEquals((await running("migrate", ...commands[0]!, "--models", models)).code, 0);
+});
+
 ifAllowed.test("`main()` gives 2 for a wrong command line and 1 for a failure", async () => {
   for (
     const args of [

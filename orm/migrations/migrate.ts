@@ -513,7 +513,8 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
 }
 
 /**
- * Applies the migrations that are pending; returns their names.
+ * Applies the migrations that are pending; returns their names. The database's option `exact` does
+ * not check their SQL: give such a database to {@linkcode generateMigration}.
  *
  * A generated migration keeps the changes of other branches, which it never saw. If two branches
  * conflict, nothing is applied; see {@linkcode findBranches}.
