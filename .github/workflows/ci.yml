@@ -52,6 +52,8 @@ jobs:
 
   # The package has not been tried on these systems, so a failure here does not block a change.
   other-systems:
+    # A timeout would cancel a release, in spite of `continue-on-error`.
+    if: ${{ !inputs.full }}
     strategy:
       fail-fast: false
       matrix:

@@ -13,7 +13,16 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        module: [_internal, parser, web, kv, rpc, raft, cache, orm, git, cloud, bench, .ci]
+        module: [_internal, parser, web, kv, rpc, raft, cache, orm, bench, .ci]
+        # A job may take six hours.
+        include:
+          - module: git --shard=1/2
+          - module: git --shard=2/2
+          - module: git --only=node,release,plain
+          - module: cloud --shard=1/3
+          - module: cloud --shard=2/3
+          - module: cloud --shard=3/3
+          - module: cloud --only=node,release,plain
     runs-on: ubuntu-latest
     container:
       image: node:22-bookworm
