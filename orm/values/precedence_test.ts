@@ -21,7 +21,7 @@ const things = table("things", {
   j: orm.json(),
   list: orm.text().array(),
 });
-const { id, a, f, p, yes, no, s, d, e, at, span, j, list } = things;
+const { id, a, f, p, no, s, d, e, at, span, j, list } = things;
 
 async function fill(db) {
   await db.createTables(things);
