@@ -670,7 +670,7 @@ export function notExists(query: SqlSource): Sql<boolean> {
  */
 export function count(expression?: Sql): Sql<number> {
   return sql<number>`count(${
-    expression instanceof Sql ? typed(expression) : expression ?? raw("*")
+    expression instanceof Sql ? typed(expression, true) : expression ?? raw("*")
   })`.reads("integer");
 }
 /**

@@ -17,6 +17,7 @@ import { DETACHED, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { isKeyed } from "./values/keys.ts";
 import { difference, inFormatOf, inTypeOf, withPlainList } from "./values/kinds.ts";
+import { fixedScale, SCALES } from "./values/scales.ts";
 import {
   layOut,
   layOutJoin,
@@ -1575,12 +1576,18 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
   const { all } = checkOptions("recursive()", options, { all: truthy }, BAD_QUERY);
   const operator = new Sql([all ? " UNION ALL " : " UNION "]);
   const first = { names: [...info.columns.keys()], expressions: [...info.columns.values()] };
+  const bases = fieldsBeside(base, first);
+  // If the step keeps these scales, all rows have them.
+  for (const [at, column] of first.expressions.entries()) {
+    const scale = fixedScale(bases[at]![0]!);
+    if (scale !== undefined) SCALES.set(column, scale);
+  }
   const next = step(self);
   const parts = [aligned(base, first, !all), operator, aligned(next, first, !all)];
 
   // SQLite lets no subquery into the step, so its rows cannot be grouped by their keys.
   const added = fieldsBeside(next, first);
-  const positions = fieldsBeside(base, first).map((fields, at) => [
+  const positions = bases.map((fields, at) => [
     ...fields,
     ...added[at]!.filter((field) => field !== first.expressions[at]),
   ]);
@@ -1588,6 +1595,7 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
     const reason = `${BY_STORED_VALUES}; with { all: true } it compares nothing`;
     parts.push(difference(`the distinct rows of ${name}`, reason));
   }
+  for (const column of first.expressions) SCALES.delete(column);
   const source = join(parts, "");
   return makeTable({ ...info, source, recursive: true }) as unknown as Subquery<
     N,

@@ -122,7 +122,16 @@ postgresTest("Set operations on each pair of types give PostgreSQL's rows", asyn
   await using server = orm.postgres(await cluster.createDatabase());
   const selects = await Promise.all([fill(lite), fill(server)]);
 
-  const decimals = { price, rate, free, product: multiply(price, "1.0") };
+  const decimals = {
+    price,
+    rate,
+    free,
+    product: multiply(price, "1.0"),
+    rounded: orm.round(free, 2),
+    sum: orm.add(price, "0.00"),
+    zero: multiply(price, 0),
+    tiny: orm.round(orm.subtract(rate, "0.076"), 2),
+  };
   const groups = [
     [decimals, { ...decimals, qty }],
     [{ weight }, { ...decimals, qty }],
@@ -193,6 +202,8 @@ Deno.test("Rows that SQLite compares as text get a warning, or are refused under
 
   // One scale, or the table's key, leaves each row one spelling.
   await chain(exact, price, (v) => v);
+  await chain(exact, price, (v) => orm.add(multiply(v, 2), "0.5"));
+  await chain(exact, price, (v) => orm.round(multiply(v, "1.05"), 2));
   await create("e", (from) => from({ price }).union(from({ price })))(exact);
   await create("f", (from) => from({ id, span, free }).distinct())(exact);
 });
@@ -204,6 +215,11 @@ databaseTest("`sum()` of times of day is an interval", async (db) => {
   assertEquals(await valuesOf(from(orm.gt(orm.sum(clock), "20:00:00"))), [true]);
   const running = from(orm.over(orm.sum(clock), { orderBy: [id] })).orderBy(id);
   assertEquals(await valuesOf(running), ["PT9H", "PT32H30M0.5S"]);
+});
+
+databaseTest("`count()` takes a parameter of text", async (db) => {
+  const from = await fill(db);
+  assertEquals(await valuesOf(from(orm.count(orm.value("a", "text")))), [2]);
 });
 
 Deno.test("Sums and means of times that PostgreSQL lacks are refused under `exact`", async () => {

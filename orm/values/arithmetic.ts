@@ -8,6 +8,7 @@ import {
 } from "../_integer_sums.ts";
 import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
 import { asOperand, asPostgresOperand, BINDING } from "./precedence.ts";
+import { fixedScale, SCALES } from "./scales.ts";
 import { isDated } from "../_times.ts";
 import { Column } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
@@ -184,7 +185,14 @@ function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown):
     DECIMAL_FRACTIONS.set(result, () => withDecimals(first!, operator, second!, postgres));
   }
   if (kind === "real" && !mayBeWhole) DOUBLES.add(result);
+  if (kind === "numeric" && operator !== "/") noteScale(result, left, operator, other);
   return result;
+}
+
+function noteScale(result: Sql, left: Sql, operator: ArithmeticOperator, right: Sql): void {
+  const [first, second] = [fixedScale(left), fixedScale(right)];
+  if (first === undefined || second === undefined) return;
+  SCALES.set(result, operator === "*" ? first + second : Math.max(first, second));
 }
 
 /**
@@ -362,5 +370,7 @@ export function round<T, E extends Sql<T> = Sql<T>>(
   const decimal = kind === "numeric" ? typed(given) : cast(typed(given).reads(kind), "numeric");
   const rounded = spelled(spellings, [decimal], "numeric");
   const { chunks } = kind === "numeric" ? rounded : cast(rounded, kind);
-  return new Sql<T>(chunks, kind, given.codec);
+  const result = new Sql<T>(chunks, kind, given.codec);
+  if (kind === "numeric") SCALES.set(result, Math.max(digits, 0));
+  return result;
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { EQUALITY_KEY, keyed } from "./keys.ts";
-import { storedScale } from "./scales.ts";
+import { fixedScale, storedScale } from "./scales.ts";
 import type { Selection } from "../_mapper.ts";
 import { isInteger } from "../_integer_sums.ts";
 import { isDated } from "../_times.ts";
@@ -34,7 +34,10 @@ export function hasMixedScales([first, ...others]: Fields): boolean {
 
 /** Whether equal values of the fields may be stored as different texts. */
 export function hasSeveralSpellings(fields: Fields): boolean {
-  if (storedScale(fields[0]!) !== undefined) return hasMixedScales(fields);
+  const scale = fixedScale(fields[0]!);
+  const isUniform = scale !== undefined &&
+    fields.every((field) => field.kind === "numeric" && fixedScale(field) === scale);
+  if (isUniform) return false;
   return /^(?:numeric|interval|json\[)/.test(leadingField(fields).kind ?? "");
 }
 
