@@ -29,9 +29,6 @@ function withoutQuery(expression: string): string {
   );
 }
 
-/** The kinds that are stored as text in ISO 8601, and differ only in their precision. */
-const ISO_MOMENTS: readonly string[] = ["'timestamp'", "'instant'"];
-
 /**
  * An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3,
  * unless that is wrong for ordinary values.
@@ -50,9 +47,12 @@ function portableIn(
       const operand = rounds ? `iif(${value} GLOB '*[.eE]*', round(${value}), ${value})` : value;
       return `CAST(${operand} AS ${dialect.castName(to.slice(1, -1) as ValueKind)})`;
     }
-    const isClose = name === "moment_bound"
-      ? [from, to].every((kind) => ISO_MOMENTS.includes(kind))
-      : name === "list_key" || (name === "json_sort_key" && expression.includes("->"));
+    const kind = to.slice(1, -1) as ValueKind;
+    if (name === "moment_bound" && from === "'instant'" && kind !== "seconds") {
+      onDifference(place, "it drops the microseconds of an instant");
+      return dialect.foreignKey!(kind)!.join(value);
+    }
+    const isClose = name === "list_key" || (name === "json_sort_key" && expression.includes("->"));
     if (!isClose) return undefined;
     onDifference(place, "it compares the stored values");
     return value;

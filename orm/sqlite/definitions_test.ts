@@ -208,6 +208,22 @@ Deno.test("A cast or a comparison that only our functions can do stays as in rel
   await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
 });
 
+Deno.test("A check of a timestamp against an instant stays as in release 0.3", async () => {
+  for (const format of ["iso", "datetime"] as const) {
+    const columns = { a: orm.timestamp({ format }), b: orm.instant() };
+    const pairs = table("pairs", columns, (t) => ({
+      checks: { c: orm.lte(t.a, t.b as never), d: orm.eq(t.a, t.b as never) },
+    }));
+    await using db = orm.memory();
+    await warningsOf(() => db.createTable(pairs));
+
+    const at = "2024-02-29T10:00:00Z";
+    assertEquals(await db.insert(pairs).values({ a: new Date(at), b: at }).run(), 1);
+    const [stored] = await db.query<{ sql: string }>(raw("SELECT sql FROM sqlite_master"));
+    assertMatch(stored!.sql, new RegExp(`CHECK \\("a" <= moment_key\\("b", '${format}'\\)\\)`));
+  }
+});
+
 Deno.test("A comparison that release 0.3 got wrong for ordinary values is refused", async () => {
   const columns = {
     at: orm.timestamp({ format: "seconds" }),
