@@ -10,7 +10,7 @@ import {
 } from "./values/kinds.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { dialectText, identifier, join, Sql, sql, SqlSource, valueFor } from "./sql.ts";
+import { dialectText, forTarget, identifier, join, Sql, sql, SqlSource, valueFor } from "./sql.ts";
 import type { TableInfo } from "./table.ts";
 
 /** The column behind a property. */
@@ -32,7 +32,10 @@ export function cell(column: Column, content: unknown): Sql {
     throw new DatabaseError("bad_query", `Cannot set ${column.key}: the database computes it`);
   }
   const { kind, precision, scale = 0 } = definition;
-  const given = valueFor(column, content, (one) => fit(one, definition));
+  const stored = content instanceof Sql ? forTarget(content, column, true) : content;
+  const given = stored === content
+    ? valueFor(column, content, (one) => fit(one, definition))
+    : stored as Sql;
   if (!(content instanceof Sql || content instanceof SqlSource)) return given;
 
   const result = assigned(column, hasMilliseconds(kind) ? withNow(given, "stored") : given);

@@ -263,6 +263,11 @@ export interface Dialect {
     strings: readonly string[],
     kinds: readonly (ValueKind | undefined)[],
   ): readonly string[];
+  /**
+   * Is told of plain SQL whose result may differ from PostgreSQL's. If `isLikely` is false, only unusual
+   * values differ, or the SQL is meant for this database alone.
+   */
+  onDifference?(place: string, reason: string, isLikely?: boolean): void;
   /** What makes an aggregate of an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
   /**

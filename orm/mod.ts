@@ -92,13 +92,13 @@ export {
   placeholder,
   raw,
   Sql,
-  sql,
   type SqlChunk,
   SqlSource,
   type StoredColumn,
   type TableName,
   value,
 } from "./sql.ts";
+export { sql } from "./sqlite/sql_template.ts";
 export * from "./migrations/schema_description.ts";
 export * from "./session.ts";
 export * from "./shell.ts";

@@ -1,5 +1,5 @@
 import { refuseMembers } from "../_internal/refuse_members.ts";
-import { MISSING_IN_EXPRESSION, MISSING_IN_TAG } from "./_missing_members.ts";
+import { MISSING_IN_EXPRESSION } from "./_missing_members.ts";
 import { isDated } from "./_times.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
@@ -124,8 +124,10 @@ export interface Codec<T = unknown, Stored = unknown> {
 export interface DialectText {
   /** What part it is. */
   readonly type: "dialect";
-  /** Gives the text. */
-  readonly render: (dialect: Dialect) => string;
+  /** Gives the text. When a statement is compiled, it also gets all parts, and its own index. */
+  readonly render: (dialect: Dialect, chunks?: readonly SqlChunk[], at?: number) => string;
+  /** What a table's definition has in place of the `length` parts that start with this one. */
+  readonly inDefinition?: { readonly length: number; readonly chunks: readonly SqlChunk[] };
 }
 
 /**
@@ -219,14 +221,16 @@ export class Sql<T = unknown> {
     let text = "";
     const parameters: (Parameter | ParameterList | NamedPlaceholder)[] = [];
     let shared: Map<SqlChunk, string> | undefined;
-    for (const chunk of this.chunks) {
+    const { chunks } = this;
+    for (let index = 0; index < chunks.length; index++) {
+      const chunk = chunks[index]!;
       if (typeof chunk === "string") {
         text += chunk;
         continue;
       }
       switch (chunk.type) {
         case "dialect":
-          text += chunk.render(dialect);
+          text += chunk.render(dialect, chunks, index);
           break;
         case "identifier":
           for (let at = 0; at < chunk.names.length; at++) {
@@ -291,7 +295,7 @@ export class Sql<T = unknown> {
 
   /** The same with every name of a column shorn of its table, as constraints need it. */
   unqualified(): Sql<T> {
-    const chunks = this.chunks.map((chunk) =>
+    const chunks = asWritten(this.chunks).map((chunk) =>
       typeof chunk === "object" && chunk.type === "identifier"
         ? { ...chunk, names: chunk.names.slice(-1) }
         : chunk
@@ -319,6 +323,18 @@ export class Sql<T = unknown> {
   reads<U = T>(kind: ValueKind): Sql<U> {
     return new Sql<U>(this.chunks, kind);
   }
+}
+
+/** The parts without the edits that templates have for a query. */
+function asWritten(chunks: readonly SqlChunk[]): SqlChunk[] {
+  const written: SqlChunk[] = [];
+  for (let at = 0; at < chunks.length;) {
+    const chunk = chunks[at]!;
+    const other = typeof chunk === "object" && chunk.type === "dialect" && chunk.inDefinition;
+    written.push(...other ? asWritten(other.chunks) : [chunk]);
+    at += other ? other.length : 1;
+  }
+  return written;
 }
 
 function bindOne(
@@ -473,6 +489,15 @@ export function converted(content: unknown, write: Codec["write"] | undefined): 
     : write(content);
 }
 
+/** The key of the method by which plain SQL adapts to the expression that it meets. */
+export const FOR_TARGET = Symbol("forTarget");
+
+/** An expression as it is compared with another, or stored in it. Only plain SQL changes. */
+export function forTarget(content: Sql, target: Sql, isStored: boolean): Sql {
+  type Adaptable = { [FOR_TARGET]?: (target: Sql, isStored: boolean) => Sql };
+  return (content as Adaptable)[FOR_TARGET]?.(target, isStored) ?? content;
+}
+
 /** A value, or a placeholder's, in the form of the expression that it is compared with or assigned to. */
 export function valueFor(
   target: Sql,
@@ -485,7 +510,7 @@ export function valueFor(
     const typed = value(content, kind);
     const [open, more] = typed.chunks;
     if (typeof open !== "object" || open.type !== "placeholder" || more !== undefined) {
-      return content;
+      return forTarget(content, target, false);
     }
     return write === undefined
       ? new Sql([{ ...open, target }], typed.kind)
@@ -545,7 +570,8 @@ export function join(pieces: Iterable<Sql>, separator = ", "): Sql {
 /** The key of the method that renders a table inside {@linkcode sql}. */
 export const AS_SOURCE = Symbol("asSource");
 
-function interpolated(content: unknown): Sql {
+/** A value of a template as a piece of SQL. */
+export function interpolated(content: unknown): Sql {
   if (content instanceof Sql) return content;
   return (content as { [AS_SOURCE]?: () => Sql } | null | undefined)?.[AS_SOURCE]?.() ??
     value(content);
@@ -584,26 +610,7 @@ function textsOf(strings: readonly string[], values: readonly unknown[]): readon
   }));
 }
 
-/**
- * SQL as a template: every value becomes a parameter, pieces of SQL nest, and placeholders are
- * numbered when the whole is compiled. A table is written as in a FROM clause, with its alias;
- * soft-deleted rows are not filtered out.
- *
- * @example
- * ```ts
- * import { assertEquals } from "@std/assert";
- * import { sql, sqliteDialect } from "@groundwork/std/orm";
- *
- * const name = "Robert'); DROP TABLE students;--";
- * const condition = sql`name = ${name}`;
- * const { text, parameters } = sql`SELECT 1 WHERE ${condition} AND age > ${30}`
- *   .compile(sqliteDialect);
- * assertEquals(text, "SELECT 1 WHERE name = ? AND age > ?");
- * assertEquals(parameters, [name, 30n]);
- * ```
- *
- * @category Expressions
- */
+/** The tag for the SQL that the builders write. Programs use that of `sqlite/sql_template.ts`. */
 export function sql<T = unknown>(
   strings: TemplateStringsArray,
   ...values: readonly unknown[]
@@ -623,8 +630,6 @@ export function sql<T = unknown>(
   }
   return new Sql<T>(chunks);
 }
-
-refuseMembers("sql", sql, MISSING_IN_TAG);
 
 /**
  * Brings a value into the form that a driver takes.

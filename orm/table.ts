@@ -269,13 +269,15 @@ function checkName(what: string, name: string): void {
  * - `add()` of intervals, the array functions, ordering arrays or JSON, and comparing times of
  *   different formats are refused when the table is created. Comparing a timestamp with an instant,
  *   and a `cast()` that SQLite does differently, get a warning.
- * - In a table or a view, `cast()` from text neither checks nor normalizes it, and `jsonText()`
- *   prints objects, arrays and huge numbers as SQLite does. Plain `->>` also prints `true` as 1.
- * - Comparisons of intervals or of timestamps in different formats, `jsonContains()`, and `like()`
- *   with a computed pattern need functions of ours. Other programs can read such a table, but not
- *   write to it.
- *
- * The option `exact` of `sqlite()` and `open()` turns each of these warnings into an error.
+ * - Other plain SQL with decimals, times, JSON, the clock or `LIKE` gets a warning if it is likely to
+ *   differ. The option `exact` of `sqlite()` and `open()` refuses all that may.
+ * - Even with `exact`, `cast()` from text neither checks nor normalizes it, and `jsonText()` prints
+ *   objects, arrays and huge numbers as SQLite does. In a view, `exact` refuses `jsonText()` and a
+ *   cast from text to a time or an interval.
+ * - `gt()` and the like on intervals or on timestamps in different formats, `jsonContains()`, and
+ *   `like()` with a computed pattern need functions of ours. Other programs can read such a table,
+ *   but cannot write to it, run `VACUUM` or `PRAGMA integrity_check`, or restore it from a `.dump`.
+ *   A check of intervals in plain SQL needs no function.
  *
  * Release 0.3 compared decimals as text in a check such as `` sql`pct > 0` ``. The next `migrate
  * generate` corrects that check, and the migration fails if a stored row violates it.

@@ -165,13 +165,13 @@ export {
   placeholder,
   raw,
   Sql,
-  sql,
   type SqlChunk,
   SqlSource,
   type StoredColumn,
   type TableName,
   value,
 } from "../sql.ts";
+export { sql } from "../sqlite/sql_template.ts";
 export {
   alias,
   type ColumnMap,

@@ -38,6 +38,11 @@ export function quotedExpression(definition: string): string | undefined {
   return QUOTING.exec(definition)?.groups?.quoted;
 }
 
+/** Whether a definition comes from `introspect`, and is exact already. */
+export function isTranslated(expression: string): boolean {
+  return QUOTING.test(expression) || expression.startsWith(CORRECTING);
+}
+
 function refuse(expression: string): never {
   throw new DatabaseError(
     "bad_query",
@@ -290,8 +295,7 @@ export function withExactDecimals(
   columns: Columns,
   target?: ColumnDefinition,
 ): Definition {
-  // The definition comes from `introspect`, and is exact already.
-  if (QUOTING.test(expression) || expression.startsWith(CORRECTING)) return { text: expression };
+  if (isTranslated(expression)) return { text: expression };
 
   try {
     return new Rewriter(expression, columns).rewrite(target);

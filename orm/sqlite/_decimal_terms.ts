@@ -1,6 +1,6 @@
 /** Reads the arithmetic within an expression of a table's definition. */
 import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
-import { unquote } from "../_sql_tokens.ts";
+import { unquote, writeTokens } from "../_sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import {
   aligned,
@@ -227,6 +227,7 @@ export class TermReader {
 
   #call(at: number): Term | undefined {
     const name = this.#word(at).toLowerCase();
+    if (name === "cast" && this.#word(at + 2) === "JULIANDAY") return this.#days(at);
     const first = this.read(at + 2);
     if (first === undefined) return undefined;
     if (name === "cast") return this.#cast(first);
@@ -244,6 +245,17 @@ export class TermReader {
     }
     const close = parts.at(-1)!.end;
     return this.#word(close) === ")" ? applied(name, parts, close + 1) : undefined;
+  }
+
+  /** The days between two dates, as the rewriter of times spells them. */
+  #days(start: number): Term | undefined {
+    let end = start + 2;
+    for (let depth = 1; depth > 0 && end < this.#tokens.length; end++) {
+      depth += Number(this.#word(end) === "(") - Number(this.#word(end) === ")");
+    }
+    if (this.#word(end - 2) !== "INTEGER") return undefined;
+    const exact = { units: writeTokens(this.#tokens.slice(start, end)), scale: 0 };
+    return { end, type: "integer", exact, hasDecimal: false, isCalculated: false };
   }
 
   /** A cast of an integer or a decimal to a decimal, or of a decimal to an integer, which rounds. */
@@ -279,6 +291,10 @@ function applied(name: string, parts: readonly Term[], end: number): Term | unde
       return { ...first, end };
     case "coalesce":
       return choice(parts, end, (units) => `coalesce(${units.join(", ")})`);
+    case "nullif": {
+      const term = choice(parts, end, (units) => `nullif(${units.join(", ")})`);
+      return term.hasDecimal ? { ...term, isCalculated: true, needsIntegers: true } : term;
+    }
     case "abs":
       return { ...choice([first], end, ([units]) => `abs(${units})`), isCalculated: true };
     case "round":

@@ -8,10 +8,12 @@ import { DatabaseError } from "../errors.ts";
 import { inline } from "../migrations/schema_sql.ts";
 import { raw, Sql } from "../sql.ts";
 import { TABLE, type TableBase } from "../table.ts";
-import { withExactDecimals } from "./_decimal_definition.ts";
+import { plainTextsOf } from "./sql_template.ts";
+import { isTranslated, withExactDecimals } from "./_decimal_definition.ts";
 import type { Columns, Definition } from "./_definition_tokens.ts";
 import { withExactTimes } from "./_plain_times.ts";
-import type { OnDifference } from "./_differences.ts";
+import { type OnDifference, reasonFor } from "./_differences.ts";
+import { checkPlainSql, type Setting } from "./_plain_checker.ts";
 import { portable } from "./sqlite_portable.ts";
 import { affinityOf } from "./sqlite_table.ts";
 
@@ -65,6 +67,36 @@ function translated(expression: string, columns: Columns, target?: ColumnDefinit
   return { text, doubt: doubt ?? times.doubt };
 }
 
+/** Reports the plain SQL of a definition that is not in a form that the rewriters translate. */
+function checkPlainParts(
+  place: string,
+  expression: Sql,
+  setting: Setting,
+  onDifference: OnDifference,
+): void {
+  const { whole, parts } = plainTextsOf(expression);
+  const verdicts = parts.map((part) => checkPlainSql(part, { columns: setting.columns }));
+  if (whole !== undefined && !isTranslated(whole)) verdicts.push(checkPlainSql(whole, setting));
+  for (const { doubt, isLikely } of verdicts) {
+    if (doubt !== undefined) onDifference(place, reasonFor(doubt), isLikely);
+  }
+}
+
+/** A default of an unknown kind, with the edits of a query if it would be wrong without them. */
+function plainDefault(
+  place: string,
+  written: string,
+  target: ColumnDefinition,
+  onDifference: OnDifference,
+): Sql {
+  const setting: Setting = { target, use: "stored" };
+  const { text, doubt, isLikely } = checkPlainSql(written, setting);
+  if (doubt !== undefined) onDifference(place, reasonFor(doubt), isLikely);
+  const needsEdits = doubt === undefined &&
+    checkPlainSql(written, { ...setting, columns: new Map() }).doubt !== undefined;
+  return raw(needsEdits ? portable(text) : written);
+}
+
 /** The same table, with expressions that give PostgreSQL's results. Those that may not are reported. */
 export function withExactDefinitions(
   dialect: Dialect,
@@ -85,7 +117,9 @@ export function withExactDefinitions(
       return portableIn(dialect, place, text, onDifference);
     };
     try {
-      return raw(inline({ ...dialect, schemaText }, expression));
+      const text = inline({ ...dialect, schemaText }, expression);
+      checkPlainParts(place, expression, { columns: stored, target, use: "stored" }, onDifference);
+      return raw(text);
     } catch (error) {
       const lacksPlace = error instanceof DatabaseError && !error.message.includes(place);
       if (lacksPlace) error.message += ` (in ${place})`;
@@ -102,16 +136,21 @@ export function withExactDefinitions(
       const converts = holdsTimes && isDated(expression.kind);
       return rewrite(place, converts ? inKind(expression, column.kind!) : expression, target);
     };
-    // `now()` has a spelling for each kind, and SQL of an unknown kind is as its author wants it,
-    // unless it may be a string that has to be stored in the column's form.
-    const isComputed = preset instanceof Sql &&
-      (preset.kind !== undefined || column.kind === "interval" || column.kind === "time") &&
-      !(preset.chunks.length === 1 && preset.chunks[0] === NOW);
+    const defaultOf = (place: string, expression: Sql): Sql => {
+      // `now()` has a spelling for each kind.
+      if (expression.chunks.length === 1 && expression.chunks[0] === NOW) return expression;
+      if (expression.kind !== undefined || column.kind === "interval" || column.kind === "time") {
+        return valueOf(place, expression);
+      }
+      const written = inline(dialect, expression);
+      if (written === dialect.now) return expression;
+      return plainDefault(place, written, target, onDifference);
+    };
     const definition: ColumnDefinition = {
       ...column.definition,
       ...check && { check: rewrite(`the check of ${name}`, check) },
       ...generated && { generated: valueOf(`the generated column ${name}`, generated) },
-      ...isComputed && { default: valueOf(`the default of ${name}`, preset) },
+      ...preset instanceof Sql && { default: defaultOf(`the default of ${name}`, preset) },
     };
     return [key, new Column(column.table, key, definition, column.origin)] as const;
   });
@@ -119,12 +158,12 @@ export function withExactDefinitions(
     .map(([name, condition]) => [name, rewrite(`the check ${name} of ${info.name}`, condition)]);
 
   // SQLite uses a partial index only for queries that repeat its condition, so that is not translated.
+  const indexPlace = `the condition of an index of ${info.name}`;
   const indexText = (written: string) => {
-    const place = `the condition of an index of ${info.name}`;
-    const result = portableIn(dialect, place, withoutQuery(written), onDifference);
+    const result = portableIn(dialect, indexPlace, withoutQuery(written), onDifference);
     const { text, doubt } = translated(written, stored);
     if (doubt !== undefined || (text !== written && !written.includes("decimal_key("))) {
-      onDifference(place, "it compares the stored values");
+      onDifference(indexPlace, "it compares the stored values");
     }
     return result;
   };
@@ -132,6 +171,9 @@ export function withExactDefinitions(
     ...index,
     ...index.where && { where: raw(inline({ ...dialect, schemaText: indexText }, index.where)) },
   }));
+  for (const { where } of info.options.indexes ?? []) {
+    if (where) checkPlainParts(indexPlace, where, { columns: stored }, onDifference);
+  }
 
   const options = { ...info.options, checks: Object.fromEntries(checks), indexes };
   return { [TABLE]: { ...info, columns: new Map(columns), options } };

@@ -1,17 +1,47 @@
 /** What becomes of SQL that runs on SQLite, but may not give PostgreSQL's result. */
 import { DatabaseError } from "../errors.ts";
+import type { PlainType } from "./_plain_checker.ts";
 
-/** Is told where such SQL stands, and what SQLite does with it. */
-export type OnDifference = (place: string, reason: string) => void;
+/**
+ * Is told where such SQL stands, and what SQLite does with it. If `isLikely` is false, only unusual values
+ * differ, or the SQL is meant for SQLite alone.
+ */
+export type OnDifference = (place: string, reason: string, isLikely?: boolean) => void;
 
-/** The warnings so far: one command creates its tables several times, and a query runs again. */
+const TIMES = "it takes dates, times and intervals as text; use dateAdd(), dateTrunc(), cast(), " +
+  "sum(), max(), gt() and the like, or name the kind with reads()";
+const DOUBLES = "it calculates with doubles here, not with decimals; use multiply(), round() and " +
+  "cast() with decimals";
+const REASONS: Partial<Record<PlainType, string>> = {
+  numeric: "it compares decimals as text, and calculates with doubles; use add(), multiply(), " +
+    'cast(), sum(), max(), gt() and the like, or name the kind with reads("numeric")',
+  fraction: DOUBLES,
+  inexact: DOUBLES,
+  computed: DOUBLES,
+  real: "it rounds and prints doubles in its own way; use cast()",
+  boolean: "it prints a boolean as 1 or 0; use cast()",
+  text: "its LIKE ignores case; use like() or ilike()",
+  json:
+    'it takes JSON as text; use jsonGet(), eq() and the like, or name the kind with reads("json")',
+  member: "its ->> gives numbers and booleans, not their text; use jsonText() or jsonNumber()",
+  clock: "its clock has another format; use now()",
+  null: "it sorts NULL first; write NULLS LAST, or use asc() or desc()",
+};
+
+/** Says what SQLite does with plain SQL on values of a type, and what to write instead. */
+export function reasonFor(type: PlainType): string {
+  return REASONS[type] ?? TIMES;
+}
+
+/** The places warned of so far: one command creates its tables several times, and a query runs again. */
 const warnings = new Set<string>();
 
 /** Warns once, and lets the SQL run. */
-export function warnOfDifference(place: string, reason: string): void {
+export function warnOfDifference(place: string, reason: string, isLikely = true): void {
+  if (!isLikely || warnings.has(place)) return;
   const message = `SQLite may compute ${place} differently from PostgreSQL: ${reason}`;
-  if (!warnings.has(message)) console.warn(message);
-  warnings.add(message);
+  console.warn(message);
+  warnings.add(place);
 }
 
 /** Refuses the SQL, as the option `exact` asks. */

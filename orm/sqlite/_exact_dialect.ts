@@ -5,8 +5,20 @@ import { refuseDifference } from "./_differences.ts";
 import { timeTemplate } from "./_plain_times.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";
+import { portable } from "./sqlite_portable.ts";
 
 let exactDialect: Dialect | undefined;
+
+/** A view keeps SQLite's own functions for these, so that other programs can read it. */
+function exactView(query: string): string {
+  if (/\bjson_as_text\(/.test(query)) {
+    refuseDifference("jsonText() in a view", "it prints objects in its own way; select jsonGet()");
+  }
+  if (/, 'text', '(?:interval|time)'\)/.test(query)) {
+    refuseDifference("cast() from text in a view", "it keeps the text; cast it in the query");
+  }
+  return portable(query);
+}
 
 function createExactDialect(): Dialect {
   const key = sqliteDialect.comparable("numeric")!;
@@ -15,6 +27,8 @@ function createExactDialect(): Dialect {
     decimalTemplate: (strings, isDecimal) =>
       compareDecimals(strings, isDecimal, key, refuseDifference),
     timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),
+    onDifference: refuseDifference,
+    schemaText: exactView,
   };
   return { ...dialect, schema: sqliteSchema(dialect, refuseDifference) };
 }

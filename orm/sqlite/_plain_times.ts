@@ -25,14 +25,15 @@ interface Operand extends Rewritten {
   readonly kind: ValueKind | undefined;
 }
 
-const isTemporal = (kind: ValueKind | undefined): kind is ValueKind =>
+/** Whether values of a kind are days, times or intervals. */
+export const isTemporal = (kind: ValueKind | undefined): kind is ValueKind =>
   isDated(kind) || kind === "time" || kind === "interval";
 /** SQL that was written for SQLite may well calculate with these. */
 const isEpoch = (kind: ValueKind | undefined) => kind === "seconds" || kind === "milliseconds";
 const stringOf = (token: string) => /^'(?<content>[^']*)'$/.exec(token)?.groups?.content;
 
 /** The SQL for the value that a column of this kind stores for a string; `undefined` if there is none. */
-function storedConstant(content: string, kind: ValueKind): string | undefined {
+export function storedConstant(content: string, kind: ValueKind): string | undefined {
   if (kind === "interval" || kind === "time") {
     const written = kind === "time"
       ? writeTime(content.replace(/^\d:/, "0$&"))

@@ -159,6 +159,7 @@ export const sqliteDialect: Dialect = {
   decimalTemplate: (strings, isDecimal) =>
     compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, warnOfDifference),
   timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, warnOfDifference),
+  onDifference: warnOfDifference,
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
   typeName,

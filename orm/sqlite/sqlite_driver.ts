@@ -46,7 +46,8 @@ export interface SqliteOptions {
   foreignKeys?: boolean;
   /**
    * Refuses checks, defaults, generated columns, indexes and plain SQL whose result may differ from
-   * PostgreSQL's. By default they run, with a warning.
+   * PostgreSQL's. By default they run, with a warning where a difference is likely. In a query, only
+   * columns written as `${table.column}` are checked: a bare name has no known type.
    */
   exact?: boolean;
   /** SQL functions by their names. They cannot be passed to `workers`. */

@@ -1,0 +1,590 @@
+/**
+ * Gives each part of plain SQL its type in PostgreSQL. A part with a decimal, a time or JSON passes only
+ * in a form that is known to have the same result on SQLite, as it is or with an edit. Any other form
+ * leaves a doubt.
+ *
+ * @module
+ */
+import { allTokensOf, quoteText, unquote } from "../_sql_tokens.ts";
+import { isDated, readInstant, readMoment } from "../_times.ts";
+import type { ValueKind } from "../dialect.ts";
+import { type Columns, COMPARISON } from "./_definition_tokens.ts";
+import { PlainParser, type Rules, type Span } from "./_plain_parser.ts";
+import { isTemporal, storedConstant } from "./_plain_times.ts";
+
+/**
+ * The kind of a value, or one of these. PostgreSQL has a decimal where SQLite has its nearest double
+ * (`fraction`), any double (`inexact`), or one from exact steps in a definition (`computed`). `member`
+ * comes from `->>`, and `string` has no type until it meets another value.
+ */
+export type PlainType =
+  | ValueKind
+  | "fraction"
+  | "inexact"
+  | "computed"
+  | "member"
+  | "clock"
+  | "string"
+  | "null"
+  | "unknown";
+
+interface Term extends Span {
+  readonly type: PlainType;
+  /** The text of a constant. For a parameter it is an example of the same form. */
+  readonly text?: string | undefined;
+  /** The values that it chooses among, or those of a row. */
+  readonly parts?: readonly Term[] | undefined;
+  /** Whether the rewriter of a definition's decimals cannot read it. */
+  readonly isOpaque?: boolean | undefined;
+  /** Whether it is a sum of single values, which the rewriter of a definition's times reads. */
+  readonly isFlat?: boolean | undefined;
+  /** For a fraction, whether doubles hold it exactly, and whether it is whole. */
+  readonly fit?: "binary" | "whole" | undefined;
+  /** Whether SQLite may print it with other digits. */
+  readonly hasOtherDigits?: boolean | undefined;
+}
+
+/** Where plain SQL stands. */
+export interface Setting {
+  /** The columns of the table, in a definition. Other rewriters translate that, and nothing is edited. */
+  readonly columns?: Columns | undefined;
+  /** The column that its value meets. */
+  readonly target?: { readonly kind: ValueKind; readonly scale?: number | undefined } | undefined;
+  /** Whether that column stores the value, is compared with it, or gives the kind that it is read as. */
+  readonly use?: "stored" | "compared" | "read" | undefined;
+}
+
+/** The findings about plain SQL. */
+export interface Verdict {
+  /** The SQL for SQLite. */
+  readonly text: string;
+  /** Its type, if it is one expression. */
+  readonly type: PlainType | undefined;
+  /** Whether it chooses among values, so that a decimal may come as an integer. */
+  readonly isChoice: boolean;
+  /** The type of the operand whose result may differ, if there is one. */
+  readonly doubt: PlainType | undefined;
+  /** Whether everyday values differ, and not just rare ones, or SQL that is meant for SQLite alone. */
+  readonly isLikely: boolean;
+}
+
+/** Stands for a template's value: its kind, whether it is never NULL, and an example of a string. */
+export const HOLE: RegExp = /\[\0(?<type>\w+)(?<notNull>!?)(?:=(?<text>[^\]]*))?\]/;
+/** The strings that `->>` gives as something else, or with other spacing. */
+export const JSON_TEXT: RegExp = /^(?:-?[\d.]+(?:e[-+]?\d+)?$|true$|false$|[[{])/;
+
+/** The keys by which the values that are stored as text sort. */
+export const SORT_KEYS: Partial<Record<PlainType, string>> = {
+  numeric: "decimal_key",
+  interval: "interval_key",
+  json: "json_sort_key",
+};
+const ORDINARY = /^(?:integer|real|text|boolean|blob|string|null|unknown)$/;
+const NUMBER = /^(?:integer|real|numeric|fraction|inexact|computed)$/;
+/** The types whose stored form is the text that PostgreSQL prints. */
+const PRINTED = /^(?:integer|text|blob|string|null|unknown|numeric|date|time|interval)$/;
+const TEXT_FUNCTION =
+  /^(?:lower|upper|[lr]?trim|substr(?:ing)?|replace|concat(?:_ws)?|string_agg|length|\|\|)$/;
+/** The types by which one decides the type of a choice or a calculation, before all later ones. */
+const RANKS: readonly PlainType[] = [
+  "real",
+  "inexact",
+  "computed",
+  "numeric",
+  "unknown",
+  "fraction",
+];
+const WHOLE_DOUBLE = { type: "fraction", fit: "whole", hasOtherDigits: true } as const;
+const NOW = "strftime('%Y-%m-%dT%H:%M:%fZ', 'now')";
+
+const isSpecial = ({ type }: Term) => !ORDINARY.test(type);
+const isDecimal = ({ type }: Term) => type === "numeric" || type === "computed";
+const isMoment = (type: PlainType) => type === "clock" || isDated(type as ValueKind);
+const isTime = (type: PlainType) => type === "clock" || isTemporal(type as ValueKind);
+const isSingle = ({ start, end }: Term) => end - start === 1;
+const widest = (terms: readonly Term[]) => RANKS.find((rank) => terms.some((t) => t.type === rank));
+const typeOf = (kind: string) =>
+  (kind === "bigint"
+    ? "integer"
+    : /^(?:uuid|dynamic)$|\]$/.test(kind)
+    ? "unknown"
+    : kind) as PlainType;
+
+class Checker implements Rules<Term> {
+  /** The tokens, and the space before each, which takes what an edit puts around it. */
+  readonly #tokens: string[] = [];
+  readonly #spaces: string[] = [""];
+  readonly #words: readonly string[];
+  readonly #edited: string[];
+  readonly #columns: Columns | undefined;
+  #doubt: PlainType | undefined;
+  #isLikely = false;
+
+  constructor(text: string, columns: Columns | undefined) {
+    for (const token of allTokensOf(text)) {
+      if (/^(?:\s|--|\/\*)/.test(token)) this.#spaces[this.#tokens.length] += token;
+      else this.#spaces[this.#tokens.push(token)] = "";
+    }
+    this.#words = this.#tokens.map((token) => token.toUpperCase());
+    this.#edited = [...this.#tokens];
+    this.#columns = columns;
+  }
+
+  check({ target, use }: Setting): Verdict {
+    const root = new PlainParser(this.#words, this).read();
+    if (root !== undefined && target !== undefined) {
+      if (use === "stored") this.#store(root, target);
+      else this.#meet(root, target.kind);
+      const showsDigits = use === "read" && /^(?:numeric|text)$/.test(target.kind);
+      if (showsDigits && root.hasOtherDigits) this.#distrust(root, false);
+    }
+    const text = this.#spaces.map((space, at) => space + (this.#edited[at] ?? "")).join("");
+    const isChoice = root?.parts !== undefined;
+    return { text, type: root?.type, isChoice, doubt: this.#doubt, isLikely: this.#isLikely };
+  }
+
+  #distrust({ type }: Pick<Term, "type">, isLikely = true): Pick<Term, "type"> {
+    if (this.#doubt === undefined || (isLikely && !this.#isLikely)) this.#doubt = type;
+    this.#isLikely ||= isLikely;
+    return { type: "unknown" };
+  }
+
+  /** Puts text around a term. In a definition that is a doubt, unless its rewriters do the same. */
+  #wrap(term: Term, before: string, after: string, isCovered = false): void {
+    if (this.#columns !== undefined && !isCovered) this.#distrust(term);
+    if (term.start === term.end) return;
+    this.#edited[term.start] = before + this.#edited[term.start];
+    this.#edited[term.end - 1] += after;
+  }
+
+  #replace(term: Term, text: string, as: PlainType, isCovered = false): void {
+    if (text === this.#tokens[term.start]) return;
+    if (this.#columns !== undefined && !isCovered) this.#distrust({ type: as });
+    this.#edited[term.start] = text;
+  }
+
+  #isHole(term: Term): boolean {
+    return isSingle(term) && HOLE.test(this.#tokens[term.start]!);
+  }
+
+  value(span: Span): Term {
+    const token = span.end > span.start ? this.#tokens[span.end - 1] ?? "" : "";
+    const term = (type: PlainType, more?: Partial<Term>) => ({
+      ...span,
+      type,
+      isFlat: true,
+      ...more,
+    });
+    const hole = HOLE.exec(token)?.groups;
+    if (token[0] === "[" && hole) return term(typeOf(hole.type!), { text: hole.text });
+    if (token[0] === "'") return term("string", { text: token.slice(1, -1).replaceAll("''", "'") });
+    if (/^\d+$/.test(token)) return term("integer");
+    if (/^\.?\d/.test(token)) {
+      const number = Number(token);
+      const fit = number % 1 === 0 ? "whole" : number * 256 % 1 === 0 ? "binary" : undefined;
+      return term("fraction", { text: token, fit, hasOtherDigits: String(number) !== token });
+    }
+
+    const word = token.toUpperCase();
+    if (word === "NULL") return term("null");
+    if (word === "TRUE" || word === "FALSE") return term("boolean");
+    if (word === "CURRENT_TIMESTAMP") return term("clock", { isFlat: false });
+    if (word === "CURRENT_DATE") return term("date", { isFlat: false });
+    if (word === "CURRENT_TIME") this.#distrust({ type: "clock" }, false);
+    const name = /^["`[]/.test(token) ? unquote(token) : token.split(".").at(-1)!;
+    return term(typeOf(this.#columns?.get(name.toLowerCase())?.kind ?? "unknown"));
+  }
+
+  apply(name: string, operands: readonly Term[], span: Span): Term {
+    const isRead = /^(?:[-+*/(]|CASE|coalesce|nullif|abs|round|AS (?:NUMERIC|INT|INTEGER|BIGINT))$/;
+    const isOpaque = !isRead.test(name) ||
+      operands.some((term) => term.isOpaque || !(NUMBER.test(term.type) || term.type === "null"));
+    return { isOpaque, ...this.#result(name, operands), ...span };
+  }
+
+  #result(name: string, operands: readonly Term[]): Omit<Term, keyof Span> {
+    const [first, second] = operands;
+    if (first === undefined) return { type: "unknown" };
+    if (name === "(") return { ...first, text: undefined, parts: [first], isFlat: false };
+    if (name === "ROW") return { type: "unknown", parts: operands };
+    if (/^(?:AND|OR|NOT|ISNULL|NOTNULL|exists)$/.test(name)) return { type: "boolean" };
+    if (COMPARISON.test(name) || /^(?:IS|IN|BETWEEN|WHEN)$/.test(name)) {
+      this.#compare(name, operands);
+      return { type: "boolean" };
+    }
+    if (/^(?:CASE(?: OF)?|coalesce|ifnull)$/.test(name)) return this.#choose(operands);
+    if (/^(?:lag|lead|(?:first|last|nth)_value)$/.test(name)) {
+      return this.#choose(operands.filter((_term, at) => at !== 1));
+    }
+    if (/^[-+*/%]$/.test(name)) {
+      return second ? this.#calculate(first, name, second) : this.#number(name, operands);
+    }
+    if (/^(?:abs|round|sign|nullif|min|max|sum|avg)$/.test(name)) {
+      return this.#number(name, operands);
+    }
+    if (name.startsWith("AS ")) return this.#cast(first, name.slice(3));
+    if (name === "count") return { type: "integer" };
+    if (
+      name === "date" && !second && /^(?:date|timestamp|datetime|instant|clock)$/.test(first.type)
+    ) {
+      return { type: "date" };
+    }
+
+    if (name.startsWith("->") && (first.type === "json" || first.type === "unknown")) {
+      if (first.type === "unknown") return first;
+      const isStep = second!.type === "integer" || /^[\p{L}_][^"]*$/u.test(second!.text ?? "");
+      if (!isStep) this.#distrust(first, false);
+      return name === "->" ? { type: "json" } : { type: "member", text: String(first.end) };
+    }
+    if (name === "LIKE" || TEXT_FUNCTION.test(name)) {
+      for (const operand of operands) this.#print(operand);
+      if (name !== "LIKE") return { type: name === "length" ? "integer" : "text" };
+      if (/[a-z\\]/i.test(second!.text ?? "a")) {
+        this.#distrust({ type: "text" }, this.#columns !== undefined && second!.text !== undefined);
+      }
+      return { type: "boolean" };
+    }
+
+    // SQLite's own functions for times and JSON are meant as they are written.
+    for (const term of operands.filter(isSpecial)) this.#distrust(term, term.type === "interval");
+    if (first.text === "now") this.#distrust({ type: "clock" }, false);
+    return { type: "unknown" };
+  }
+
+  item(clause: string, term: Term): void {
+    if (!isSpecial(term)) return;
+    const key = SORT_KEYS[term.type];
+    if (!/^(?:ORDER|GROUP|PARTITION|DISTINCT)$/.test(clause)) {
+      const isResult = /^(?:SELECT|RETURNING|SET|VALUES)$/.test(clause);
+      const isRough = /^(?:inexact|member|clock)$/.test(term.type) || term.hasOtherDigits;
+      if (isResult && isRough) this.#distrust(term, false);
+      return;
+    }
+
+    if (term.type === "inexact" || term.type === "member") this.#distrust(term, false);
+    if (clause === "DISTINCT") {
+      if (key && !(term.type === "numeric" && isSingle(term))) this.#distrust(term, false);
+      return;
+    }
+    if (key) this.#key(term, key);
+
+    // SQLite sorts NULL before all values, and PostgreSQL after them.
+    const direction = /^(?:ASC|DESC)$/.exec(this.#words[term.end] ?? "")?.[0];
+    const end = term.end + Number(direction !== undefined);
+    const isNotNull = isSingle(term) && HOLE.exec(this.#tokens[term.start]!)?.groups?.notNull;
+    if (clause !== "ORDER" || isNotNull || this.#words[end] === "NULLS") return;
+    if (key) this.#edited[end - 1] += direction === "DESC" ? " NULLS FIRST" : " NULLS LAST";
+    else this.#distrust({ type: "null" }, false);
+  }
+
+  #key(term: Term, key: string, isCovered = false): void {
+    // The key that a view stores takes only a text.
+    const mayBeNumber = key === "decimal_key" && term.parts !== undefined;
+    const [before, after] = mayBeNumber ? ["CAST(", " AS TEXT)"] : ["", ""];
+    this.#wrap(term, `${key}(${before}`, `${after})`, isCovered);
+  }
+
+  #compare(operator: string, given: readonly Term[]): void {
+    const terms = given.filter(({ type }) => type !== "null");
+    if (terms.length < 2) return;
+    const row = terms.find(({ type, parts }) => type === "unknown" && parts && parts.length > 1);
+    if (row !== undefined && this.#words[row.start] === "(") {
+      for (const at of row.parts!.keys()) {
+        this.#compare(
+          "ROW",
+          terms.map((term) => term.parts?.[at] ?? { ...term, parts: undefined }),
+        );
+      }
+      return;
+    }
+
+    const isCommon = !/^(?:IS|WHEN|ROW)$/.test(operator);
+    const isEquality = /^(?:==?|<>|!=|IS|IN|WHEN)$/.test(operator);
+    const find = (type: PlainType) => terms.find((term) => term.type === type);
+    const others = terms.filter(({ type }) => type === "string");
+    if (terms.some(({ type }) => isTime(type))) {
+      return this.#compareTimes(operator, terms, isCommon);
+    }
+    if (find("json")) {
+      const hasOneSpelling = ({ text }: Term) =>
+        /^(?:\{\}|\[\]|null|true|false|"\w*")$/.test(text!);
+      if (isEquality && others.filter(hasOneSpelling).length === terms.length - 1) return;
+      for (const term of terms) this.#key({ ...term, type: "json" }, SORT_KEYS.json!);
+    } else if (find("member")) {
+      if (others.some(({ text }) => JSON_TEXT.test(text!))) terms.forEach((t) => this.#toText(t));
+      else if (!isEquality || others.length < terms.length - 1) {
+        this.#distrust(find("member")!, false);
+      }
+    } else if (terms.some(isDecimal)) this.#compareDecimals(operator, terms, isCommon);
+    else if (find("inexact") && !find("real")) this.#distrust(find("inexact")!, isEquality);
+  }
+
+  #compareDecimals(operator: string, terms: readonly Term[], isCommon: boolean): void {
+    const isKnown = (term: Term) =>
+      NUMBER.test(term.type) || term.type === "string" || this.#isHole(term);
+    if (this.#columns !== undefined) {
+      // A single column is cast to a double if the other side is not understood.
+      const isCast = terms.length === 2 &&
+        terms.every((term) => isSingle(term) || !isDecimal(term));
+      const isRead = terms.every((term) => isKnown(term) && !term.isOpaque && term.type !== "real");
+      if (!isCommon || !(isCast || isRead)) this.#distrust({ type: "numeric" });
+      else if (!isRead && terms.some(({ type }) => type === "inexact")) this.#distrust(terms[0]!);
+      return;
+    }
+
+    const isValue = (term: Term) =>
+      isDecimal(term) || (isKnown(term) && term.end - term.start <= 2);
+    if (operator === "IN" || !terms.every(isValue)) this.#distrust({ type: "numeric" });
+    else for (const term of terms) this.#key(term, SORT_KEYS.numeric!);
+  }
+
+  #compareTimes(operator: string, terms: readonly Term[], isCommon: boolean): void {
+    const times = terms.filter(({ type }) => isTime(type));
+    const kind = times.find(({ type }) => type !== "clock")?.type as ValueKind | undefined;
+    const isCovered = isCommon && terms.every(({ isFlat }) => isFlat);
+    if (kind === undefined) return void this.#distrust(times[0]!, false);
+
+    for (const term of terms) {
+      // The start of a text, such as '09:00', sorts just before the whole.
+      const isLowerBound = term === terms[1] && /^(?:>=|<|BETWEEN)$/.test(operator);
+      const stored = isLowerBound && term.type === "string" && kind !== "interval" &&
+        storedConstant(term.text ?? "", kind);
+      if (stored && stored.startsWith(`'${term.text}`)) continue;
+
+      if (isMoment(term.type) && isMoment(kind) && term.type !== kind) {
+        if (term.type === "clock" && kind === "datetime") continue;
+        const from = this.#fromClock(term);
+        if (from !== kind) this.#wrap(term, "moment_bound(", `, '${from}', '${kind}')`);
+      } else this.#toKind(term, kind, isCovered);
+      if (kind === "interval") this.#key({ ...term, type: kind }, SORT_KEYS.interval!, isCovered);
+    }
+  }
+
+  /** Replaces SQLite's clock, which has another format and no milliseconds. Returns the new type. */
+  #fromClock(term: Term): PlainType {
+    if (term.type !== "clock") return term.type;
+    if (term.parts) term.parts.forEach((part) => this.#toKind(part, "timestamp"));
+    else this.#replace(term, NOW, "clock");
+    return "timestamp";
+  }
+
+  /** Brings a term into the form in which a column of days, times or intervals stores it. */
+  #toKind(term: Term, kind: ValueKind, isCovered = false): void {
+    const { type, text = "", parts } = term;
+    if (type === kind || type === "null" || (type === "unknown" && !this.#columns)) return;
+    if (type === "clock" && kind === "datetime") return;
+    if (type === "string" && parts) return parts.forEach((part) => this.#toKind(part, kind));
+
+    const stored = type === "string" ? storedConstant(text, kind) : undefined;
+    if (stored !== undefined && !this.#isHole(term)) this.#replace(term, stored, kind, isCovered);
+    else if (stored !== undefined) {
+      if (stored === quoteText(text)) return;
+      const parameter = { ...term, type: kind };
+      if (kind === "date") this.#wrap(parameter, "substr(", ", 1, 10)", isCovered);
+      else this.#convert(parameter, "text", kind, isCovered);
+    } else if (isMoment(type) && (isMoment(kind) || kind === "time")) {
+      const from = this.#fromClock(term);
+      if (from !== kind) this.#convert(term, from, kind);
+    } else this.#distrust({ type: kind }, type === "string" || isTime(type) || kind === "interval");
+  }
+
+  /** Makes `->>` give a text for numbers and booleans too. */
+  #toText(term: Term): void {
+    if (term.type !== "member") return;
+    if (term.parts) return term.parts.forEach((part) => this.#toText(part));
+    this.#edited[Number(term.text)] = "->";
+    this.#wrap(term, "json_as_text(", ")");
+  }
+
+  /** Checks a value that becomes a text. */
+  #print(term: Term): void {
+    if (PRINTED.test(term.type) && !term.hasOtherDigits) return;
+    this.#distrust(term, /^(?:numeric|computed|boolean|json)$/.test(term.type));
+  }
+
+  #choose(given: readonly Term[]): Omit<Term, keyof Span> {
+    const parts = given.filter(({ type }) => type !== "null");
+    const specials = parts.filter(isSpecial);
+    const { type } = specials.find((term) => term.type !== "clock") ?? specials[0] ??
+      parts.find((term) => term.type !== "string") ?? parts[0] ?? { type: "null" };
+    if (isTime(type) && type !== "clock") {
+      for (const part of parts) {
+        const isFiner = isMoment(part.type) && part.type !== type &&
+          (part.type !== "clock" || type === "date");
+        if (isFiner) this.#distrust(part);
+        else this.#toKind(part, type as ValueKind);
+      }
+      return { type };
+    }
+    if (!NUMBER.test(type)) {
+      const stranger = specials.find((term) => term.type !== type);
+      return stranger ? this.#distrust(stranger) : { type, parts };
+    }
+
+    const common = widest(parts) ?? type;
+    const stranger = specials.find((term) =>
+      !NUMBER.test(term.type) || (isDecimal(term) && /^(?:real|inexact)$/.test(common))
+    );
+    if (stranger) return this.#distrust(stranger);
+    const fractions = parts.filter((term) => term.type === "fraction");
+    const isQuoted = (term: Term) => common === "numeric" && !this.#columns && term.text;
+    for (const term of fractions) if (isQuoted(term)) this.#wrap(term, "'", "'");
+    return {
+      type: common,
+      parts: common === "unknown" ? undefined : parts,
+      fit: (["whole", "binary"] as const).find((fit) =>
+        fractions.every((term) => term.fit === fit || term.fit === "whole")
+      ),
+      hasOtherDigits: parts.some((term) => term.hasOtherDigits && !isQuoted(term)),
+    };
+  }
+
+  #calculate(left: Term, operator: string, right: Term): Omit<Term, keyof Span> {
+    const terms = [left, right];
+    const isFlat = left.isFlat && right.isFlat && /^[-+]$/.test(operator);
+    const whole = { ...left, end: right.end };
+    if (left.type === "date" && /^[-+]$/.test(operator) && right.type === "integer") {
+      this.#wrap(left, "", ", (", isFlat);
+      this.#wrap(whole, "date(", ") || ' days')", isFlat);
+      return { type: "date", isFlat };
+    }
+    if (operator === "-" && terms.every(({ type }) => type === "date" || type === "string")) {
+      for (const term of terms) {
+        this.#toKind(term, "date", isFlat);
+        this.#wrap({ ...term, type: "date" }, "julianday(date(", "))", isFlat);
+      }
+      this.#wrap(whole, "CAST(", " AS INTEGER)", isFlat);
+      return { type: "integer", isFlat, isOpaque: false };
+    }
+
+    const stranger = terms.find((term) => isSpecial(term) && !NUMBER.test(term.type));
+    if (stranger) return this.#distrust(stranger, !/seconds$|^member$/.test(stranger.type));
+    const type = widest(terms) ?? "integer";
+    if (terms.some(isDecimal)) {
+      const isRead = operator !== "%" && terms.every((term) => !term.isOpaque);
+      if (!this.#columns || !(isRead || type === "real")) {
+        return this.#distrust({ type: "numeric" });
+      }
+      return { type: type === "real" ? type : "computed" };
+    }
+    if (type !== "fraction") return { type, isFlat };
+
+    // SQLite's remainder drops the fractions.
+    if (operator === "%") return this.#distrust({ type });
+    const fits = terms.map((term) => term.type === "fraction" ? term.fit : "whole");
+    if (fits.includes(undefined)) return { type: "inexact" };
+    const fit = operator === "/" ? undefined : fits.includes("binary") ? "binary" : "whole";
+    return { type, fit, hasOtherDigits: true };
+  }
+
+  /** A sign, an aggregate, or a function of numbers. */
+  #number(name: string, operands: readonly Term[]): Omit<Term, keyof Span> {
+    const [first, second] = operands as [Term, Term?];
+    const { type, fit, hasOtherDigits } = first;
+    const picks = /^(?:min|max|nullif)$/.test(name);
+    if (operands.some(isDecimal)) {
+      const isRead = this.#columns &&
+        !operands.some((term) => term.isOpaque || term.type === "real");
+      if (!isRead || /^(?:min|max|sum|avg|\+)$/.test(name)) {
+        return this.#distrust({ type: "numeric" });
+      }
+      return { type: name === "sign" ? "integer" : "computed" };
+    }
+    if (picks && isTime(type) && type !== "interval" && type !== "clock") {
+      return this.#choose(operands);
+    }
+    const stranger = operands.find((term) => isSpecial(term) && !NUMBER.test(term.type));
+    if (stranger) return this.#distrust(stranger, stranger.type !== "member");
+
+    if (name === "nullif") this.#compare("=", operands);
+    if (name === "sign") return { type: "integer" };
+    if (name === "avg" && type === "integer") return { type: "fraction", hasOtherDigits: true };
+    if (name === "round" && type === "real") return { type, hasOtherDigits: true };
+    if (name === "round" && type === "integer") return WHOLE_DOUBLE;
+    if (type !== "fraction") return { type: type === "string" ? "text" : type };
+    if (picks || /^(?:[-+]|abs)$/.test(name)) return { type, fit, hasOtherDigits };
+    if (name === "round" && !second) return WHOLE_DOUBLE;
+    return fit && name === "sum" ? { type, fit, hasOtherDigits: true } : { type: "inexact" };
+  }
+
+  #cast(term: Term, to: string): Omit<Term, keyof Span> {
+    const { type } = term;
+    if (/^(?:TEXT|VARCHAR)$/.test(to)) {
+      this.#print(term);
+      return { type: "text" };
+    }
+    if (isTime(type) || type === "json") return this.#distrust(term, !/seconds$/.test(type));
+    if (/^(?:REAL|FLOAT8?|DOUBLE PRECISION)$/.test(to)) return { type: "real" };
+    if (/^(?:INT|INTEGER|BIGINT)$/.test(to)) {
+      // PostgreSQL rounds, where SQLite cuts.
+      if (isDecimal(term)) this.#convert(term, "numeric", "bigint", !term.isOpaque);
+      else if (NUMBER.test(type) && type !== "integer" && term.fit !== "whole") {
+        this.#distrust(term, type !== "real");
+      }
+      return { type: "integer" };
+    }
+    if (/^(?:NUMERIC|DECIMAL)$/.test(to)) {
+      // A whole number stays an integer, which divides without a remainder.
+      return { type: isDecimal(term) ? "fraction" : "inexact", hasOtherDigits: true };
+    }
+    if (/^BOOL/.test(to) && /^(?:boolean|member)$/.test(type)) return { type: "boolean" };
+    const wanted = /^(?:(?<numeric>NUMERIC|DECIMAL)|(?<json>JSON)|(?<date>DATE|TIME|INTERVAL))/
+      .exec(to)?.groups ?? {};
+    const kind = Object.keys(wanted).find((name) => wanted[name]) as ValueKind | undefined;
+    return kind || isSpecial(term) ? this.#distrust({ type: kind ?? type }) : { type: "unknown" };
+  }
+
+  #convert(term: Term, from: PlainType, to: ValueKind, isCovered = false): void {
+    this.#wrap(term, "json_extract(cast_value(", `, '${from}', '${to}'), '$')`, isCovered);
+  }
+
+  /** Checks a value that a builder compares or combines with a column, or reads as its kind. */
+  #meet(term: Term, kind: ValueKind): void {
+    if (term.type === "clock" && isMoment(kind)) {
+      if (kind === "date") this.#distrust(term);
+      else this.#toKind(term, kind);
+    } else if (term.type === "member" || (term.type === "inexact" && kind !== "real")) {
+      this.#distrust(term, term.type === "inexact" && kind === "numeric");
+    } else if (kind === "date" && isMoment(term.type) && term.type !== kind) this.#distrust(term);
+    else if (term.type === "string" && isTime(kind)) this.#toKind(term, kind);
+  }
+
+  #store(term: Term, { kind, scale }: NonNullable<Setting["target"]>): void {
+    const { type, text = "" } = term;
+    // A definition calculates exactly if its whole value goes into a column of decimals.
+    const isFitted = this.#columns !== undefined && !term.isOpaque;
+    if (type === "null") return;
+    if (isTime(kind)) {
+      // Moments are read and compared in any format.
+      const isRead = isDated(kind) && this.#columns !== undefined &&
+        (type === "string"
+          ? readMoment(text) !== undefined ||
+            (kind === "instant" && readInstant(text) !== undefined)
+          : type === "timestamp" || (kind !== "date" && /^(?:datetime|clock|date)$/.test(type)));
+      if (!isRead) this.#toKind(term, kind, isSingle(term) && type === "string" && !isDated(kind));
+    } else if (kind === "text") {
+      if (type === "member" && !this.#columns) this.#toText(term);
+      else this.#print(term);
+    } else if (kind === "integer" || kind === "bigint") {
+      if (type === "real") this.#distrust(term, !term.hasOtherDigits);
+      else if (type === "computed" ? !isFitted : type === "inexact") this.#distrust(term);
+      else if (type === "numeric" || (type === "fraction" && term.fit !== "whole")) {
+        this.#convert(term, "numeric", "bigint");
+      } else if (isSpecial(term) && !NUMBER.test(type)) this.#distrust(term, false);
+    } else if (kind === "numeric") {
+      if (scale === undefined && term.hasOtherDigits && !this.#columns && isSingle(term)) {
+        this.#wrap(term, "'", "'");
+      } else if (type === "inexact" ? !isFitted : isSpecial(term) && !NUMBER.test(type)) {
+        this.#distrust(term, type !== "member");
+      } else if (scale === undefined && term.hasOtherDigits) this.#distrust(term);
+      else if (type === "real") this.#distrust(term, false);
+    } else if (kind === "json" ? isSpecial(term) && type !== kind : isTime(type)) {
+      this.#distrust(term, false);
+    }
+  }
+}
+
+/** Checks plain SQL, in which each value of a template is a {@linkcode HOLE}. Time: linear. */
+export function checkPlainSql(text: string, setting: Setting): Verdict {
+  return new Checker(text, setting.columns).check(setting);
+}

@@ -1,0 +1,130 @@
+// @ts-nocheck Expressions are made at run time.
+import { assert, assertEquals } from "@std/assert";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { memory, postgres, raw } from "../mod.ts";
+import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { fill, isRefusal, outcomeOf, POSITIONS, TYPES } from "../testdata/plain_expressions.ts";
+
+const CASES = IS_SOAK ? 4_000 : 120;
+const MIN_AGREED_SHARE = 1 / 3;
+/** The operators that SQLite can parse. */
+const OPERATORS = /^(?:[-+*/%=]|[<>]=?|<>|\|\||->>?)$/;
+/** A random number has no result to compare, and the functions of texts are the database's own. */
+const OTHER_FUNCTIONS = ["random", "substr", "substring"];
+const CAST_NAMES = { int8: "bigint", int4: "integer", float8: "double precision", bool: "boolean" };
+const CONDITIONS = ["where", "check", "checkTemplate"];
+/** Whether SQL has a decimal, a time or JSON: the option promises nothing about texts and integers. */
+const TOUCHES = /\$(?![qsf]\b|ok\b)|\d\.\d|CURRENT|AS (?!text|bool|double|bigint|integer)/;
+
+const CATALOG = `
+  SELECT 'operator' AS form, oprname::text AS name, oprresult AS result,
+    array_remove(ARRAY[oprleft, oprright], 0) AS operands FROM pg_operator
+  UNION ALL SELECT 'function', proname::text, prorettype, proargtypes::oid[] FROM pg_proc
+    WHERE prokind = 'f' AND pronargs > 0
+  UNION ALL SELECT 'cast', '', casttarget, ARRAY[castsource] FROM pg_cast`;
+
+/** PostgreSQL's operators and casts, the functions that both databases have, and the standard's forms. */
+async function formsOf(server, lite) {
+  const functions = (await lite.query(raw("SELECT name FROM pragma_function_list")))
+    .map(({ name }) => name);
+  const catalog = await server.query(raw(`
+    SELECT form, name, (SELECT typname::text FROM pg_type WHERE oid = result) AS result,
+      (SELECT string_agg(typname, ' ' ORDER BY n) FROM unnest(operands) WITH ORDINALITY AS o (id, n)
+        JOIN pg_type ON oid = id) AS operands
+    FROM (${CATALOG}) AS catalog ORDER BY 1, 2, 3, 4`));
+
+  const forms = [];
+  const add = (result, operands, write) => forms.push({ result, operands, write });
+  const cast = (type) => (a) => `CAST(${a} AS ${CAST_NAMES[type] ?? type})`;
+  for (const { form, name, result, operands: names } of catalog) {
+    const operands = names.split(" ");
+    if (![result, ...operands].every((type) => type in TYPES)) continue;
+    if (form === "cast") add(result, operands, cast(result));
+    else if (form === "function" && functions.includes(name) && !OTHER_FUNCTIONS.includes(name)) {
+      add(result, operands, (...all) => `${name}(${all.join(", ")})`);
+    } else if (form === "operator" && OPERATORS.test(name)) {
+      add(result, operands, (a, b) => b ? `${a} ${name} ${b}` : `${name} ${a}`);
+    }
+  }
+
+  for (const type of Object.keys(TYPES)) {
+    const [two, three] = [[type, type], [type, type, type]];
+    add("text", [type], cast("text"));
+    add("text", ["text", type], (a, b) => `${a} || ${b}`);
+    add(type, two, (a, b) => `coalesce(${a}, ${b})`);
+    add(type, two, (a, b) => `nullif(${a}, ${b})`);
+    add(type, ["bool", ...two], (a, b, c) => `CASE WHEN ${a} THEN ${b} ELSE ${c} END`);
+    add("int8", two, (a, b) => `CASE ${a} WHEN ${b} THEN 1 ELSE 2 END`);
+    add("bool", [type], (a) => `${a} IS NULL`);
+    add("bool", two, (a, b) => `${a} IS DISTINCT FROM ${b}`);
+    add("bool", two, (a, b) => `(${a}, $id) > (${b}, 2)`);
+    add("bool", three, (a, b, c) => `${a} BETWEEN ${b} AND ${c}`);
+    add("bool", three, (a, b, c) => `${a} NOT IN (${b}, ${c})`);
+  }
+  add("numeric", ["numeric"], cast("numeric(10, 1)"));
+  add("bool", ["text", "text"], (a, b) => `${a} LIKE ${b}`);
+  add("bool", ["bool", "bool"], (a, b) => `${a} OR NOT ${b}`);
+  return forms;
+}
+
+function drawExpression(pick, forms, type, depth, hasColumns) {
+  const { columns, constants } = TYPES[type];
+  if (depth === 0) {
+    const names = hasColumns ? columns.map((name) => `$${name}`) : [];
+    return pick(pick([names, names, constants].filter(({ length }) => length)) ?? ["NULL"]);
+  }
+
+  const { operands, write } = pick(forms.filter(({ result }) => result === type));
+  return write(...operands.map((operand) => {
+    // PostgreSQL takes an integer for a decimal, and a decimal for a double.
+    const given = pick([
+      operand,
+      operand,
+      { numeric: "int8", float8: "numeric" }[operand] ?? operand,
+    ]);
+    const inner = drawExpression(pick, forms, given, pick([0, depth - 1]), hasColumns);
+    return /^\S+$|^\w+\([^()]*\)$|^CASE .* END$/.test(inner) ? inner : `(${inner})`;
+  }));
+}
+
+postgresTest(
+  "Random plain SQL gives PostgreSQL's result on SQLite, or is refused by name",
+  async () => {
+    await using lite = memory({ exact: true });
+    await using server = postgres(await cluster.createDatabase(), { prepare: false });
+    await Promise.all([fill(lite), fill(server)]);
+    const forms = await formsOf(server, lite);
+
+    const seed = chooseSeed();
+    const random = randomIntegers(seed);
+    const pick = (list) => list[random(Math.max(1, list.length))];
+    const found = { agreed: [], refused: [], differed: [] };
+    for (let count = 0; count < CASES;) {
+      const [position, run] = pick(Object.entries(POSITIONS));
+      const type = CONDITIONS.includes(position)
+        ? "bool"
+        : pick([...Object.keys(TYPES), "numeric"]);
+      const text = drawExpression(pick, forms, type, pick([1, 1, 2, 2, 3]), position !== "default");
+      const isStored = ["set", "generated", "default"].includes(position);
+      const target = isStored ? pick(TYPES[type].targets) : TYPES[type].targets[0];
+      if (!TOUCHES.test(text)) continue;
+
+      const theirs = await outcomeOf(() => run(server, text, target));
+      if (theirs.error !== undefined) continue;
+      const ours = await outcomeOf(() => run(lite, text, target));
+      // SQLite's own error names a function that it has for queries alone.
+      const isRefused = isRefusal(ours) || /no such function/.test(ours.text);
+      found[ours.text === theirs.text ? "agreed" : isRefused ? "refused" : "differed"].push(
+        `${position} as ${target().definition.kind}: ${text}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`,
+      );
+      count++;
+    }
+
+    const counts = Object.entries(found).map(([verdict, { length }]) => `${length} ${verdict}`);
+    console.log(`seed ${seed}, ${forms.length} forms: ${counts.join(", ")}`);
+    const shortest = found.differed.sort((a, b) => a.indexOf("\n") - b.indexOf("\n")).slice(0, 50);
+    assertEquals(found.differed.length, 0, `seed ${seed}\n${shortest.join("\n")}`);
+    assert(found.agreed.length >= CASES * MIN_AGREED_SHARE, `seed ${seed}: ${counts}`);
+  },
+);

@@ -1,0 +1,223 @@
+// @ts-nocheck Expressions are made at run time.
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { createTableSql } from "../migrations/schema_sql.ts";
+import * as orm from "../mod.ts";
+import { DatabaseError, date, integer, interval, json, numeric, raw, sql, text } from "../mod.ts";
+import { databaseTest } from "../testdata/databases.ts";
+import {
+  base,
+  fill,
+  isRefusal,
+  outcomeOf,
+  POSITIONS,
+  template,
+} from "../testdata/plain_expressions.ts";
+import { warningsOf } from "../testdata/warnings.ts";
+
+const money = () => numeric(14, 2);
+const { boolean, timestamp } = orm;
+const idsOf = async (query) => (await query.find()).map(({ id }) => id);
+const ids = (db) => db.select({ id: base.id }).from(base);
+
+/** Position, SQL, the column that takes its value, and PostgreSQL's result. */
+const SAME = [
+  ["where", "coalesce($p, 0) > 9.99", boolean, [1]],
+  ["where", "$p IS DISTINCT FROM 10.1", boolean, [2, 3, 4]],
+  ["where", "($p, $q) > (9.99, 1)", boolean, [1]],
+  ["where", "(SELECT $p) > 9.99", boolean, [1]],
+  ["where", "$j ->> 'a' = '10'", boolean, [1]],
+  ["where", "$j ->> 'a' IN ('10', '9')", boolean, [1, 2]],
+  ["where", "$j ->> 'b' = 'true'", boolean, [1]],
+  ["where", "$j -> 'a' > '9'", boolean, [1, 3]],
+  ["where", "$j -> 'n' = '1.50'", boolean, [1]],
+  ["where", "$ts = $ins", boolean, [2]],
+  ["set", "CASE $p WHEN 10.1 THEN 'a' ELSE 'b' END", text, ["a", "b", "b", "b"]],
+  ["set", "$p", integer, [10, 10, -100, null]],
+  ["set", "$q * 1.5", integer, [5, 11, -3, null]],
+  ["set", "coalesce($iv, '1 hour')", interval, ["PT1H30M", "P1M", "PT10H", "PT1H"]],
+  ["generated", "$p / nullif($q, 0)", money, ["3.37", "1.42", "50.00", null]],
+  ["generated", "($e - $d) * $p", money, ["303.00", "0.00", "-36700.00", null]],
+  ["orderBy", "$p", money, [3, 2, 1, 4]],
+  ["orderBy", "$iv", interval, [1, 3, 2, 4]],
+  ["orderBy", "coalesce($p, 0)", money, [3, 4, 2, 1]],
+  ["orderBy", "CASE WHEN $ok THEN $p ELSE 50 END", money, [3, 1, 2, 4]],
+  ["select", "rank() OVER (ORDER BY $p)", integer, [3, 2, 1, 4]],
+  ["default", "1.50", numeric, Array(4).fill("1.50")],
+  ["default", "2.5", integer, Array(4).fill(3)],
+  ["default", "'2024-01-05 10:00+02'", timestamp, Array(4).fill("2024-01-05T08:00:00.000Z")],
+];
+
+databaseTest("Plain SQL gives PostgreSQL's result", async (given) => {
+  await using exact = orm.memory({ exact: true });
+  const db = given.dialect.name === "sqlite" ? exact : given;
+  await fill(db);
+  for (const [position, expression, target, expected] of SAME) {
+    const { text } = await outcomeOf(() => POSITIONS[position](db, expression, target));
+    assertEquals(text, JSON.stringify(expected), `${position}: ${expression}`);
+  }
+});
+
+databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async (db) => {
+  await fill(db);
+  const { id, p, d, iv } = base;
+  const sorted = await db.query(sql`SELECT ${id} FROM ${base} ORDER BY ${p}`);
+  assertEquals(sorted.map((row) => row.id), [3, 2, 1, 4]);
+
+  const list = (order) => sql`string_agg(CAST(${id} AS text), ',' ORDER BY ${order})`;
+  assertEquals(await db.select({ p: list(p), iv: list(iv) }).from(base).find(), [
+    { p: "3,2,1,4", iv: "1,3,2,4" },
+  ]);
+  const last = db.select({ v: sql`coalesce(${p}, 0)` }).from(base).where(orm.eq(id, 4));
+  assertEquals(await last.find(), [{ v: "0" }]);
+  assertEquals(await idsOf(ids(db).where(sql`${d} >= ${new Date("2024-02-29")}`)), [2]);
+  assertEquals(await idsOf(ids(db).where(sql`${sql`coalesce(${p}, 0)`} ${raw(">")} 9.99`)), [1]);
+});
+
+databaseTest("The clock of plain SQL compares with timestamps, and fills a date", async (db) => {
+  const events = orm.table("events", {
+    at: timestamp(),
+    day: date().default(sql`CURRENT_TIMESTAMP`),
+    due: date().default(sql`CURRENT_DATE + 30`),
+  });
+  await db.createTable(events);
+  const at = new Date(Date.now() - 60_000);
+  const { day, due } = await db.insert(events).values({ at }).returning().first();
+
+  assertEquals((Date.parse(due) - Date.parse(day)) / 86_400_000, 30);
+  const count = (condition) => db.select().from(events).where(condition).count();
+  assertEquals(await count(sql`${events.at} < CURRENT_TIMESTAMP`), 1);
+  assertEquals(await count(orm.lt(events.at, sql`CURRENT_TIMESTAMP`)), 1);
+});
+
+const DEFINED = ["generated", "check", "checkTemplate"];
+/** Positions, SQL, the column that takes its value, and the advice of the refusal. */
+const REFUSED = [
+  [["set"], "coalesce($p, 0) + coalesce($r, 0)", money, "add()"],
+  [["generated"], "CASE $p WHEN 10.1 THEN 'a' END", text, "gt()"],
+  [["set", "generated"], "nullif($p, 10.1)", numeric, "decimals"],
+  [DEFINED, "$p IS DISTINCT FROM 10.1", boolean, "gt()"],
+  [DEFINED, "($p, $q) > (9.99, 1)", boolean, "gt()"],
+  [DEFINED, "$j ->> 'a' = '10'", boolean, "jsonText()"],
+  [DEFINED, "$j ->> 'a' IN ('10', '9')", boolean, "jsonText()"],
+  [DEFINED, "$j ->> 'b' = 'true'", boolean, "jsonText()"],
+  [DEFINED, "$j -> 'a' > '9'", boolean, "jsonGet()"],
+  [DEFINED, "$j -> 'n' = '1.50'", boolean, "jsonGet()"],
+  [["set", "generated"], "$j - 'a'", json, "jsonGet()"],
+  [["where", ...DEFINED], "$j ->> 's' LIKE 'X'", boolean, "jsonText()"],
+  [["where", ...DEFINED], "$s LIKE 'INV-%'", boolean, "like()"],
+  [["set"], "$q * 1.005", money, "multiply()"],
+  [["where", ...DEFINED], "$q * 0.1 = 0.3", boolean, "multiply()"],
+  [["set", "generated"], "CAST($q * 1.5 AS integer)", integer, "round()"],
+  [["generated"], "$p", integer, "cast()"],
+  [["generated"], "$q * 1.5", integer, "round()"],
+  [["set", "generated"], "round($q * 0.145)", integer, "round()"],
+  [["set", "generated"], "$q * 0.19", integer, "round()"],
+  [["set", "generated"], "CAST($q AS decimal) / 2", money, "cast()"],
+  [["set"], "CAST($q AS numeric) / 2", numeric, "cast()"],
+  [["set", "generated"], "CAST($p AS numeric(10,1))", numeric, "cast()"],
+  [["set"], "CAST($d AS timestamp)", timestamp, "cast()"],
+  [["set"], "CAST($ts AS time)", orm.time, "cast()"],
+  [["set"], "CAST($ts AS date)", date, "cast()"],
+  [["set", "generated"], "CAST($ok AS text)", text, "cast()"],
+  [["generated"], "'EUR ' || ($p * 2)", text, "cast()"],
+  [["generated"], "CAST($p * $q AS text)", text, "cast()"],
+  [["generated"], "coalesce($iv, '1 hour')", interval, "as text"],
+  [["set", "generated"], "CASE WHEN $q > 5 THEN 1.50 ELSE 2.00 END", numeric, "decimals"],
+  [["select"], "sum(CASE WHEN $q > 0 THEN $p ELSE 0 END)", numeric, "sum()"],
+  ...["sum", "avg", "min", "max"].map((name) => [["select"], `${name}($iv)`, interval, "sum()"]),
+  [["check", "checkTemplate"], "$ts <= CURRENT_TIMESTAMP", boolean, "now()"],
+  [["default"], "0.1 + 0.2", numeric, "multiply()"],
+];
+
+Deno.test("With `exact`, plain SQL that would differ is refused, with advice", async () => {
+  await using db = orm.memory({ exact: true });
+  await fill(db);
+  for (const [positions, expression, target, advice] of REFUSED) {
+    for (const position of positions) {
+      const outcome = await outcomeOf(() => POSITIONS[position](db, expression, target));
+      const message = `${position}: ${expression}: ${outcome.text}`;
+      assert(isRefusal(outcome) && outcome.text.includes(advice), message);
+    }
+  }
+});
+
+Deno.test("A builder needs the kind of plain SQL that gives a decimal", async () => {
+  await using db = orm.memory({ exact: true });
+  await fill(db);
+  const largest = (value) => db.select({ v: orm.max(value) }).from(base).find();
+  const above = (value) => idsOf(ids(db).where(orm.gt(value, "9.99")));
+  const chosen = template("CASE WHEN $q > 0 THEN $p END");
+  const filled = template("coalesce($p, 0)");
+
+  await assertRejects(async () => await largest(chosen), DatabaseError, 'reads("numeric")');
+  await assertRejects(() => above(filled), DatabaseError, 'reads("numeric")');
+  assertEquals(await largest(chosen.reads("numeric")), [{ v: "10.10" }]);
+  assertEquals(await above(filled.reads("numeric")), [1]);
+});
+
+Deno.test("With `exact`, a view cannot have what SQLite's own functions do differently", async () => {
+  await using db = orm.memory({ exact: true });
+  await fill(db);
+  for (const v of [orm.jsonText(base.j, "o"), orm.cast(base.s, "interval")]) {
+    const shown = orm.view("shown", (query) => query.select({ v }).from(base));
+    await assertRejects(() => db.createTables(shown), DatabaseError, "in a view on SQLite");
+  }
+});
+
+Deno.test("Without `exact`, plain SQL that may differ runs, with one warning", async () => {
+  await using db = orm.memory();
+  await fill(db);
+  const warnings = await warningsOf(async () => {
+    for (let run = 0; run < 2; run++) await POSITIONS.where(db, "$iv + $iw > $iv * 2");
+  });
+  assertEquals(warnings.length, 1);
+  assertMatch(warnings[0], /^SQLite may compute `… \+ … > … \* 2` differently/);
+});
+
+Deno.test("Everyday plain SQL gets no warning, and its definitions stay as written", async () => {
+  const conditions = [
+    "$s LIKE '%@%' AND length($s) > 3",
+    "$j ->> 's' = 'x' OR $j ->> 'a' > 5",
+    "json_valid($j) AND $j <> '{}'",
+    "strftime('%Y', $ts) = '2024' AND julianday($e) - julianday($d) < 30",
+    "$e > $d AND $ts >= '2020-01-01' AND $t2 <> $t",
+    "$q * 1.0 / $id > 0.5 AND $f * 1.1 < 99.9 AND $q * 1.2 < 100",
+    "$p IS NULL OR coalesce($d, $e) IS NOT NULL",
+  ];
+  await using db = orm.memory();
+  await fill(db);
+  const warnings = await warningsOf(async () => {
+    for (const condition of conditions) await POSITIONS.where(db, condition);
+
+    const columns = Object.fromEntries(
+      [...base[orm.TABLE].columns].map(([key, { definition }]) => [
+        key,
+        new orm.ColumnBuilder(definition),
+      ]),
+    );
+    const model = orm.table("everyday", {
+      ...columns,
+      made: timestamp().default(sql`CURRENT_TIMESTAMP`),
+      seen: timestamp({ format: "seconds" }).default(sql`(unixepoch())`),
+      since: timestamp().default(sql`'2024-01-05'`),
+      day: date().default(sql`CURRENT_DATE`),
+      fee: money().default(sql`0.00`),
+      more: json().default(sql`'{}'`),
+      name: text().generatedAs(sql`j ->> 's'`),
+    }, (t) => ({
+      checks: Object.fromEntries(conditions.map((text, at) => [`c${at}`, template(text, t)])),
+    }));
+    const released = { name: "0001", up: `${createTableSql(orm.sqliteDialect, model)};`, down: "" };
+    assertEquals(await orm.generateMigration([released], [model], "next"), undefined);
+  });
+  assertEquals(warnings, []);
+});
+
+Deno.test("Plain SQL that is cut off or nested very deeply keeps its text", () => {
+  const deep = `${"(".repeat(5_000)}1.5${")".repeat(5_000)}`;
+  for (
+    const text of [deep, "CASE 1.5 WHEN", ") 1.5 (", "CAST(1.5", "1.5 IN", "LIKE", "-> 1.5 ->"]
+  ) {
+    assertEquals(template(text).compile(orm.sqliteDialect).text, text);
+  }
+});

@@ -1,0 +1,282 @@
+/**
+ * The tag for a program's own SQL, which SQLite may have to edit or to report. The builders write SQL
+ * that is right as it stands, and use the tag of `../sql.ts`.
+ *
+ * @module
+ */
+import { refuseMembers } from "../../_internal/refuse_members.ts";
+import { MISSING_IN_TAG } from "../_missing_members.ts";
+import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../_times.ts";
+import { Column } from "../column.ts";
+import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
+import {
+  type DialectText,
+  FOR_TARGET,
+  inferKind,
+  interpolated,
+  Sql,
+  sql as unchecked,
+  type SqlChunk,
+} from "../sql.ts";
+import { reasonFor } from "./_differences.ts";
+import {
+  checkPlainSql,
+  HOLE,
+  JSON_TEXT,
+  type PlainType,
+  type Setting,
+  SORT_KEYS,
+  type Verdict,
+} from "./_plain_checker.ts";
+
+/** The texts that need a check even if no value does. */
+const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'/i;
+const PLAIN_KIND = /^(?:integer|bigint|real|text|boolean|uuid|blob|dynamic)$/;
+const HOLES = /* @__PURE__ */ new RegExp(HOLE.source.replaceAll(/\?<\w+>/g, "?:"), "g");
+const AS_IT_IS: Wrapping = ["", ""];
+const MAX_VERDICTS = 1_000;
+const MAX_CACHED_LENGTH = 10_000;
+const verdicts = new Map<string, Verdict>();
+
+/** The first chunk of a checked template. */
+interface Head extends DialectText {
+  readonly template: Template;
+}
+
+/** A string that stands for all strings of the same form, so that they share a verdict. */
+function exampleOf(content: string): string {
+  const interval = /^-?P[-\dT]|^\d+ [a-z]/.test(content) && writeInterval(content);
+  if (interval) return interval === content ? "P1D" : "PT90M";
+  if (JSON_TEXT.test(content)) return "1";
+  if (!/^\d/.test(content)) return /[a-z\\]/i.test(content) ? "a" : "%";
+  if (writeDay(content)) return "2000-01-01";
+  if (writeTime(content)) return writeTime(content) === content ? "00:00:00" : "00:00:00.0";
+  if (!readInstant(content)) return "a";
+  return /T.{8}\.\d{3}Z$/.test(content) ? "2000-01-01T00:00:00.000Z" : "2000-01-01 00:00Z";
+}
+
+function holeOf(piece: Sql): string {
+  const [only] = piece.chunks;
+  const isValue = piece.chunks.length === 1 && typeof only === "object" && "value" in only;
+  const content = isValue && piece.kind === undefined ? only.value : undefined;
+  if (typeof content === "string") return `[\0string=${exampleOf(content)}]`;
+
+  const isNumber = typeof content === "number" || typeof content === "bigint";
+  const kind = isNumber ? inferKind(content) : content === null ? "null" : piece.kind;
+  const isNotNull = piece instanceof Column && piece.definition.notNull;
+  return `[\0${kind === undefined || kind.endsWith("]") ? "unknown" : kind}${
+    isNotNull ? "!" : ""
+  }]`;
+}
+
+function verdictOf(text: string, setting: Setting): Verdict {
+  const key = `${setting.target?.kind} ${setting.target?.scale} ${setting.use} ${text}`;
+  let verdict = verdicts.get(key);
+  if (verdict !== undefined) return verdict;
+
+  verdict = checkPlainSql(text, setting);
+  if (verdicts.size >= MAX_VERDICTS) verdicts.clear();
+  if (text.length <= MAX_CACHED_LENGTH) verdicts.set(key, verdict);
+  return verdict;
+}
+
+/** The text before or after a chunk, up to the nearest word or sign. */
+function neighbor(dialect: Dialect, chunks: readonly SqlChunk[], at: number, step: 1 | -1): string {
+  let text = "";
+  while (!/[^\s(]/.test(text) && (at += step) in chunks) {
+    const chunk = chunks[at]!;
+    const own = typeof chunk === "string" ? chunk : "render" in chunk ? chunk.render(dialect) : "?";
+    text = step === 1 ? text + own : own + text;
+  }
+  return text.trim();
+}
+
+/**
+ * What a template's value needs where a builder has put it, since the builder does not know its kind:
+ * the texts around it, or else how likely it is to differ.
+ */
+function placed(
+  { type, isChoice }: Verdict,
+  before: string,
+  after: string,
+): Wrapping | "likely" | "unlikely" {
+  if (type === "member" || type === "inexact") return "unlikely";
+  const key = SORT_KEYS[type!];
+  const asText: Wrapping = type === "numeric" && isChoice ? ["CAST(", " AS TEXT)"] : AS_IT_IS;
+  if (/^(?:ASC|DESC)\b/.test(after)) {
+    return key ? [`${key}(${asText[0]}`, `${asText[1]})`] : AS_IT_IS;
+  }
+  if (/^IS\b|^AS REAL/.test(after) || /\b(?:count|decimal_\w+)\(+$/.test(before)) return AS_IT_IS;
+
+  const isField = /(?:^|SELECT|DISTINCT|RETURNING|,)$/.test(before) &&
+    /^(?:AS\b|FROM\b|,|$)/.test(after);
+  if (isField) return /^(?:numeric|interval|date|time)$/.test(type!) ? asText : "unlikely";
+  if (key !== undefined) return "likely";
+  return /^(?:fraction|date|time)$/.test(type!) ? AS_IT_IS : "unlikely";
+}
+
+/** Plain SQL, which keeps its parts so that it can be checked again where it is used. */
+class Template<T = unknown> extends Sql<T> {
+  readonly #strings: readonly string[];
+  readonly #values: readonly unknown[];
+  /** Its chunks without any edit. */
+  readonly #written: readonly SqlChunk[];
+  readonly #needsCheck: boolean;
+
+  private constructor(
+    chunks: readonly SqlChunk[],
+    strings: readonly string[],
+    values: readonly unknown[],
+    written: readonly SqlChunk[],
+    kind?: ValueKind,
+  ) {
+    super(chunks, kind);
+    this.#strings = strings;
+    this.#values = values;
+    this.#written = written;
+    this.#needsCheck = chunks !== written;
+  }
+
+  static of<T>(strings: TemplateStringsArray, values: readonly unknown[]): Sql<T> {
+    const needsCheck = (content: unknown) =>
+      content instanceof Sql
+        ? content.kind === undefined
+          ? #needsCheck in content && content.#needsCheck
+          : !PLAIN_KIND.test(content.kind)
+        : content instanceof Date;
+    const inner = values.map((content) =>
+      content instanceof Template && content.kind === undefined && content.#needsCheck
+        ? new Sql(content.#written)
+        : content
+    );
+    const { chunks } = unchecked(strings, ...inner);
+    const template = new Template<T>(chunks, strings, values, chunks);
+    const isChecked = values.some(needsCheck) || strings.some((text) => CHECKED_TEXT.test(text));
+    return isChecked ? template.#checked({}) : template;
+  }
+
+  /** Its text, with the texts of nested templates and of `raw()`, and a hole for each other value. */
+  flatten(pieces: Sql[] = []): string {
+    let text = this.#strings[0]!;
+    for (const [at, content] of this.#values.entries()) {
+      const piece = interpolated(content);
+      const isOpen = piece.kind === undefined;
+      if (isOpen && piece instanceof Template) text += piece.flatten(pieces);
+      else if (isOpen && piece.chunks.every((chunk) => typeof chunk === "string")) {
+        text += piece.chunks.join("");
+      } else {
+        text += holeOf(piece);
+        pieces.push(piece);
+      }
+      text += this.#strings[at + 1];
+    }
+    return text;
+  }
+
+  override reads<U = T>(kind: ValueKind): Sql<U> {
+    return this.#needsCheck
+      ? this.#checked({ target: { kind }, use: "read" }, kind)
+      : super.reads(kind);
+  }
+
+  [FOR_TARGET](target: Sql, isStored: boolean): Sql {
+    const { kind } = target;
+    if (
+      this.kind !== undefined || kind === undefined ||
+      !(isStored || isDated(kind) || kind in SORT_KEYS)
+    ) {
+      return this;
+    }
+    // Only a double could put a fraction into a column of integers.
+    const hasDouble = this.#values.some((content) =>
+      content instanceof Sql ? content.kind === "real" : typeof content === "number" && content % 1
+    );
+    if (PLAIN_KIND.test(kind) && !this.#needsCheck && !hasDouble) return this;
+    const scale = target instanceof Column ? target.definition.scale : undefined;
+    return this.#checked({ target: { kind, scale }, use: isStored ? "stored" : "compared" });
+  }
+
+  #checked<U>(setting: Setting, kind?: ValueKind): Sql<U> {
+    const pieces: Sql[] = [];
+    const text = this.flatten(pieces);
+    const verdict = verdictOf(text, setting);
+    const { text: edited, type, doubt, isLikely } = verdict;
+    const [texts, edits] = [text.split(HOLES), edited.split(HOLES)];
+    const body = isLikely || texts.length !== pieces.length + 1
+      ? this.#written
+      : texts.flatMap((own, at): SqlChunk[] => [
+        own === edits[at]
+          ? own
+          : { type: "dialect", render: ({ name }) => name === "sqlite" ? edits[at]! : own },
+        ...pieces[at]?.chunks ?? [],
+      ]);
+
+    const report = (dialect: Dialect, about: PlainType, isLikely: boolean) =>
+      dialect.onDifference!(`\`${texts.join("…").slice(0, 200)}\``, reasonFor(about), isLikely);
+    const isPlaced = setting.target === undefined && type !== undefined &&
+      !/^(?:integer|real|text|boolean|blob|string|null|unknown)$/.test(type);
+    const edge = (side: 0 | 1): DialectText["render"] => (dialect, chunks, at = 0) => {
+      if (chunks === undefined || dialect.onDifference === undefined) return "";
+      if (side === 1 && doubt !== undefined) report(dialect, doubt, isLikely);
+      if (!isPlaced) return "";
+
+      const start = at - side * (body.length + 1);
+      const before = neighbor(dialect, chunks, start, -1);
+      const needs = placed(verdict, before, neighbor(dialect, chunks, start + body.length + 1, 1));
+      if (typeof needs !== "string") return needs[side];
+      if (side === 1) report(dialect, type, needs === "likely");
+      return "";
+    };
+    const head: Head = {
+      type: "dialect",
+      render: edge(0),
+      template: this,
+      inDefinition: { length: body.length + 2, chunks: this.#written },
+    };
+    const chunks = [head, ...body, { type: "dialect", render: edge(1) } as const];
+    return new Template<U>(chunks, this.#strings, this.#values, this.#written, kind);
+  }
+}
+
+/** The plain SQL within an expression, with holes for its values. `whole` is set if there is nothing else. */
+export function plainTextsOf(expression: Sql): { whole?: string; parts: string[] } {
+  const { chunks } = expression;
+  const parts = chunks.flatMap((chunk) =>
+    typeof chunk === "object" && "template" in chunk ? (chunk as Head).template.flatten() : []
+  );
+  if (expression instanceof Template) return { whole: expression.flatten(), parts: parts.slice(1) };
+  const isRaw = chunks.every((chunk) => typeof chunk === "string");
+  return isRaw ? { whole: chunks.join(""), parts } : { parts };
+}
+
+/**
+ * SQL as a template: every value becomes a parameter, pieces of SQL nest, and placeholders are
+ * numbered when the whole is compiled. A table is written as in a FROM clause, with its alias;
+ * soft-deleted rows are not filtered out.
+ *
+ * On SQLite, decimals, times and JSON compare and sort as on PostgreSQL if their columns are written as
+ * `${table.column}`. Other operations on them may get a warning, or an error with the option `exact`.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { sql, sqliteDialect } from "@groundwork/std/orm";
+ *
+ * const name = "Robert'); DROP TABLE students;--";
+ * const condition = sql`name = ${name}`;
+ * const { text, parameters } = sql`SELECT 1 WHERE ${condition} AND age > ${30}`
+ *   .compile(sqliteDialect);
+ * assertEquals(text, "SELECT 1 WHERE name = ? AND age > ?");
+ * assertEquals(parameters, [name, 30n]);
+ * ```
+ *
+ * @category Expressions
+ */
+export function sql<T = unknown>(
+  strings: TemplateStringsArray,
+  ...values: readonly unknown[]
+): Sql<T> {
+  return Template.of(strings, values);
+}
+
+refuseMembers("sql", sql, MISSING_IN_TAG);
