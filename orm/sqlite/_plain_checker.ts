@@ -247,7 +247,8 @@ class Checker implements Rules<Term> {
 
     // SQLite's own functions for times and JSON are meant as they are written.
     for (const term of operands.filter(isSpecial)) this.#distrust(term, term.type === "interval");
-    if (first.text === "now") this.#distrust({ type: "clock" }, false);
+    if (name === "date" && first.type === "string") this.#distrust({ type: "date" }, false);
+    if (operands.some(({ text }) => text === "now")) this.#distrust({ type: "clock" }, false);
     return { type: "unknown" };
   }
 
@@ -499,7 +500,11 @@ class Checker implements Rules<Term> {
     if (name === "nullif") this.#compare("=", operands);
     if (name === "sign") return { type: "integer" };
     if (name === "avg" && type === "integer") return { type: "fraction", hasOtherDigits: true };
-    if (name === "round" && type === "real") return { type, hasOtherDigits: true };
+    if (name === "round" && type === "real" && !second) {
+      // PostgreSQL rounds half of a double to the even number.
+      this.#distrust(first, false);
+      return WHOLE_DOUBLE;
+    }
     if (name === "round" && type === "integer") return WHOLE_DOUBLE;
     if (type !== "fraction") return { type: type === "string" ? "text" : type };
     if (picks || /^(?:[-+]|abs)$/.test(name)) return { type, fit, hasOtherDigits };
@@ -566,7 +571,7 @@ class Checker implements Rules<Term> {
       if (type === "member" && !this.#columns) this.#toText(term);
       else this.#print(term);
     } else if (kind === "integer" || kind === "bigint") {
-      if (type === "real") this.#distrust(term, !term.hasOtherDigits);
+      if (type === "real") this.#distrust(term);
       else if (type === "computed" ? !isFitted : type === "inexact") this.#distrust(term);
       else if (type === "numeric" || (type === "fraction" && term.fit !== "whole")) {
         this.#convert(term, "numeric", "bigint");

@@ -30,7 +30,7 @@ import {
 } from "./_plain_checker.ts";
 
 /** The texts that need a check even if no value does. */
-const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'/i;
+const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'|date\(/i;
 const PLAIN_KIND = /^(?:integer|bigint|real|text|boolean|uuid|blob|dynamic)$/;
 const HOLES = /* @__PURE__ */ new RegExp(HOLE.source.replaceAll(/\?<\w+>/g, "?:"), "g");
 const AS_IT_IS: Wrapping = ["", ""];
