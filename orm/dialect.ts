@@ -184,6 +184,8 @@ export interface StoredValueChecks {
 export interface Dialect {
   /** `sqlite` or `postgres`. */
   readonly name: string;
+  /** Whether `onDifference` is also told of SQL that differs only for unusual values. */
+  readonly isExact?: boolean;
   /** The most parameters that one statement may have. */
   readonly maxParameters: number;
   /** Whether a row can be locked by a SELECT; where not, locking clauses are left out. */
@@ -263,11 +265,8 @@ export interface Dialect {
     strings: readonly string[],
     kinds: readonly (ValueKind | undefined)[],
   ): readonly string[];
-  /**
-   * Is told of plain SQL whose result may differ from PostgreSQL's. If `isLikely` is false, only unusual
-   * values differ, or the SQL is meant for this database alone.
-   */
-  onDifference?(place: string, reason: string, isLikely?: boolean): void;
+  /** Warns of SQL that may not give PostgreSQL's result, or refuses it. */
+  onDifference?(place: string, reason: string): void;
   /** What makes an aggregate of an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
   /**

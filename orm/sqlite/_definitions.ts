@@ -76,6 +76,12 @@ function checkPlainParts(
 ): void {
   const { whole, parts } = plainTextsOf(expression);
   const verdicts = parts.map((part) => checkPlainSql(part, { columns: setting.columns }));
+  // No builder knows that these need a conversion.
+  for (const { type } of verdicts) {
+    if (type === "member" || type === "inexact" || type === "clock") {
+      onDifference(place, reasonFor(type), false);
+    }
+  }
   if (whole !== undefined && !isTranslated(whole)) verdicts.push(checkPlainSql(whole, setting));
   for (const { doubt, isLikely } of verdicts) {
     if (doubt !== undefined) onDifference(place, reasonFor(doubt), isLikely);

@@ -24,10 +24,11 @@ function createExactDialect(): Dialect {
   const key = sqliteDialect.comparable("numeric")!;
   const dialect: Dialect = {
     ...sqliteDialect,
+    onDifference: refuseDifference,
     decimalTemplate: (strings, isDecimal) =>
       compareDecimals(strings, isDecimal, key, refuseDifference),
     timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),
-    onDifference: refuseDifference,
+    isExact: true,
     schemaText: exactView,
   };
   return { ...dialect, schema: sqliteSchema(dialect, refuseDifference) };

@@ -175,6 +175,8 @@ class Checker implements Rules<Term> {
       isFlat: true,
       ...more,
     });
+    // A part of a definition ends where a value or a builder follows.
+    if (token === "" && this.#columns) return term("null");
     const hole = HOLE.exec(token)?.groups;
     if (token[0] === "[" && hole) return term(typeOf(hole.type!), { text: hole.text });
     if (token[0] === "'") return term("string", { text: token.slice(1, -1).replaceAll("''", "'") });

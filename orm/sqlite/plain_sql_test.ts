@@ -155,6 +155,19 @@ Deno.test("A builder needs the kind of plain SQL that gives a decimal", async ()
   assertEquals(await above(filled.reads("numeric")), [1]);
 });
 
+Deno.test("With `exact`, a check is read through the builders around its plain SQL", async () => {
+  await using db = orm.memory({ exact: true });
+  const create = (name, c) =>
+    db.createTable(
+      orm.table(name, { p: money(), d: date(), j: json() }, () => ({ checks: { c } })),
+    );
+
+  await create("right", orm.and(sql`p > ${0}`, sql`d > ${"2020-01-01"}`));
+  for (const wrong of [orm.not(raw("p IS DISTINCT FROM 10")), orm.gt(sql`j ->> 'a'`, "5")]) {
+    await assertRejects(() => create("wrong", wrong), DatabaseError, "the check c of wrong");
+  }
+});
+
 Deno.test("With `exact`, a view cannot have what SQLite's own functions do differently", async () => {
   await using db = orm.memory({ exact: true });
   await fill(db);

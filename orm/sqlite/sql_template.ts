@@ -144,14 +144,16 @@ class Template<T = unknown> extends Sql<T> {
           ? #needsCheck in content && content.#needsCheck
           : !PLAIN_KIND.test(content.kind)
         : content instanceof Date;
-    const inner = values.map((content) =>
-      content instanceof Template && content.kind === undefined && content.#needsCheck
+    const hasCheckedValue = values.some(needsCheck);
+    // The check of this template covers those within it.
+    const asWritten = (content: unknown) =>
+      content instanceof Template && content.kind === undefined
         ? new Sql(content.#written)
-        : content
-    );
-    const { chunks } = unchecked(strings, ...inner);
+        : content;
+    const { chunks } = unchecked(strings, ...hasCheckedValue ? values.map(asWritten) : values);
+
     const template = new Template<T>(chunks, strings, values, chunks);
-    const isChecked = values.some(needsCheck) || strings.some((text) => CHECKED_TEXT.test(text));
+    const isChecked = hasCheckedValue || strings.some((text) => CHECKED_TEXT.test(text));
     return isChecked ? template.#checked({}) : template;
   }
 
@@ -211,8 +213,10 @@ class Template<T = unknown> extends Sql<T> {
         ...pieces[at]?.chunks ?? [],
       ]);
 
-    const report = (dialect: Dialect, about: PlainType, isLikely: boolean) =>
-      dialect.onDifference!(`\`${texts.join("…").slice(0, 200)}\``, reasonFor(about), isLikely);
+    const report = (dialect: Dialect, about: PlainType, isLikely: boolean) => {
+      if (!isLikely && !dialect.isExact) return;
+      dialect.onDifference!(`\`${texts.join("…").slice(0, 200)}\``, reasonFor(about));
+    };
     const isPlaced = setting.target === undefined && type !== undefined &&
       !/^(?:integer|real|text|boolean|blob|string|null|unknown)$/.test(type);
     const edge = (side: 0 | 1): DialectText["render"] => (dialect, chunks, at = 0) => {
@@ -238,15 +242,35 @@ class Template<T = unknown> extends Sql<T> {
   }
 }
 
-/** The plain SQL within an expression, with holes for its values. `whole` is set if there is nothing else. */
+/**
+ * The plain SQL of an expression, with holes for its values: `whole` if no builder encloses it, and the
+ * `parts` that stand within builders.
+ */
 export function plainTextsOf(expression: Sql): { whole?: string; parts: string[] } {
   const { chunks } = expression;
-  const parts = chunks.flatMap((chunk) =>
-    typeof chunk === "object" && "template" in chunk ? (chunk as Head).template.flatten() : []
-  );
-  if (expression instanceof Template) return { whole: expression.flatten(), parts: parts.slice(1) };
-  const isRaw = chunks.every((chunk) => typeof chunk === "string");
-  return isRaw ? { whole: chunks.join(""), parts } : { parts };
+  if (chunks.every((chunk) => typeof chunk === "string")) {
+    return { whole: chunks.join(""), parts: [] };
+  }
+  if (!(expression instanceof Template)) return { parts: partsOf(chunks) };
+
+  const pieces: Sql[] = [];
+  const whole = expression.flatten(pieces);
+  return { whole, parts: pieces.flatMap((piece) => partsOf(piece.chunks)) };
+}
+
+function partsOf(chunks: readonly SqlChunk[]): string[] {
+  const parts: string[] = [];
+  for (let at = 0; at < chunks.length; at++) {
+    const chunk = chunks[at]!;
+    if (typeof chunk === "string") parts.push(chunk);
+    else if ("template" in chunk) {
+      const { template, inDefinition } = chunk as Head;
+      const { whole, parts: inner } = plainTextsOf(template);
+      parts.push(whole!, ...inner);
+      at += inDefinition!.length - 1;
+    }
+  }
+  return parts;
 }
 
 /**

@@ -159,9 +159,9 @@ export const sqliteDialect: Dialect = {
   decimalTemplate: (strings, isDecimal) =>
     compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, warnOfDifference),
   timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, warnOfDifference),
-  onDifference: warnOfDifference,
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
+  onDifference: warnOfDifference,
   typeName,
   castName: typeName,
   generated: (stored) => stored ? "STORED" : "VIRTUAL",
