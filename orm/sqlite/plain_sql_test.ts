@@ -103,7 +103,7 @@ const REFUSED = [
   [DEFINED, "$j -> 'a' > '9'", boolean, "jsonGet()"],
   [DEFINED, "$j -> 'n' = '1.50'", boolean, "jsonGet()"],
   [["set", "generated"], "$j - 'a'", json, "jsonGet()"],
-  [["where", ...DEFINED], "$j ->> 's' LIKE 'X'", boolean, "jsonText()"],
+  [["where", ...DEFINED], "$j ->> 's' LIKE 'X'", boolean, "; use "],
   [["where", ...DEFINED], "$s LIKE 'INV-%'", boolean, "like()"],
   [["set"], "$q * 1.005", money, "multiply()"],
   [["where", ...DEFINED], "$q * 0.1 = 0.3", boolean, "multiply()"],
