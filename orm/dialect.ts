@@ -184,6 +184,8 @@ export interface StoredValueChecks {
 export interface Dialect {
   /** `sqlite` or `postgres`. */
   readonly name: string;
+  /** Whether `onDifference` is also told of SQL that differs only for unusual values. */
+  readonly isExact?: boolean;
   /** The most parameters that one statement may have. */
   readonly maxParameters: number;
   /** Whether a row can be locked by a SELECT; where not, locking clauses are left out. */
