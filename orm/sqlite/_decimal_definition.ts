@@ -131,7 +131,12 @@ class Rewriter {
   /** A calculation in the form of the column that stores it. */
   #fitted(term: Term, { kind, precision, scale }: ColumnDefinition): string | undefined {
     const { exact } = term;
-    if (!term.isCalculated || term.type !== "decimal" || exact === undefined) return undefined;
+    if (!term.isCalculated || term.type !== "decimal") return undefined;
+    if (exact === undefined) {
+      // Its only decimals are constants, so nothing else looks at it.
+      if (kind === "numeric" && !term.hasDecimal) this.#doubt = ON_DOUBLES;
+      return undefined;
+    }
     const isWhole = term.hasDecimal && (kind === "integer" || kind === "bigint");
     if (kind !== "numeric" && !isWhole) return undefined;
     const original = this.#text(0, term.end);
