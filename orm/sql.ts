@@ -489,13 +489,10 @@ export function converted(content: unknown, write: Codec["write"] | undefined): 
     : write(content);
 }
 
-/** The key of the method by which plain SQL adapts to the expression that it meets. */
-export const FOR_TARGET = Symbol("forTarget");
-
 /** An expression as it is compared with another, or stored in it. Only plain SQL changes. */
 export function forTarget(content: Sql, target: Sql, isStored: boolean): Sql {
-  type Adaptable = { [FOR_TARGET]?: (target: Sql, isStored: boolean) => Sql };
-  return (content as Adaptable)[FOR_TARGET]?.(target, isStored) ?? content;
+  type Adaptable = { forTarget?: (target: Sql, isStored: boolean) => Sql };
+  return (content as Adaptable).forTarget?.(target, isStored) ?? content;
 }
 
 /** A value, or a placeholder's, in the form of the expression that it is compared with or assigned to. */

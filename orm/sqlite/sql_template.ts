@@ -11,7 +11,6 @@ import { Column } from "../column.ts";
 import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
 import {
   type DialectText,
-  FOR_TARGET,
   inferKind,
   interpolated,
   Sql,
@@ -32,7 +31,7 @@ import {
 /** The texts that need a check even if no value does. */
 const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'|date\(/i;
 const PLAIN_KIND = /^(?:integer|bigint|real|text|boolean|uuid|blob|dynamic)$/;
-const HOLES = /* @__PURE__ */ new RegExp(HOLE.source.replaceAll(/\?<\w+>/g, "?:"), "g");
+const HOLES = /* @__PURE__ */ withoutGroups(HOLE);
 const AS_IT_IS: Wrapping = ["", ""];
 const MAX_VERDICTS = 1_000;
 const MAX_CACHED_LENGTH = 10_000;
@@ -41,6 +40,11 @@ const verdicts = new Map<string, Verdict>();
 /** The first chunk of a checked template. */
 interface Head extends DialectText {
   readonly template: Template;
+}
+
+/** `split()` would put the groups' texts among its results. */
+function withoutGroups({ source }: RegExp): RegExp {
+  return new RegExp(source.replaceAll(/\?<\w+>/g, "?:"), "g");
 }
 
 /** A string that stands for all strings of the same form, so that they share a verdict. */
@@ -181,7 +185,8 @@ class Template<T = unknown> extends Sql<T> {
       : super.reads(kind);
   }
 
-  [FOR_TARGET](target: Sql, isStored: boolean): Sql {
+  /** Adapts it to the expression that it is compared with, or stored in. */
+  forTarget(target: Sql, isStored: boolean): Sql {
     const { kind } = target;
     if (
       this.kind !== undefined || kind === undefined ||
@@ -273,6 +278,14 @@ function partsOf(chunks: readonly SqlChunk[]): string[] {
   return parts;
 }
 
+function prepareTag(): typeof Template.of {
+  refuseMembers("sql", sql, MISSING_IN_TAG);
+  return Template.of;
+}
+
+/** Only the tag names this, so a bundler can leave out the checker where no program uses the tag. */
+const makeTemplate = /* @__PURE__ */ prepareTag();
+
 /**
  * SQL as a template: every value becomes a parameter, pieces of SQL nest, and placeholders are
  * numbered when the whole is compiled. A table is written as in a FROM clause, with its alias;
@@ -300,7 +313,5 @@ export function sql<T = unknown>(
   strings: TemplateStringsArray,
   ...values: readonly unknown[]
 ): Sql<T> {
-  return Template.of(strings, values);
+  return makeTemplate(strings, values);
 }
-
-refuseMembers("sql", sql, MISSING_IN_TAG);
