@@ -184,7 +184,7 @@ export interface StoredValueChecks {
 export interface Dialect {
   /** `sqlite` or `postgres`. */
   readonly name: string;
-  /** Whether `onDifference` is also told of SQL that differs only for unusual values. */
+  /** Whether plain SQL is edited, and `onDifference` is also told of rare differences. */
   readonly isExact?: boolean;
   /** The most parameters that one statement may have. */
   readonly maxParameters: number;

@@ -588,7 +588,10 @@ function operandKind(content: unknown): ValueKind | undefined {
 }
 
 /** Returns the texts of a template, which a dialect may have to rewrite around decimals and times. */
-function textsOf(strings: readonly string[], values: readonly unknown[]): readonly SqlChunk[] {
+export function textsOf(
+  strings: readonly string[],
+  values: readonly unknown[],
+): readonly SqlChunk[] {
   const hasDecimals = values.some(isDecimal) && strings.join("") !== "";
   const hasTimes = values.some(isTemporal) && strings.some((text) => OPERATORS.test(text));
   if (!hasDecimals && !hasTimes) return strings;

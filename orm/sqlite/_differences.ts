@@ -8,6 +8,9 @@ import type { PlainType } from "./_plain_checker.ts";
  */
 export type OnDifference = (place: string, reason: string, isLikely?: boolean) => void;
 
+/** The reason for SQL that only the option `exact` edits. */
+export const NEEDS_EXACT = "it works on the stored values; use the builders, or the option `exact`";
+
 const TIMES = "it takes dates, times and intervals as text; use dateAdd(), dateTrunc(), cast(), " +
   "sum(), max(), gt() and the like, or name the kind with reads()";
 const DOUBLES = "it calculates with doubles here, not with decimals; use multiply(), round() and " +

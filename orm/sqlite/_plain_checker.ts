@@ -10,7 +10,7 @@ import { isDated, readInstant, readMoment } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { type Columns, COMPARISON } from "./_definition_tokens.ts";
 import { PlainParser, type Rules, type Span } from "./_plain_parser.ts";
-import { isTemporal, storedConstant } from "./_plain_times.ts";
+import { hasSeveralFormats, isTemporal, storedConstant } from "./_plain_times.ts";
 
 /**
  * The kind of a value, or one of these. PostgreSQL has a decimal where SQLite has its nearest double
@@ -290,6 +290,13 @@ class Checker implements Rules<Term> {
   #compare(operator: string, given: readonly Term[]): void {
     const terms = given.filter(({ type }) => type !== "null");
     if (terms.length < 2) return;
+    // A key around a subquery would take only its first row.
+    const keyed = terms.flatMap((term) => term.parts ?? term).find(({ type }) => type in SORT_KEYS);
+    const isListed = terms.slice(1).every((term) => isSingle(term) && term.text !== undefined);
+    if (operator === "IN" && keyed && !isListed && !this.#columns) {
+      return void this.#distrust(keyed);
+    }
+
     const row = terms.find(({ type, parts }) => type === "unknown" && parts && parts.length > 1);
     if (row !== undefined && this.#words[row.start] === "(") {
       for (const at of row.parts!.keys()) {
@@ -347,20 +354,28 @@ class Checker implements Rules<Term> {
     const isCovered = isCommon && terms.every(({ isFlat }) => isFlat);
     if (kind === undefined) return void this.#distrust(times[0]!, false);
 
+    let hasOtherFormat = false;
     for (const term of terms) {
       // The start of a text, such as '09:00', sorts just before the whole.
       const isLowerBound = term === terms[1] && /^(?:>=|<|BETWEEN)$/.test(operator);
       const stored = isLowerBound && term.type === "string" && kind !== "interval" &&
         storedConstant(term.text ?? "", kind);
       if (stored && stored.startsWith(`'${term.text}`)) continue;
+      hasOtherFormat ||= term.type === "clock" ||
+        (term.text !== undefined && storedConstant(term.text, kind) !== quoteText(term.text));
 
       if (isMoment(term.type) && isMoment(kind) && term.type !== kind) {
+        if (operator === "IN" && this.#isHole(term)) this.#distrust(term);
         if (term.type === "clock" && kind === "datetime") continue;
         const from = this.#fromClock(term);
         if (from !== kind) this.#wrap(term, "moment_bound(", `, '${from}', '${kind}')`);
       } else this.#toKind(term, kind, isCovered);
       if (kind === "interval") this.#key({ ...term, type: kind }, SORT_KEYS.interval!, isCovered);
     }
+
+    // Plain SQL may have stored rows in that other format.
+    if (!hasOtherFormat || !hasSeveralFormats(kind) || this.#columns) return;
+    for (const term of times) if (term.type === kind) this.#convert(term, "text", kind);
   }
 
   /** Replaces SQLite's clock, which has another format and no milliseconds. Returns the new type. */

@@ -18,6 +18,8 @@ import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
 import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";
 import type { OnDifference } from "./_differences.ts";
 
+const EQUALITY = /^(?:==?|<>|!=)$/;
+const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER)\b/i;
 const AS_TEXT = "it takes dates, times and intervals as text";
 
 /** A column, a constant, or a sum of them. A string has no kind until it meets a column. */
@@ -28,6 +30,9 @@ interface Operand extends Rewritten {
 /** Whether values of a kind are days, times or intervals. */
 export const isTemporal = (kind: ValueKind | undefined): kind is ValueKind =>
   isDated(kind) || kind === "time" || kind === "interval";
+/** Whether rows that plain SQL wrote may have other texts than ours for a value of this kind. */
+export const hasSeveralFormats = (kind: ValueKind): boolean =>
+  /^(?:timestamp|datetime|instant|time)$/.test(kind);
 /** SQL that was written for SQLite may well calculate with these. */
 const isEpoch = (kind: ValueKind | undefined) => kind === "seconds" || kind === "milliseconds";
 const stringOf = (token: string) => /^'(?<content>[^']*)'$/.exec(token)?.groups?.content;
@@ -94,10 +99,10 @@ function calculated(left: Operand, operator: string, right: Operand): Operand | 
 class Rewriter {
   readonly #tokens: readonly string[];
   readonly #columns: Columns;
-  readonly #length: (interval: string) => string;
+  readonly #isQuery: boolean;
 
-  constructor(expression: string, columns: Columns, length = lengthOf) {
-    this.#length = length;
+  constructor(expression: string, columns: Columns, isQuery = false) {
+    this.#isQuery = isQuery;
     this.#tokens = tokensOf(expression);
     this.#columns = columns;
   }
@@ -167,13 +172,27 @@ class Rewriter {
     const kind = operands.map(({ kind }) => kind).find(isTemporal);
     if (kind === undefined || !this.#is(isList ? /^\)$/ : AFTER, next)) return undefined;
 
-    const texts = operands.map((operand) => comparable(operand, kind, this.#length));
+    const length = this.#isQuery ? (value: string) => `interval_key(${value})` : lengthOf;
+    const texts = operands.map((operand) => comparable(operand, kind, length));
     if (texts.includes(undefined)) return undefined;
     // The start of a text, such as '09:00', sorts just before the whole.
     const isLowerBound = word === ">=" || word === "<" || word === "BETWEEN";
     const bound = operands[1]!.text;
     const isStart = stringOf(bound) !== undefined && texts[1]!.startsWith(bound.slice(0, -1));
     if (isLowerBound && isStart) texts[1] = bound;
+    // Plain SQL may have stored rows in the constant's form, which a rewritten one would misplace.
+    const isRewritten = texts.some((text, at) => text !== operands[at]!.text);
+    if (this.#isQuery && isRewritten && hasSeveralFormats(kind)) {
+      if (left.kind === kind && (isList || EQUALITY.test(word))) {
+        const constants = operands.slice(1).map(({ text }) => text).filter(stringOf);
+        const isNegated = at > left.end || word === "<>" || word === "!=";
+        const list = [...texts.slice(1), ...constants].join(", ");
+        const text = `${left.text} ${isNegated ? "NOT IN" : "IN"} (${list})`;
+        return { text, end: next + Number(isList) };
+      }
+      // A short time sorts just before its whole form, so a bound fits both.
+      if (kind !== "time" || EQUALITY.test(word)) return undefined;
+    }
 
     const [first, ...others] = texts;
     const operator = writeTokens(this.#tokens.slice(left.end, at + 1));
@@ -206,9 +225,12 @@ export function timeTemplate(
   const columns = new Map(kinds.flatMap((kind, at) => kind ? [[`\0${at}`, { kind }]] : []));
   const expression = strings.map((text, at) => at === 0 ? text : `"\0${at - 1}"${text}`).join("");
 
-  const text = new Rewriter(expression, columns, (value) => `interval_key(${value})`).rewrite();
-  if (text === undefined) onDifference(`\`${strings.join("…").slice(0, 200)}\``, AS_TEXT);
-  if (text === undefined || text === writeTokens(tokensOf(expression))) return strings;
+  const text = new Rewriter(expression, columns, true).rewrite();
+  // Other programs could not write to a table whose definition has a function of ours.
+  const isUsable = text !== undefined &&
+    !(CHANGES_SCHEMA.test(expression) && text.includes("interval_key"));
+  if (!isUsable) onDifference(`\`${strings.join("…").slice(0, 200)}\``, AS_TEXT);
+  if (!isUsable || text === writeTokens(tokensOf(expression))) return strings;
   const texts = ` ${text} `.split(/"\0\d+"/);
   return texts.length === strings.length ? texts : strings;
 }

@@ -57,7 +57,9 @@ databaseTest("Plain SQL gives PostgreSQL's result", async (given) => {
   }
 });
 
-databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async (db) => {
+databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async (given) => {
+  await using exact = orm.memory({ exact: true });
+  const db = given.dialect.name === "sqlite" ? exact : given;
   await fill(db);
   const { id, p, d, iv } = base;
   const sorted = await db.query(sql`SELECT ${id} FROM ${base} ORDER BY ${p}`);
@@ -73,7 +75,9 @@ databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async
   assertEquals(await idsOf(ids(db).where(sql`${sql`coalesce(${p}, 0)`} ${raw(">")} 9.99`)), [1]);
 });
 
-databaseTest("The clock of plain SQL compares with timestamps, and fills a date", async (db) => {
+databaseTest("The clock of plain SQL compares with timestamps, and fills a date", async (given) => {
+  await using exact = orm.memory({ exact: true });
+  const db = given.dialect.name === "sqlite" ? exact : given;
   const events = orm.table("events", {
     at: timestamp(),
     day: date().default(sql`CURRENT_TIMESTAMP`),
@@ -87,6 +91,93 @@ databaseTest("The clock of plain SQL compares with timestamps, and fills a date"
   const count = (condition) => db.select().from(events).where(condition).count();
   assertEquals(await count(sql`${events.at} < CURRENT_TIMESTAMP`), 1);
   assertEquals(await count(orm.lt(events.at, sql`CURRENT_TIMESTAMP`)), 1);
+});
+
+for (const exact of [false, true]) {
+  Deno.test(`Plain SQL finds the times that it wrote in another format (exact: ${exact})`, async () => {
+    const t = orm.table("t", { id: integer(), at: timestamp(), tm: orm.time() });
+    await using db = orm.memory({ exact });
+    await db.createTable(t);
+    await db.run(sql`INSERT INTO ${t} VALUES (1, ${"2020-03-01 10:00:00"}, ${"08:00"})`);
+
+    const conditions = [
+      [sql`${t.at} < ${"2020-03-01 09:00:00"}`, 0],
+      [sql`${t.at} < '2020-03-01 09:00:00'`, 0],
+      [sql`${t.at} > '2020-03-01'`, 1],
+      [sql`${t.at} = '2020-03-01 10:00:00'`, 1],
+      [sql`${t.at} BETWEEN '2020-03-01 09:00:00' AND '2020-03-01 11:00:00'`, 1],
+      [sql`${t.tm} = ${"08:00"}`, 1],
+      [sql`${t.tm} IN ('08:00', '09:00')`, 1],
+    ];
+    await warningsOf(async () => {
+      for (const [condition, count] of conditions) {
+        const rows = await db.query(sql`SELECT id FROM ${t} WHERE ${condition}`);
+        assertEquals(rows.length, count, condition.compile(db.dialect).text);
+      }
+    });
+  });
+}
+
+Deno.test("IN takes all rows of a subquery, or `exact` refuses it", async () => {
+  const { id, p, iv, j } = base;
+  const conditionsOf = (db) => [
+    sql`(${p}, ${id}) IN (SELECT ${p}, ${id} FROM ${base})`,
+    sql`(${id}, ${p}) IN ${db.select({ id, p }).from(base)}`,
+    sql`${iv} IN ${db.select({ iv }).from(base)}`,
+    sql`${iv} IN (${db.select({ iv }).from(base)})`,
+  ];
+  await using usual = orm.memory();
+  await using exact = orm.memory({ exact: true });
+  await fill(usual);
+  await fill(exact);
+
+  await warningsOf(async () => {
+    const [first, second, third] = conditionsOf(usual);
+    for (const condition of [first, second, third]) {
+      assertEquals((await idsOf(ids(usual).where(condition))).toSorted(), [1, 2, 3]);
+    }
+  });
+  for (
+    const condition of [...conditionsOf(exact), sql`${j} IN ${exact.select({ j }).from(base)}`]
+  ) {
+    await assertRejects(() => ids(exact).where(condition).find(), DatabaseError, "as PostgreSQL");
+  }
+});
+
+Deno.test("Without `exact`, plain SQL that needs an edit keeps its text, with a warning", async () => {
+  for (const text of ["coalesce($p, 1) > 9.98", "$j ->> 'a' = '11'", "$ts <= '2020-02-01'"]) {
+    const compile = (dialect) => template(text).compile(dialect).text;
+    const warnings = await warningsOf(() =>
+      assertEquals(compile(orm.sqliteDialect), compile(orm.postgresDialect))
+    );
+    assertEquals(warnings.length, 1, text);
+  }
+});
+
+Deno.test("A plain definition on intervals gets no function of ours", async () => {
+  await using db = orm.memory();
+  await fill(db);
+  const definition = sql`CREATE VIEW v AS SELECT 1 FROM ${base} WHERE ${base.iv} <> 'PT0S'`;
+  assertEquals((await warningsOf(() => db.run(definition))).length, 1);
+  const [view] = await db.query(sql`SELECT sql FROM sqlite_schema WHERE name = 'v'`);
+  assertMatch(view.sql, /"iv" <> 'PT0S'$/);
+});
+
+databaseTest("max() of intervals or decimals keeps its kind under FILTER and OVER", async (db) => {
+  await fill(db);
+  const iv = sql`${orm.max(base.iv)} OVER (PARTITION BY (1 = 1))`;
+  assertEquals(await db.select({ iv }).from(base).first(), { iv: "P1M" });
+  const p = sql`${orm.max(base.p)} FILTER (WHERE ${base.id} > 1)`;
+  assertEquals(await db.select({ p }).from(base).first(), { p: "9.95" });
+});
+
+Deno.test("`exact` refuses a list of sort keys, and a window's max() without a kind", async () => {
+  await using db = orm.memory({ exact: true });
+  await fill(db);
+  const sorted = ids(db).orderBy(sql`${base.ok} DESC, ${base.p}`);
+  await assertRejects(() => sorted.find(), DatabaseError, "each key by itself");
+  const v = sql`coalesce(${orm.max(base.iv)} OVER (), NULL)`;
+  await assertRejects(() => db.select({ v }).from(base).find(), DatabaseError, "reads()");
 });
 
 const DEFINED = ["generated", "check", "checkTemplate"];

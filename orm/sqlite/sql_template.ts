@@ -1,11 +1,12 @@
 /**
- * The tag for a program's own SQL, which SQLite may have to edit or to report. The builders write SQL
+ * The tag for a program's own SQL, which SQLite may have to report, or to edit under `exact`. The builders write SQL
  * that is right as it stands, and use the tag of `../sql.ts`.
  *
  * @module
  */
 import { refuseMembers } from "../../_internal/refuse_members.ts";
 import { MISSING_IN_TAG } from "../_missing_members.ts";
+import { tokensOf } from "../_sql_tokens.ts";
 import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../_times.ts";
 import { Column } from "../column.ts";
 import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
@@ -16,8 +17,10 @@ import {
   Sql,
   sql as unchecked,
   type SqlChunk,
+  textsOf,
 } from "../sql.ts";
-import { reasonFor } from "./_differences.ts";
+import { EXTREMES } from "../values/kinds.ts";
+import { NEEDS_EXACT, reasonFor } from "./_differences.ts";
 import {
   checkPlainSql,
   HOLE,
@@ -33,6 +36,7 @@ const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'|date\(/i;
 const PLAIN_KIND = /^(?:integer|bigint|real|text|boolean|uuid|blob|dynamic)$/;
 const HOLES = /* @__PURE__ */ withoutGroups(HOLE);
 const AS_IT_IS: Wrapping = ["", ""];
+const ONE_KEY_EACH = "it sorts by the stored texts; give orderBy() each key by itself";
 const MAX_VERDICTS = 1_000;
 const MAX_CACHED_LENGTH = 10_000;
 const verdicts = new Map<string, Verdict>();
@@ -84,6 +88,33 @@ function verdictOf(text: string, setting: Setting): Verdict {
   return verdict;
 }
 
+/** Finds a `min()` or `max()` with a sort key that FILTER or OVER follows. */
+function extremeWithClause(pieces: readonly Sql[], texts: readonly string[]): Sql | undefined {
+  return pieces.find(({ kind, chunks }, at) =>
+    kind! in SORT_KEYS && EXTREMES.has(chunks[0] as DialectText) &&
+    /^\s*(?:FILTER|OVER)\b/i.test(texts[at + 1] ?? "")
+  );
+}
+
+/** Whether a text is one hole with its clauses, and nothing else. */
+function isOneAggregate(text: string): boolean {
+  let depth = 0;
+  let outside = "";
+  for (const token of tokensOf(text)) {
+    if (token === "(") depth++;
+    else if (token === ")") depth--;
+    else if (depth === 0) outside += `${token} `;
+  }
+  return /^\[\0\w+\] (?:FILTER )?(?:OVER (?:\S+ )?)?$/i.test(outside);
+}
+
+function rendered(dialect: Dialect, texts: readonly SqlChunk[]): string {
+  return texts.map((text) =>
+    typeof text === "string" ? text : (text as DialectText).render(dialect)
+  )
+    .join("");
+}
+
 /** The text before or after a chunk, up to the nearest word or sign. */
 function neighbor(dialect: Dialect, chunks: readonly SqlChunk[], at: number, step: 1 | -1): string {
   let text = "";
@@ -116,7 +147,7 @@ function placed(
     /^(?:AS\b|FROM\b|,|$)/.test(after);
   if (isField) return /^(?:numeric|interval|date|time)$/.test(type!) ? asText : "unlikely";
   if (key !== undefined) return "likely";
-  return /^(?:fraction|date|time)$/.test(type!) ? AS_IT_IS : "unlikely";
+  return /^(?:fraction|date)$/.test(type!) ? AS_IT_IS : "unlikely";
 }
 
 /** Plain SQL, which keeps its parts so that it can be checked again where it is used. */
@@ -161,20 +192,28 @@ class Template<T = unknown> extends Sql<T> {
     return isChecked ? template.#checked({}) : template;
   }
 
-  /** Its text, with the texts of nested templates and of `raw()`, and a hole for each other value. */
-  flatten(pieces: Sql[] = []): string {
+  /**
+   * Its text, with the texts of nested templates and of `raw()`, and a hole for each other value.
+   * `gaps` gets the unedited chunks before, between and after the holes.
+   */
+  flatten(pieces: Sql[] = [], gaps: SqlChunk[][] = [[]]): string {
+    const own = textsOf(this.#strings, this.#values);
     let text = this.#strings[0]!;
+    gaps.at(-1)!.push(own[0]!);
     for (const [at, content] of this.#values.entries()) {
       const piece = interpolated(content);
       const isOpen = piece.kind === undefined;
-      if (isOpen && piece instanceof Template) text += piece.flatten(pieces);
+      if (isOpen && piece instanceof Template) text += piece.flatten(pieces, gaps);
       else if (isOpen && piece.chunks.every((chunk) => typeof chunk === "string")) {
         text += piece.chunks.join("");
+        gaps.at(-1)!.push(piece.chunks.join(""));
       } else {
         text += holeOf(piece);
         pieces.push(piece);
+        gaps.push([]);
       }
       text += this.#strings[at + 1];
+      gaps.at(-1)!.push(own[at + 1]!);
     }
     return text;
   }
@@ -205,35 +244,57 @@ class Template<T = unknown> extends Sql<T> {
 
   #checked<U>(setting: Setting, kind?: ValueKind): Sql<U> {
     const pieces: Sql[] = [];
-    const text = this.flatten(pieces);
+    const gaps: SqlChunk[][] = [[]];
+    const text = this.flatten(pieces, gaps);
+    const texts = text.split(HOLES);
+    // The least decimal or interval comes with its sort key, which only a known kind removes.
+    const extreme = kind === undefined ? extremeWithClause(pieces, texts) : undefined;
+    if (extreme !== undefined && isOneAggregate(text)) return this.#checked({}, extreme.kind);
+
     const verdict = verdictOf(text, setting);
     const { text: edited, type, doubt, isLikely } = verdict;
-    const [texts, edits] = [text.split(HOLES), edited.split(HOLES)];
+    const edits = edited.split(HOLES);
     const body = isLikely || texts.length !== pieces.length + 1
       ? this.#written
       : texts.flatMap((own, at): SqlChunk[] => [
-        own === edits[at]
-          ? own
-          : { type: "dialect", render: ({ name }) => name === "sqlite" ? edits[at]! : own },
+        own === edits[at] && gaps[at]!.every((chunk) => typeof chunk === "string") ? own : {
+          type: "dialect",
+          render: (dialect) => dialect.isExact ? edits[at]! : rendered(dialect, gaps[at]!),
+        },
         ...pieces[at]?.chunks ?? [],
       ]);
 
-    const report = (dialect: Dialect, about: PlainType, isLikely: boolean) => {
+    const report = (dialect: Dialect, reason: string, isLikely: boolean) => {
       if (!isLikely && !dialect.isExact) return;
-      dialect.onDifference!(`\`${texts.join("…").slice(0, 200)}\``, reasonFor(about));
+      dialect.onDifference!(`\`${texts.join("…").slice(0, 200)}\``, reason);
     };
+    // A stored moment is read in any format.
+    const needsEdits = edited !== text && !(setting.use === "stored" && type === "clock");
+    const lacksEdits = (dialect: Dialect) =>
+      needsEdits && !dialect.isExact &&
+      gaps.every((gap, at) => rendered(dialect, gap) === texts[at]);
+    const isList = type === undefined && pieces.some(({ kind }) => kind! in SORT_KEYS);
     const isPlaced = setting.target === undefined && type !== undefined &&
       !/^(?:integer|real|text|boolean|blob|string|null|unknown)$/.test(type);
     const edge = (side: 0 | 1): DialectText["render"] => (dialect, chunks, at = 0) => {
       if (chunks === undefined || dialect.onDifference === undefined) return "";
-      if (side === 1 && doubt !== undefined) report(dialect, doubt, isLikely);
-      if (!isPlaced) return "";
+      if (side === 1 && doubt !== undefined) report(dialect, reasonFor(doubt), isLikely);
+      if (side === 1 && extreme) report(dialect, reasonFor(extreme.kind!), true);
+      if (side === 1 && lacksEdits(dialect)) report(dialect, NEEDS_EXACT, true);
+      if (!isPlaced && !isList) return "";
 
       const start = at - side * (body.length + 1);
       const before = neighbor(dialect, chunks, start, -1);
+      if (isList) {
+        if (side === 1 && /\bORDER BY$/.test(before)) report(dialect, ONE_KEY_EACH, true);
+        return "";
+      }
+
       const needs = placed(verdict, before, neighbor(dialect, chunks, start + body.length + 1, 1));
-      if (typeof needs !== "string") return needs[side];
-      if (side === 1) report(dialect, type, needs === "likely");
+      if (typeof needs !== "string" && dialect.isExact) return needs[side];
+      if (side === 0) return "";
+      if (typeof needs === "string") report(dialect, reasonFor(type!), needs === "likely");
+      else if (needs[0].includes("_key(")) report(dialect, NEEDS_EXACT, true);
       return "";
     };
     const head: Head = {
@@ -291,8 +352,8 @@ const makeTemplate = /* @__PURE__ */ prepareTag();
  * numbered when the whole is compiled. A table is written as in a FROM clause, with its alias;
  * soft-deleted rows are not filtered out.
  *
- * On SQLite, decimals, times and JSON compare and sort as on PostgreSQL if their columns are written as
- * `${table.column}`. Other operations on them may get a warning, or an error with the option `exact`.
+ * SQLite stores decimals, times and JSON as text. Where that may change the result for a
+ * `${table.column}`, it warns. With the option `exact` it corrects the SQL, or refuses it.
  *
  * @example
  * ```ts

@@ -45,9 +45,12 @@ export interface SqliteOptions {
   /** Whether foreign keys are enforced; `true` by default. */
   foreignKeys?: boolean;
   /**
-   * Refuses checks, defaults, generated columns, indexes and plain SQL whose result may differ from
-   * PostgreSQL's. By default they run, with a warning where a difference is likely. In a query, only
-   * columns written as `${table.column}` are checked: a bare name has no known type.
+   * Corrects or refuses checks, defaults, generated columns, indexes and plain SQL whose result may
+   * differ from PostgreSQL's. By default they run, with a warning where a difference is likely.
+   *
+   * In a query's plain SQL it knows only the types of columns written as `${table.column}`: not those
+   * of bare names, positions in ORDER BY, placeholders or subqueries. It leaves the case of a UUID,
+   * `count(DISTINCT …)` and infinite bounds to SQLite, and a boolean needs `reads("boolean")`.
    */
   exact?: boolean;
   /** SQL functions by their names. They cannot be passed to `workers`. */
