@@ -41,6 +41,8 @@ ifAllowed.test("a day's work in the console (needs Chromium)", {
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,
+  // Its many steps share one deadline. Each wait in them has its own.
+  timeout: 20 * 60_000,
 }, async (t) => {
   await using cleanup = new AsyncDisposableStack();
   const port = 0;

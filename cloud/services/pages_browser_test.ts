@@ -35,6 +35,8 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
   ignore: executable === undefined,
   // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,
+  // All views share one deadline. Each wait for one has its own.
+  timeout: 20 * 60_000,
 }, async () => {
   using folder = temporaryFolder();
   const services = defaultServices({ port: 0, filesPort: 0, redisPort: 0 });

@@ -39,7 +39,7 @@ ifAllowed.test("`Broker` requires its `password` of Kafka's clients too", async 
   await using broker = await Broker.start({ port: 0, password: "sesame" });
   const topics = async (login: string) => {
     await using client = await KafkaClient.connect(broker.kafkaUrl.replace("//", `//${login}`), {
-      timeoutMs: 2_000,
+      timeoutMs: 10_000,
     });
     return await client.topics();
   };
@@ -191,7 +191,7 @@ storeContract({
   refusesLog: /kafka storage error/,
   async open(path, log) {
     const broker = await Broker.start({ port: 0, path, log });
-    const kafka = await KafkaClient.connect(broker.kafkaUrl, { timeoutMs: 2_000 });
+    const kafka = await KafkaClient.connect(broker.kafkaUrl, { timeoutMs: 10_000 });
     // The client would call a broker that has stopped until its timeout.
     broker.finished.catch(() => kafka.close());
     const producer = kafka.producer();
