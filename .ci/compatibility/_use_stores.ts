@@ -63,7 +63,7 @@ async function read(subject: StoreSubject, ending: string): Promise<void> {
 
 /** A release's subject may give its client only seconds, for the faults that its contract injects. */
 async function dropKafkaTimeout(contract: URL): Promise<void> {
-  const { KafkaClient } = await import(new URL("mod.ts", contract).href);
+  const { KafkaClient } = await import(new URL("client/mod.ts", contract).href);
   const connect = KafkaClient.connect.bind(KafkaClient);
   KafkaClient.connect = (url: string, options?: object) =>
     connect(url, { ...options, timeoutMs: undefined });

@@ -25,7 +25,6 @@ import {
   checkPlainSql,
   HOLE,
   JSON_TEXT,
-  type PlainType,
   type Setting,
   SORT_KEYS,
   type Verdict,
