@@ -31,6 +31,10 @@ function withoutQuery(expression: string): string {
   );
 }
 
+function readsClock(expression: string): boolean {
+  return tokensOf(expression).some((token) => /^CURRENT_(?:DATE|TIME|TIMESTAMP)$/i.test(token));
+}
+
 /**
  * An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3,
  * unless that is wrong for ordinary values.
@@ -158,6 +162,9 @@ export function withExactDefinitions(
       ...generated && { generated: valueOf(`the generated column ${name}`, generated) },
       ...preset instanceof Sql && { default: defaultOf(`the default of ${name}`, preset) },
     };
+    if (generated && readsClock(inline(dialect, definition.generated!))) {
+      onDifference(`the generated column ${name}`, "it cannot read the clock there", false);
+    }
     return [key, new Column(column.table, key, definition, column.origin)] as const;
   });
   const checks = Object.entries(info.options.checks ?? {})

@@ -201,6 +201,7 @@ const REFUSED = [
   [["where", ...DEFINED], "$q * 0.1 = 0.3", boolean, "multiply()"],
   [["set", "generated"], "CAST($q * 1.5 AS integer)", integer, "round()"],
   [["generated"], "0 / 1.19 - (1.055 - $q)", money, "doubles"],
+  [["generated"], "coalesce('2024-02-29', CURRENT_DATE)", date, "the clock"],
   [["generated"], "$p", integer, "cast()"],
   [["generated"], "$q * 1.5", integer, "round()"],
   [["set", "generated"], "round($q * 0.145)", integer, "round()"],
