@@ -127,6 +127,7 @@ Deno.test(
     assertEquals(code, 0, err);
     assertEquals(out.trim().split("\n").map((line) => line.split("=")[0]), [
       "GROUNDWORK_REFTABLE_GIT",
+      "GROUNDWORK_LIBC",
       "GROUNDWORK_KERNEL",
       "GROUNDWORK_POSTGRES_BIN",
     ]);
