@@ -9,6 +9,7 @@ import { bypassBarrels } from "./_bypass_barrels.ts";
 import { joinDeclarations } from "./_join_declarations.ts";
 import { pruneDeclarations } from "./_prune_declarations.ts";
 import { freeNames, NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
+import { parse } from "./_syntax.ts";
 
 const TYPES = `${NODE_FOLDER}/types.ts`;
 const RELATIVE = /((?:\bfrom |\bimport\(|^import )")(\.{1,2}\/[^"]+)\.ts"/gm;
@@ -56,7 +57,7 @@ function declare(globals: string): [path: string, text: string][] {
         `Cannot declare ${path}: ${ts.flattenDiagnosticMessageText(problem.messageText, "\n")}`,
       );
     }
-    const free = freeNames(ts.createSourceFile("file.d.ts", text, ts.ScriptTarget.Latest, true));
+    const free = freeNames(parse("file.d.ts", text));
     const missing = supplied.filter((name) => free.has(name));
     if (missing.length > 0 && dirname(path) !== NODE_FOLDER) {
       text += `import type { ${missing.join(", ")} } from "${relativeSpecifier(path, TYPES)}";\n`;

@@ -23,10 +23,6 @@ export interface Rewritten {
   isProgram: boolean;
 }
 
-export function parse(path: string, text: string): ts.SourceFile {
-  return ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-}
-
 /** Returns the literal of `new URL("…", import.meta.url)` or `import.meta.resolve("…")`. */
 function literalUrlOf(node: ts.Node): ts.StringLiteral | undefined {
   if (!ts.isNewExpression(node) && !ts.isCallExpression(node)) return undefined;

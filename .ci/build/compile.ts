@@ -40,7 +40,7 @@ const FILE_URL = /(new URL\(\s*"|\bimport\(\s*"|import\.meta\.resolve\(\s*")(\.{
 /** The modules to which the others are redirected. */
 const UNCHANGED = [`${NODE_FOLDER}/features.ts`, `${NODE_FOLDER}/module_url.ts`];
 
-const COMPILER = ["compile.ts", "rewrite.ts"]
+const COMPILER = ["compile.ts", "rewrite.ts", "_syntax.ts"]
   .map((name) => Deno.readTextFileSync(join(ROOT, ".ci", "build", name))).join();
 
 export function writeFile(path: string, text: string): void {

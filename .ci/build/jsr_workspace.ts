@@ -3,7 +3,8 @@ import { dirname, join, relative } from "@std/path/posix";
 import type ts from "npm:typescript@5.9.3";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { exportsOf, moduleDocOf, reExport, runAsMain } from "./_jsr_entries.ts";
-import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
+import { type Linker, rewriteModule } from "./_jsr_module.ts";
+import { parse } from "./_syntax.ts";
 import {
   HELPERS,
   INTERNAL,
@@ -88,7 +89,7 @@ class Workspace {
 
       const isWrapped = this.#entries.has(path) && ownerOf(path) !== STD;
       const linker = this.#linkerOf(name, ownPath);
-      const { text, isProgram } = rewriteModule(this.#read(path), linker, isWrapped);
+      const { text, isProgram } = rewriteModule(parse(path, source), linker, isWrapped);
       if (isProgram) this.#programs.add(path);
       files.set(ownPath, name === STD ? text : this.#withOwnNames(text));
     }

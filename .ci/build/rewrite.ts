@@ -6,6 +6,7 @@
  */
 import { dirname, join, relative } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
+import { parse } from "./_syntax.ts";
 
 export const NODE_FOLDER = "_internal/node";
 
@@ -92,7 +93,7 @@ export function freeNames(file: ts.SourceFile): Set<string> {
 
 /** Parses compiled code. */
 export function parseScript(code: string): ts.SourceFile {
-  return ts.createSourceFile("file.js", code, ts.ScriptTarget.Latest, true);
+  return parse("file.js", code);
 }
 
 /** Returns what stands for a member of `import.meta`, which would be that of the module's chunk. */
