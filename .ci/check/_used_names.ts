@@ -1,5 +1,5 @@
 /** Follows the names in programs to their declarations in the package. */
-import { basename, fromFileUrl, relative } from "@std/path";
+import { basename, fromFileUrl, relative, toFileUrl } from "@std/path";
 import ts from "npm:typescript@5.9.3";
 import { ROOT } from "../_project.ts";
 
@@ -15,14 +15,18 @@ const OPTIONS: ts.CompilerOptions = {
 };
 
 /** Only the package's own files are loaded. A name from anywhere else has no declaration. */
+function resolve(specifier: string, importer: string): ts.ResolvedModuleFull | undefined {
+  const url = specifier.startsWith("@groundwork/") ? import.meta.resolve(specifier) : specifier;
+  if (!/^(?:\.|file:).*\.ts$/.test(url)) return undefined;
+
+  const path = fromFileUrl(new URL(url, toFileUrl(importer)));
+  return { resolvedFileName: path, extension: ts.Extension.Ts, resolvedUsingTsExtension: true };
+}
+
 function load(paths: readonly string[]): ts.Program {
-  const host = ts.createCompilerHost(OPTIONS, true);
+  const host = ts.createCompilerHost(OPTIONS);
   host.resolveModuleNameLiterals = (literals, importer) =>
-    literals.map(({ text }) => {
-      const url = text.startsWith("@groundwork/") ? import.meta.resolve(text) : text;
-      const path = url.startsWith("file:") ? fromFileUrl(url) : url;
-      return ts.resolveModuleName(path, importer, OPTIONS, host);
-    });
+    literals.map(({ text }) => ({ resolvedModule: resolve(text, importer) }));
   return ts.createProgram(paths, OPTIONS, host);
 }
 
