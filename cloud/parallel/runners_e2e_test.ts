@@ -11,6 +11,8 @@ const ignore = Deno.build.os !== "linux";
 const WITH_ALL_CHECKS = GENERATIONS[2];
 /** These have both kinds of Vitest's pools, and the others only repeat their paths. */
 const QUICK_GENERATIONS = [WITH_ALL_CHECKS, GENERATIONS[3]];
+/** In the first of them, `checkForkPerFile()` and `verdicts_e2e_test.ts` need these runners lifted too. */
+const LIFTED_ELSEWHERE = IS_SOAK ? [] : ["node", "vitest", "jest", "mocha"];
 
 function run(modules, options, { script, files }) {
   return runProject({ options, script: `node seed.cjs; ${script}`, files, modules });
@@ -84,8 +86,8 @@ async function checkFailsWithoutForks(modules) {
 }
 
 async function checkForkPerFile(modules, runner, major) {
-  const body = () =>
-    `${IS_READY} if (await kit.redis("INCR files") !== ":1") throw new Error("Not new")`;
+  const isNew = 'if (await kit.redis("INCR files") !== ":1") throw new Error("Not new");';
+  const body = (name) => `${IS_READY} ${isNew} ${check(name)}`;
   const project = withThirdFile(PROJECTS[runner](body, major));
   const { code, output } = await run(modules, "--parallel=2 --isolate file redis", project);
   assertEquals(code, 0, output);
@@ -169,6 +171,7 @@ for (const [index, generation] of GENERATIONS.entries()) {
     const { modules } = installed;
     for (const [runner, major] of Object.entries(generation)) {
       if (GENERATIONS[index - 1]?.[runner] === major) continue;
+      if (generation === WITH_ALL_CHECKS && LIFTED_ELSEWHERE.includes(runner)) continue;
       await t.step(
         `lifts ${runner}, and gives each worker a fork`,
         () => checkLifting(modules, runner, major),
@@ -191,6 +194,8 @@ for (const [index, generation] of GENERATIONS.entries()) {
         `a deletion is named during the tests of ${runner}, but not in its teardown`,
         () => checkChanges(modules, runner, generation[runner]),
       );
+      // `verdicts_e2e_test.ts` isolates Mocha's files too.
+      if (runner === "mocha" && !IS_SOAK) continue;
       await t.step(
         `--isolate file gives each file of ${runner} a fork`,
         () => checkForkPerFile(modules, runner, generation[runner]),
