@@ -13,8 +13,8 @@ import { readVerdict } from "./_test_verdict.ts";
 const ignore = Deno.build.os !== "linux";
 /** Each with the seeds that it runs by default. */
 const SERIES = [
-  { name: "projects", reuses: false, seeds: IS_SOAK ? "0-500" : "9-11" },
-  { name: "projects with reused workers", reuses: true, seeds: IS_SOAK ? "0-300" : "0-1" },
+  { name: "projects", reuses: false, seeds: IS_SOAK ? "0-500" : "10-11" },
+  { name: "projects with reused workers", reuses: true, seeds: IS_SOAK ? "0-300" : "1-2" },
 ];
 /** The seeds of one test, which has a deadline. */
 const BATCH_SIZE = 5;

@@ -1,19 +1,18 @@
 // @ts-nocheck: tests need no type annotations
 /** `--reuse-workers=check` in Vitest's default order, on the state of packages that projects have. */
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { runProject } from "./_test_project.ts";
 import { installations, test } from "./_test_reuse.ts";
 
+/** One for each place of the state: a module, a variable and a built-in. The other tests have dayjs. */
+const QUICK_KINDS = ["zod", "dotenv", "reflect_metadata"];
 const PACKAGES = {
-  "@faker-js/faker": 10,
-  axios: 1,
   dayjs: 1,
   dotenv: 18,
-  i18next: 27,
-  msw: 2,
   "reflect-metadata": 0,
-  tsyringe: 4,
   zod: 4,
+  ...IS_SOAK && { "@faker-js/faker": 10, axios: 1, i18next: 27, msw: 2, tsyringe: 4 },
 };
 /** The cache is in the project, since other projects share its `node_modules`. */
 const CONFIG =
@@ -112,7 +111,7 @@ async function check(packages, workers, files, script = "vitest run") {
 }
 
 test("the check names each kind of package whose state hides a failure", [4], async (packages) => {
-  const kinds = Object.keys(KINDS);
+  const kinds = IS_SOAK ? Object.keys(KINDS) : QUICK_KINDS;
   const files = Object.assign({}, ...kinds.map((kind) => filesOf(kind, 1)));
   const { code, output, named } = await check(packages, 1, { ...files, "test.env": "SHOP=test" });
   assertEquals([code, named?.toSorted()], [1, kinds.toSorted()], output);
