@@ -80,10 +80,15 @@ test("a worker in doubt is replaced", [3], async (packages) => {
     ...packageOf("hooks", "globalThis.beforeEach(() => {});"),
     ...packageOf("clock", "exports.Date = Date;"),
   };
-  const doubts = [
-    ["mocks_package", "", 'vi.mock("counter", () => ({}));'],
+  // Each costs a process, and the quick run of `leaks_e2e_test.ts` has one of the same kind.
+  const repeats = [
     ["changes_package", "counter.name = vi.fn();", COUNTER],
     ["changes_built_in", "Array.prototype.last = () => {};"],
+    ["has_hooks", "", 'import "hooks";'],
+  ];
+  const doubts = [
+    ["mocks_package", "", 'vi.mock("counter", () => ({}));'],
+    ...IS_SOAK ? repeats : [],
     ["changes_module", '(await import("node:os")).default.hostname = () => "mine";'],
     ["has_child", '(await import("node:child_process")).spawn("cat").unref();'],
     ["has_watcher", '(await import("node:fs")).watch(kit.root).unref();'],
@@ -92,7 +97,6 @@ test("a worker in doubt is replaced", [3], async (packages) => {
       'new (await import("node:worker_threads")).Worker("setInterval(() => {}, 1e3)", { eval: true });',
     ],
     ["has_serializer", "expect.addSnapshotSerializer({ test: () => false, print: String });"],
-    ["has_hooks", "", 'import "hooks";'],
     ["fakes_clock", 'vi.useFakeTimers({ toFake: ["Date"] }); await import("clock");'],
   ];
   const tests = [...doubts, ["last", ""]];

@@ -12,6 +12,7 @@ import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { runProject, twoFiles } from "../parallel/_test_project.ts";
 import { needing } from "../real/_test_programs.ts";
@@ -147,7 +148,8 @@ for (const [mode, programs] of [["--compose", []], ["--compose --real=any", ["po
 test("a refused password leads to its flag, and not to --real or a serial run", async () => {
   const login = "PGPASSWORD=mine psql -c ''";
   const cases = [
-    ["postgres --database shop", login, "--password"],
+    // The end of this test has this flag of PostgreSQL too.
+    ...IS_SOAK ? [["postgres --database shop", login, "--password"]] : [],
     ["postgres redis --postgres-database shop", login, "--postgres-password"],
     ["redis --password x", "redis-cli -p $REDIS_PORT AUTH mine | grep OK", "--password"],
   ];
