@@ -11,6 +11,8 @@ import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
 
 const RELEASE = setting("GROUNDWORK_LAST_RELEASE");
 const MAP = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "deno.json";
+/** Without it, Deno reads every module that a store could import, which doubles the cost of loading. */
+const LAZY_FLAG = "--unstable-lazy-dynamic-imports";
 
 function contractFiles(root: string, isSandboxed: boolean): string[] {
   return listFiles(root)
@@ -46,7 +48,7 @@ async function useStores(
   Deno.writeTextFileSync(map, importMapOf(root));
 
   const { out, err } = await (isSandboxed ? inSandbox : execute)([
-    ...[Deno.execPath(), "run", "-A", "--no-check", `--import-map=${map}`],
+    ...[Deno.execPath(), "run", "-A", "--no-check", LAZY_FLAG, `--import-map=${map}`],
     ...[import.meta.resolve("./_use_stores.ts"), action, folder],
     ...contractFiles(root, isSandboxed),
   ]);

@@ -7,9 +7,13 @@ import { checkPages, EXAMPLES, withStack } from "./_installed.ts";
 import { run } from "../_programs.ts";
 import { ROOT } from "../_project.ts";
 
-for (const name of ["windows.ts", "caseless.ts"]) {
-  const layer = join(SUITES, "..", "portability", name);
-  const ignore = Deno.build.os !== "linux" || !existsSync(layer);
+/** The layers of each run. The quick run has both at once, as Windows itself does. */
+const RUNS = IS_SOAK ? [["windows.ts"], ["caseless.ts"]] : [["caseless.ts", "windows.ts"]];
+
+for (const names of RUNS) {
+  const name = names.join(" and ");
+  const layers = names.map((name) => join(SUITES, "..", "portability", name));
+  const ignore = Deno.build.os !== "linux" || !layers.every((layer) => existsSync(layer));
   const reason = ignore ? " (ignored: needs Linux and `portability/` beside the suites)" : "";
 
   Deno.test(
@@ -24,8 +28,9 @@ for (const name of ["windows.ts", "caseless.ts"]) {
       const env = { FAKE_ROOT: drive, FAKE_KEEP: `${ROOT}:${denoDir}:${drive}` };
       const flags = [
         "--no-check",
+        ...IS_SOAK ? [] : ["--unstable-lazy-dynamic-imports"],
         `--import-map=${join(ROOT, ".ci", "std_npm.json")}`,
-        `--preload=${layer}`,
+        ...layers.map((layer) => `--preload=${layer}`),
       ];
       const printed = await run(home, [Deno.execPath(), "run", "-A", ...flags, EXAMPLES], env);
       assertStringIncludes(printed, "ok     git, on disk");
