@@ -14,6 +14,8 @@ const NOT_RUN = /^np[mx] |deno task (?:bench|conformance|endurance|ok|pack|soak|
 const PORT = /(?<=localhost:|127\.0\.0\.1:|-port[ =])\d{4,5}\b/g;
 /** How often a command is tried while servers come up. */
 const ATTEMPTS = 20;
+/** The pause grows by this much with each attempt, which takes processor time from those servers. */
+const PAUSE_MS = 1_000;
 /** Ends a server that the page does not mark as one. */
 const HANG_MS = 600_000;
 const tasks = readConfig()["tasks"] as Record<string, string>;
@@ -98,7 +100,7 @@ class Terminal implements AsyncDisposable {
       const { success, stdout } = await this.#spawn(command).output();
       if (success) return;
       assert(this.#servers.size > 0 && attempt < ATTEMPTS, new TextDecoder().decode(stdout));
-      await delay(500);
+      await delay(attempt * PAUSE_MS);
     }
   }
 
