@@ -8,6 +8,7 @@ import { assertInSync, call, field, type Node, replicaOf, startNode } from "./_t
 import { RedisClient } from "../../redis_client/mod.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 
 ifAllowed.test({
   name: `a Redis that follows gets everything, also what changes meanwhile${WITHOUT_REDIS}`,
@@ -87,6 +88,9 @@ async function writeAll(node: Node, round: number): Promise<void> {
   }
 }
 
+/** Each comparison hashes all keys. */
+const KEYS = IS_SOAK ? 20_000 : 2_000;
+
 for (const diskless of ["yes", "no"]) {
   ifAllowed.test({
     name: `data moves in from Redis and out again, repl-diskless-sync ${diskless}${WITHOUT_REDIS}`,
@@ -94,7 +98,7 @@ for (const diskless of ["yes", "no"]) {
     async fn() {
       const args = ["--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0"];
       await using real = await startReal({ args });
-      await call(real, "debug", "populate", "20000");
+      await call(real, "debug", "populate", String(KEYS));
       await writeAll(real, 1);
       await using own = await startNode(replicaOf(real));
       await assertInSync(real, own);
