@@ -14,7 +14,7 @@ ifAllowed.test("`heapGuard` stops endless growth before V8 does, and notices fre
     while (heapGuard.excessBytes() === 0) kept.push(new Map([[kept.length, {}]]));
     const filled = kept.length > 50_000;
     kept = [];
-    while (heapGuard.excessBytes() > 0);
+    while (heapGuard.excessBytes() > 0) await new Promise((resolve) => setTimeout(resolve, 20));
     console.log(heapLimitBytes() / 2 ** 20, filled, typeof gc);`,
   );
   assertEquals(output, "64 true undefined");

@@ -35,6 +35,25 @@ const PROGRAM = `
     process.stdin.resume();
   }`;
 
+let compiled: Map<string, string> | undefined;
+
+/** Returns the lock's modules as JavaScript for Node.js, by their paths. */
+function compileLock(): Map<string, string> {
+  const modules = new Map<string, string>();
+  const files = new Set(["node/features.ts", "node/deno.ts", "disk/lock_file.ts"]);
+  for (const file of files) {
+    const source = Deno.readTextFileSync(join(import.meta.dirname!, "..", file));
+    const { outputText } = ts.transpileModule(source, {
+      compilerOptions: { target: ts.ScriptTarget.ES2023, rewriteRelativeImportExtensions: true },
+    });
+    for (const [, name] of outputText.matchAll(/(?:from|import) "(\.[^"]+)\.js"/g)) {
+      files.add(join(dirname(file), `${name}.ts`));
+    }
+    modules.set(file.replace(/ts$/, "js"), outputText.replaceAll('"@std/path"', '"node:path"'));
+  }
+  return modules;
+}
+
 /** A folder with a lock file, and with the lock's source files compiled for Node.js. */
 class Rig implements AsyncDisposable {
   readonly folder = Deno.makeTempDirSync();
@@ -42,18 +61,10 @@ class Rig implements AsyncDisposable {
   readonly #children = new Set<Deno.ChildProcess>();
 
   constructor() {
-    const files = new Set(["node/features.ts", "node/deno.ts", "disk/lock_file.ts"]);
-    for (const file of files) {
-      const source = Deno.readTextFileSync(join(import.meta.dirname!, "..", file));
-      const { outputText } = ts.transpileModule(source, {
-        compilerOptions: { target: ts.ScriptTarget.ES2023, rewriteRelativeImportExtensions: true },
-      });
-      for (const [, name] of outputText.matchAll(/(?:from|import) "(\.[^"]+)\.js"/g)) {
-        files.add(join(dirname(file), `${name}.ts`));
-      }
-      const target = join(this.folder, file.replace(/ts$/, "js"));
+    for (const [file, text] of compiled ??= compileLock()) {
+      const target = join(this.folder, file);
       Deno.mkdirSync(dirname(target), { recursive: true });
-      Deno.writeTextFileSync(target, outputText.replaceAll('"@std/path"', '"node:path"'));
+      Deno.writeTextFileSync(target, text);
     }
     Deno.writeTextFileSync(join(this.folder, "package.json"), '{ "type": "module" }');
     Deno.writeTextFileSync(join(this.folder, "main.js"), PROGRAM);
