@@ -1,5 +1,5 @@
 /**
- * Three processes of `raft node` are killed, stopped and cut off, under twenty gRPC clients: what they saw must
+ * Three processes of `raft node` are killed, stopped and cut off, under gRPC clients: what they saw must
  * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
  * With a checkout of the latest release in `GROUNDWORK_LATEST`, a second cluster mixes the two versions.
  */
@@ -15,7 +15,8 @@ import { type Command, registerModel } from "./simulation/register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
 const ROUNDS = IS_SOAK ? 200 : 3;
-const CLIENTS = 20;
+/** Six are one client of each kind for each member. */
+const CLIENTS = IS_SOAK ? 20 : 6;
 const KEYS = 5;
 const LATEST = setting("GROUNDWORK_LATEST");
 

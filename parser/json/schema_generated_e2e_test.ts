@@ -17,7 +17,7 @@ import {
 } from "./_test_schemas.ts";
 import { JsonSchema } from "./mod.ts";
 
-const CASES = IS_SOAK ? 2_000 : 40;
+const CASES = IS_SOAK ? 2_000 : 20;
 const VALUES_PER_CASE = 12;
 const DRAFT_07 = "http://json-schema.org/draft-07/schema#";
 

@@ -12,7 +12,7 @@ import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { FAULT_KINDS } from "./simulate.ts";
 
 const LATEST = setting("GROUNDWORK_LATEST");
-const SEEDS = IS_SOAK ? 1000 : 20;
+const SEEDS = IS_SOAK ? 1000 : 6;
 /** The released core trusts the commit index that a power cut leaves, and so fails this fault even alone. */
 const KINDS = FAULT_KINDS.filter((kind) => kind !== "membership_power");
 

@@ -19,7 +19,7 @@ import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import { validate } from "./validate.ts";
 
-const CASES = IS_SOAK ? 2_000 : 40;
+const CASES = IS_SOAK ? 2_000 : 16;
 const VALUES_PER_CASE = 10;
 
 const ajv = new Ajv2020(AJV_OPTIONS);

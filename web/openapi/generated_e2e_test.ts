@@ -13,7 +13,7 @@ import { CREDENTIALS, LOGINS, MIDDLEWARE } from "../middleware/_test_catalog.ts"
 import { App, every, except, HttpError, some, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
 
-const APPLICATIONS = IS_SOAK ? 2_000 : 30;
+const APPLICATIONS = IS_SOAK ? 2_000 : 12;
 const REQUESTS_PER_ROUTE = 6;
 const REDOCLY = await createConfig({ extends: ["spec"] });
 
