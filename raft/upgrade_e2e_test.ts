@@ -4,7 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
-import { setting } from "../_internal/testing/settings.ts";
+import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
@@ -18,6 +18,10 @@ const UPGRADES = [
   ["GROUNDWORK_PREVIOUS", 100_000],
   ["GROUNDWORK_LAST_RELEASE", 20],
 ] as const;
+
+/** So many that a member which misses them needs a snapshot, with a count of 20. */
+const MANY_WRITES = 60;
+const FEW_WRITES = IS_SOAK ? 60 : 5;
 
 for (const [index, [variable, snapshotCount]] of UPGRADES.entries()) {
   const checkout = setting(variable);
@@ -50,12 +54,12 @@ for (const [index, [variable, snapshotCount]] of UPGRADES.entries()) {
       try {
         await using client = await eventually(() => EtcdClient.connect(endpoints));
         let written = 0;
-        const write = async () => {
-          for (const end = written + 60; written < end; written++) {
+        const write = async (count: number) => {
+          for (const end = written + count; written < end; written++) {
             await eventually(() => client.put(`key${written}`, "value"));
           }
         };
-        await write();
+        await write(MANY_WRITES);
         await countAt(2);
         // The first member is also rolled back once.
         const steps = [[0, RAFT_COMMAND], [0, previous], [0, RAFT_COMMAND], [1, RAFT_COMMAND], [
@@ -63,13 +67,13 @@ for (const [index, [variable, snapshotCount]] of UPGRADES.entries()) {
           RAFT_COMMAND,
         ]] as const;
         for (const [i, command] of steps) {
-          await Promise.all([write(), stop(i)]);
+          await Promise.all([write(MANY_WRITES), stop(i)]);
           members[i] = start(i, command);
-          await write();
+          await write(FEW_WRITES);
           assertEquals(await countAt(i), written);
         }
         assertEquals(await Promise.all([0, 1, 2].map(countAt)), [written, written, written]);
-        await write();
+        await write(FEW_WRITES);
         await stop(1);
         Deno.removeSync(`${folder.path}/1`, { recursive: true });
         members[1] = start(1, RAFT_COMMAND);
