@@ -20,13 +20,18 @@ export function exposedPaths(path: string): string[] {
 }
 
 const SMALL_DISK = "GROUNDWORK_SMALL_DISK";
-const MOUNT = 'mount -t tmpfs -o size=256m small "$0" && exec "$@"';
+/** A disk that is quick to fill, for a store that keeps no space free. */
+export const TINY_DISK_MIB = 16;
+
+function mountScript(sizeMib: number): string {
+  return `mount -t tmpfs -o size=${sizeMib}m small "$0" && exec "$@"`;
+}
 
 /** Tells whether this user may mount a file system in a namespace of their own. */
 export function canMountSmallDisk(): boolean {
   try {
     using folder = temporaryFolder();
-    const args = ["-rm", "sh", "-c", MOUNT, folder.path, "true"];
+    const args = ["-rm", "sh", "-c", mountScript(TINY_DISK_MIB), folder.path, "true"];
     return new Deno.Command("unshare", { args }).outputSync().success;
   } catch {
     return false;
@@ -34,18 +39,19 @@ export function canMountSmallDisk(): boolean {
 }
 
 /**
- * Runs a test on a file system of 256 MB. The mount needs a namespace, so this starts the test file
+ * Runs a test on a file system of `sizeMib`. The mount needs a namespace, so this starts the test file
  * again in one, with only the test of this name.
  */
 export async function onSmallDisk(
   testName: string,
   run: (folder: string) => Promise<void>,
+  sizeMib = 256,
 ): Promise<void> {
   const mounted = Deno.env.get(SMALL_DISK);
   if (mounted !== undefined) return await run(mounted);
   using folder = temporaryFolder();
   await runTestAgain(testName, {
-    wrapper: ["unshare", "-rm", "sh", "-c", MOUNT, folder.path],
+    wrapper: ["unshare", "-rm", "sh", "-c", mountScript(sizeMib), folder.path],
     env: { [SMALL_DISK]: folder.path },
   });
 }

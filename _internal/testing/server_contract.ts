@@ -28,6 +28,7 @@ import {
   fillDisk,
   onSmallDisk,
   temporaryFolder,
+  TINY_DISK_MIB,
 } from "./folders.ts";
 import { startRelay } from "./relay.ts";
 import type { CaseName, CommonOptions, CommonServer, ServerSubject } from "./server_subject.ts";
@@ -470,7 +471,7 @@ const CASES: Record<CaseName, Case> = {
           assert(await client.get(`key${index}`) === value, `key${index} was lost`);
         }
         await client.put("after", "yes");
-      }),
+      }, subject.smallDiskMib ?? TINY_DISK_MIB),
   },
   "digits": {
     title: "keeps the digits of numbers",

@@ -98,6 +98,8 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
    * for at least 512 MB of responses without waiting for them, on as few connections as it can.
    */
   flood?(url: string, stall: () => void): Promise<AsyncDisposable>;
+  /** The disk for "full disk", if the server keeps more space free than the usual one has. */
+  smallDiskMib?: number;
   /** Starts the server on a data folder, so that an acknowledged `put()` is on disk. */
   startOnFolder?(folder: string): Promise<Server>;
   /**

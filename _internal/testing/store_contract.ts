@@ -15,7 +15,13 @@ import { formatJsonLog, type Log, type LogEntry, logEntry } from "../log.ts";
 import { isWindows } from "../platform_rules.ts";
 import { Random } from "../random.ts";
 import { onSmallHeap } from "./deno.ts";
-import { canMountSmallDisk, fillDisk, onSmallDisk, temporaryFolder } from "./folders.ts";
+import {
+  canMountSmallDisk,
+  fillDisk,
+  onSmallDisk,
+  temporaryFolder,
+  TINY_DISK_MIB,
+} from "./folders.ts";
 import { until } from "./until.ts";
 
 /** An open store, or a server on a folder together with a client. Its disposal closes both. */
@@ -75,6 +81,8 @@ export interface StoreSubject {
   fullDiskKind?: ErrorKind;
   /** The heap for "bounded reads". The test runner fills 80 MiB, so 128 (the default) is full to `heapGuard`. */
   smallHeapMib?: number;
+  /** The disk for "refused write", if the store keeps more space free than the usual one has. */
+  smallDiskMib?: number;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
   notApplicable?: Partial<Record<StoreCaseName, string>>;
 }
@@ -189,17 +197,30 @@ async function checkDamaged(subject: StoreSubject, data: string, name: string): 
   assertEquals(await reopened.get("after"), "yes");
 }
 
+/**
+ * Chooses what is done to the file with this index. Outside soak tests, a closed folder takes one of the
+ * damages and a killed one the other two, and the next file begins with the next damage.
+ */
+function damagesFor(index: number, isKilled: boolean, { notApplicable }: StoreSubject): string[] {
+  const all = Object.keys(DAMAGES);
+  const hasOneCase = notApplicable?.["damage after close"] ?? notApplicable?.["damage after kill"];
+  if (IS_SOAK || isWindows() || hasOneCase) return all;
+
+  const afterClose = all[index % all.length]!;
+  return isKilled ? all.filter((how) => how !== afterClose) : [afterClose];
+}
+
 async function damageEachFile(subject: StoreSubject, isKilled: boolean): Promise<void> {
   using folder = temporaryFolder();
   const data = join(folder.path, "data");
   const copy = join(folder.path, "copy");
   await fill(subject, data, copy, isKilled);
   const failures: string[] = [];
-  for (const name of filesOf(copy)) {
+  for (const [index, name] of filesOf(copy).sort().entries()) {
     const isEmpty = fs.statSync(join(copy, name)).size === 0;
-    for (const [how, damage] of Object.entries(DAMAGES).slice(0, isEmpty ? 1 : undefined)) {
+    for (const how of isEmpty ? ["deleted"] : damagesFor(index, isKilled, subject)) {
       copyFolder(copy, data);
-      damage(join(data, name));
+      DAMAGES[how]!(join(data, name));
       await checkDamaged(subject, data, name).catch((error: Error) => {
         failures.push(`${name} ${how}: ${error.message}`);
       });
@@ -494,7 +515,7 @@ const CASES: Record<StoreCaseName, Case> = {
         }
         await using store = await subject.open(data, ignore);
         await check(store, "after a restart");
-      }),
+      }, subject.smallDiskMib ?? TINY_DISK_MIB),
   },
   "bounded reads": {
     title: "outlives reads of more than its heap holds (e2e) (soak)",
