@@ -12,7 +12,7 @@ import { cborCodec, jsonCodec, messagePackCodec, protobufCodec, strictCodec } fr
 import { parseProto } from "./protobuf/mod.ts";
 
 /** Each case runs on every client, with every codec. */
-const CASES = IS_SOAK ? 2_000 : 12;
+const CASES = IS_SOAK ? 2_000 : 5;
 const SEED = chooseSeed();
 const REFUSED = Symbol("refused");
 

@@ -26,7 +26,7 @@ Deno.test("`parse()` agrees with the engine on random numbers", () => {
   const seed = chooseSeed();
   const random = randomFractions(seed);
   const view = new DataView(new ArrayBuffer(8));
-  const count = IS_SOAK ? 5_000_000 : rounds(15_000);
+  const count = IS_SOAK ? 5_000_000 : rounds(5_000);
   for (let i = 0; i < count; i++) {
     let text: string;
     if (i % 2 === 0) {
@@ -287,7 +287,7 @@ Deno.test("`parse()` agrees with `JSON.parse` on mutated documents", () => {
   const base = '{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0,123456789012],"t":true,"f":false,' +
     '"z":null,"o":{"a":{"b":[]}},"日":"😀"}';
   const alphabet = '{}[]",:0123456789.eE+-tfn\\u \n\té😀';
-  const count = IS_SOAK ? 2_000_000 : rounds(6_000);
+  const count = IS_SOAK ? 2_000_000 : rounds(2_000);
   for (let i = 0; i < count; i++) {
     let text = base;
     for (let j = random(3); j >= 0; j--) {

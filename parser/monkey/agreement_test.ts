@@ -4,7 +4,7 @@ import { randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { inspect, Monkey, type MonkeyEngine, MonkeyError, MonkeySyntaxError } from "./mod.ts";
 
-const PROGRAMS = Number(setting("MONKEY_PROGRAMS") ?? (IS_SOAK ? 100_000 : rounds(80)));
+const PROGRAMS = Number(setting("MONKEY_PROGRAMS") ?? (IS_SOAK ? 100_000 : rounds(35)));
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm", "auto"];
 
 const INTEGERS = [

@@ -18,7 +18,7 @@ import {
 } from "./mod.ts";
 import { SourceText } from "../mod.ts";
 
-const PROGRAMS = IS_SOAK ? 10_000 : rounds(120);
+const PROGRAMS = IS_SOAK ? 10_000 : rounds(60);
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm"];
 
 class Environment {

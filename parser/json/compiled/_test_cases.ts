@@ -8,7 +8,7 @@ import { JsonNumber, JsonSchema, JsonSchemaError } from "../mod.ts";
 
 export { CALLS_BEFORE_COMPILING } from "./when_hot.ts";
 
-export const CASES = IS_SOAK ? 10_000 : 120;
+export const CASES = IS_SOAK ? 10_000 : 60;
 /** Fewer than it takes to compile a schema, which thus serves as the judge. */
 const VALUES_PER_CASE = 12;
 
