@@ -17,6 +17,7 @@ ifAllowed.test("`RpcRegistry` refuses new endpoints near the end of the heap, an
     let status = 200;
     for (let port = 1; status === 200; port++) status = await put(port);
     console.log(status, await put(1));`,
+    24,
   );
   assertEquals(output, "507 200");
 });

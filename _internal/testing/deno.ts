@@ -16,12 +16,17 @@ const COLLECTOR_FLAGS = IS_SOAK ? [] : ["--no-incremental-marking", "--single-th
  * Runs a program with a heap of `heapMib` and returns what it printed. Its imports are absolute:
  * write them with `import.meta.resolve()`.
  *
+ * @param takenMib How much of the heap other data takes, except in soak tests. A program that fills the
+ * heap then gets there sooner, and has as much room above the limit of `heapGuard`.
  * @throws {Error} If it fails, as it does at the end of the heap.
  */
-export async function runWithHeap(heapMib: number, source: string): Promise<string> {
+export async function runWithHeap(heapMib: number, source: string, takenMib = 0): Promise<string> {
+  const otherData = takenMib > 0 && !IS_SOAK
+    ? `globalThis.otherData = Array.from({ length: ${takenMib} }, () => Array(2 ** 17).fill(0.5));`
+    : "";
   const flags = [`--max-old-space-size=${heapMib}`, ...COLLECTOR_FLAGS];
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["eval", ...STD_FLAGS, `--v8-flags=${flags.join()}`, source],
+    args: ["eval", ...STD_FLAGS, `--v8-flags=${flags.join()}`, otherData + source],
     env: { NO_COLOR: "1" },
   }).output();
   const decoder = new TextDecoder();

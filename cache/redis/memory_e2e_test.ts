@@ -9,7 +9,7 @@ const HEAP_MIB = IS_SOAK ? 128 : 48;
 const TYPES = IS_SOAK ? ["string", "hash", "set", "zset", "list", "stream"] : ["hash", "stream"];
 
 /** Runs `body` beside a server, with `redis` and `fill(count, send)`, which returns the first error. */
-function withServer(heapMib: number, options: object, body: string): Promise<string> {
+function withServer(heapMib: number, options: object, body: string, takenMib = 0): Promise<string> {
   return runWithHeap(
     heapMib,
     `import { RedisServer } from "${import.meta.resolve("./mod.ts")}";
@@ -35,16 +35,19 @@ function withServer(heapMib: number, options: object, body: string): Promise<str
     ${body}
     await redis.close();
     await server.close();`,
+    takenMib,
   );
 }
 
 ifAllowed.test("`RedisServer` evicts before the heap ends, although `maxmemory` is not reached", async () => {
+  const count = IS_SOAK ? 40_000 : 18_000;
   const output = await withServer(
     64,
     { parameters: { "maxmemory": "1gb", "maxmemory-policy": "allkeys-lru" } },
-    `const error = await fill(40_000, zadd);
+    `const error = await fill(${count}, zadd);
     const { evictedKeys, keys } = server.stats();
-    console.log(error, evictedKeys > 0, keys > 5_000, await redis.exists("rate:39999"));`,
+    console.log(error, evictedKeys > 0, keys > 5_000, await redis.exists("rate:${count - 1}"));`,
+    20,
   );
   assertEquals(output, "none true true 1");
 });
@@ -145,16 +148,19 @@ ifAllowed.test("`RedisServer` lets neither copies nor `allow-oom` scripts reach 
 ifAllowed.test("`RedisServer` keeps only the piece of a string that a script stores", async () => {
   const script = "redis.call('set', KEYS[1], cjson.decode(ARGV[1]).id) " +
     "redis.call('hset', 'pieces', string.sub(ARGV[1], 1, 40), 1)";
+  // Whole, the documents would not fit into what is left of the heap.
+  const count = IS_SOAK ? 2_000 : 700;
   const output = await withServer(
     64,
     {},
-    `for (let i = 0; i < 2_000; i++) {
+    `for (let i = 0; i < ${count}; i++) {
       const document = JSON.stringify({ id: crypto.randomUUID(), body: "x".repeat(50_000) });
       await redis.command("EVAL", ${JSON.stringify(script)}, 1, "id:" + i, document);
     }
     console.log(await redis.dbsize());`,
+    24,
   );
-  assertEquals(output, "2001");
+  assertEquals(output, String(count + 1));
 });
 
 ifAllowed.test("`RedisServer` outlives `DUMP` and `GET` of values that its heap cannot hold twice (soak)", async () => {

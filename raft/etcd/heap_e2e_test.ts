@@ -16,6 +16,7 @@ ifAllowed.test("a member refuses writes before the heap is full, and still reads
     console.log(String((await member.call("KV", "range", { key: keyOf(0) })).count));
     console.log(String((await member.call("KV", "deleteRange", { key: keyOf(0) })).deleted));
     await member.close();`,
+    44,
   );
   assertEquals(output.split("\n"), ["etcdserver: mvcc: database space exceeded", "1", "1"]);
 });

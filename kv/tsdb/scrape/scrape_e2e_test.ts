@@ -85,6 +85,7 @@ ifAllowed.test("Monitor survives a target with endless series on a heap of 128 M
     target.respond = () => new Response("a 1");
     await it.step(1, 60_000);
     console.log(it.monitor.targets().activeTargets[0].health);`,
+    56,
   );
   assertMatch(output, /^out of memory\nup$/);
 });
