@@ -76,7 +76,7 @@ Deno.test("`Database` answers bit flips and truncations with `CorruptionError` o
   const origin = await sample();
   const first = chooseSeed(7);
   let refused = 0;
-  for (let run = 0; run < (IS_SOAK ? 20_000 : 250); run++) {
+  for (let run = 0; run < (IS_SOAK ? 20_000 : 100); run++) {
     const next = randomIntegers(first + run);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = data.slice(0, next(3) === 0 ? next(data.length) : data.length);

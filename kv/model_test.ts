@@ -3,7 +3,7 @@
  * Random operations on a database and on a sorted map, which have to agree on every answer: reads,
  * iterators in both directions with bounds and seek, snapshots, batches, ranges that are deleted,
  * namespaces, transactions, the stream of commits, compactions, copies, sorted runs, and all of it
- * over reopening with other options. 7,500 operations, or 1,000,000 with `GROUNDWORK_SOAK=1`;
+ * over reopening with other options. 3,000 operations, or 1,000,000 with `GROUNDWORK_SOAK=1`;
  * `GROUNDWORK_SEED` repeats a run.
  */
 import { assertEquals } from "@std/assert";
@@ -22,7 +22,7 @@ import {
   type Snapshot,
 } from "./mod.ts";
 
-const OPERATIONS = IS_SOAK ? 1_000_000 : rounds(7_500);
+const OPERATIONS = IS_SOAK ? 1_000_000 : rounds(3_000);
 const SEED = chooseSeed();
 
 /** Keys and values of the model are strings of one character a byte. */

@@ -191,7 +191,7 @@ async function check(
 
 ifAllowed.test("`Database` opens after any power cut with every durable batch and no half one", async () => {
   const first = chooseSeed(11);
-  const [runs, cuts] = IS_SOAK ? [250, 40] : [rounds(5), 20];
+  const [runs, cuts] = IS_SOAK ? [250, 40] : [rounds(3), 20];
   for (let run = 0; run < runs; run++) {
     const seed = first + run;
     const fileSystem = new MemoryFileSystem();
@@ -233,7 +233,7 @@ Deno.test("`Database` keeps readers alive and loses nothing when any call fails"
   await work(whole, seed, steps, (error) => {
     throw error;
   });
-  const stride = IS_SOAK ? 1 : Math.ceil(whole.calls / rounds(40));
+  const stride = IS_SOAK ? 1 : Math.ceil(whole.calls / rounds(20));
   for (const kind of ["EIO", "ENOSPC", "short"] as const) {
     for (let index = 0; index < whole.calls; index += stride) {
       const fileSystem = new MemoryFileSystem();

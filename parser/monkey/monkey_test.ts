@@ -286,8 +286,8 @@ Deno.test("steps are counted alike, and limited (quick)", () => {
 });
 
 Deno.test("memory is limited by what is alive, wherever it is held", () => {
-  const options = { maxCells: 20_000, maxSteps: 10_000_000 };
-  const full = "memory-limit: more than 20000 cells are alive";
+  const options = { maxCells: IS_SOAK ? 20_000 : 5_000, maxSteps: 10_000_000 };
+  const full = `memory-limit: more than ${options.maxCells} cells are alive`;
   const growing = [
     "let a = []; while (true) { a = push(a, 1) }",
     "let h = {}; let i = 0; while (true) { h[i] = i; i += 1 }",

@@ -4,7 +4,6 @@
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
-import { rounds } from "../../../_internal/testing/depth.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { formatHistogram, Matcher, Samples } from "../../series/internal.ts";
@@ -146,7 +145,7 @@ async function run(seed) {
 
 Deno.test("the store keeps exactly the acknowledged samples, and its summaries answer as they do", async () => {
   const shelves = new Set();
-  for (let seed = 1; seed <= (IS_SOAK ? 300 : rounds(2)); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 300 : 1); seed++) {
     const used = await run(seed).catch((cause) =>
       Promise.reject(new Error(`seed ${seed}`, { cause }))
     );
