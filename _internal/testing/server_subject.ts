@@ -112,4 +112,6 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
   withFailingCallbacks?(fail: () => Promise<never>): Promise<string[]>;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
   notApplicable?: Partial<Record<CaseName, string>>;
+  /** The costly cases that only soak tests run, each with the test that takes the same path. */
+  coveredBy?: Partial<Record<CaseName, string>>;
 }

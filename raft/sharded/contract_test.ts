@@ -25,6 +25,7 @@ serverContract<ShardedNode>({
     ...connectSubject.notApplicable,
     "clock": "the simulator moves its clock",
   },
+  coveredBy: { "full disk": "the store contract's refused write" },
 });
 
 storeContract({
