@@ -204,5 +204,4 @@ serverContract<RpcRegistry>({
     "stale socket": "it listens on ports only",
     "digits": "an endpoint's metadata is text, and its only number is a weight",
   },
-  coveredBy: { "slow reader": "that of `serve()`, on which it runs" },
 });

@@ -20,7 +20,7 @@ export function exposedPaths(path: string): string[] {
 }
 
 const SMALL_DISK = "GROUNDWORK_SMALL_DISK";
-/** The size of a disk that is quick to fill. */
+/** A disk that is quick to fill, for a store that keeps no space free. */
 export const TINY_DISK_MIB = 16;
 
 function mountScript(sizeMib: number): string {

@@ -471,7 +471,7 @@ const CASES: Record<CaseName, Case> = {
           assert(await client.get(`key${index}`) === value, `key${index} was lost`);
         }
         await client.put("after", "yes");
-      }, TINY_DISK_MIB),
+      }, subject.smallDiskMib ?? TINY_DISK_MIB),
   },
   "digits": {
     title: "keeps the digits of numbers",
@@ -538,8 +538,7 @@ export function serverContract<Server extends CommonServer>(subject: ServerSubje
     if (subject.notApplicable?.[name as CaseName] !== undefined) continue;
 
     const reason = obstacle?.() || undefined;
-    const mark = subject.coveredBy?.[name as CaseName] === undefined ? "" : " (soak)";
-    const testName = `${subject.name} ${title}${mark}${reason === undefined ? "" : ` (${reason})`}`;
+    const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
     ifAllowed.test(testName, { ignore: reason !== undefined }, async () => {
       assert(needs === undefined || subject[needs] !== undefined, `The subject lacks "${needs}"`);
       await run(subject as unknown as Required<ServerSubject>, testName);

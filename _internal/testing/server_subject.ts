@@ -98,6 +98,8 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
    * for at least 512 MB of responses without waiting for them, on as few connections as it can.
    */
   flood?(url: string, stall: () => void): Promise<AsyncDisposable>;
+  /** The disk for "full disk", if the server keeps more space free than the usual one has. */
+  smallDiskMib?: number;
   /** Starts the server on a data folder, so that an acknowledged `put()` is on disk. */
   startOnFolder?(folder: string): Promise<Server>;
   /**
@@ -112,6 +114,4 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
   withFailingCallbacks?(fail: () => Promise<never>): Promise<string[]>;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
   notApplicable?: Partial<Record<CaseName, string>>;
-  /** The costly cases that only soak tests run, each with the test that takes the same path. */
-  coveredBy?: Partial<Record<CaseName, string>>;
 }

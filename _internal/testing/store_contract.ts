@@ -81,6 +81,8 @@ export interface StoreSubject {
   fullDiskKind?: ErrorKind;
   /** The heap for "bounded reads". The test runner fills 80 MiB, so 128 (the default) is full to `heapGuard`. */
   smallHeapMib?: number;
+  /** The disk for "refused write", if the store keeps more space free than the usual one has. */
+  smallDiskMib?: number;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
   notApplicable?: Partial<Record<StoreCaseName, string>>;
 }
@@ -513,7 +515,7 @@ const CASES: Record<StoreCaseName, Case> = {
         }
         await using store = await subject.open(data, ignore);
         await check(store, "after a restart");
-      }, TINY_DISK_MIB),
+      }, subject.smallDiskMib ?? TINY_DISK_MIB),
   },
   "bounded reads": {
     title: "outlives reads of more than its heap holds (e2e) (soak)",

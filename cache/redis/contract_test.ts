@@ -58,7 +58,6 @@ serverContract<RedisServer>({
     return [String(await call(server, "EVAL", "redis.log(redis.LOG_WARNING, 'hello')", "0"))];
   },
   startOnFolder: (dataDir) => RedisServer.start({ port: 0, dataDir, log: () => {} }),
-  coveredBy: { "full disk": "the store contract's refused write" },
 });
 
 ifAllowed.test("`RedisServer` with `dataDir` syncs every write, and never ignores the snapshot of `dir`", async () => {

@@ -26,7 +26,6 @@ serverContract<KvConnectServer>({
       return await reader.get("minute") === undefined;
     };
   },
-  coveredBy: { "full disk": "the store contract's refused write" },
 });
 
 const encoder = new TextEncoder();

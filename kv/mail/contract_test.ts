@@ -72,7 +72,6 @@ serverContract<MailServer>({
     "digits": "it parses no JSON of its clients' data",
     "failing callbacks": "it has no callbacks",
   },
-  coveredBy: { "full disk": "the store contract's refused write" },
 });
 
 /** Runs `groundwork kv --db FOLDER COMMAND`, and tells whether it succeeded. */

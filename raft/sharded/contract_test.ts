@@ -13,6 +13,8 @@ serverContract<ShardedNode>({
   start: (options) =>
     ShardedNode.start("password" in options ? options : { token: TOKEN, ...options }),
   login: (url, password) => new ConnectClient(url, undefined, password ?? ""),
+  // It keeps 128 MiB free.
+  smallDiskMib: 256,
   startOnFolder: (path) =>
     ShardedNode.start({
       token: TOKEN,
@@ -25,11 +27,12 @@ serverContract<ShardedNode>({
     ...connectSubject.notApplicable,
     "clock": "the simulator moves its clock",
   },
-  coveredBy: { "full disk": "the store contract's refused write" },
 });
 
 storeContract({
   name: "ShardedNode",
+  // It keeps 128 MiB free.
+  smallDiskMib: 256,
   async open(path, log) {
     const settings = { reserveBytes: 2 ** 20 };
     const node = await ShardedNode.start({ token: TOKEN, port: 0, path, log, settings });

@@ -87,7 +87,6 @@ serverContract({
     "stale socket": "it listens on TCP only",
     "fake timers": "no request waits for a timer",
   },
-  coveredBy: { "slow reader": "that of `S3Server`, which is an `ApiServer` too" },
 });
 
 const READS = [

@@ -90,10 +90,6 @@ serverContract({
     ];
   },
   notApplicable: { "stale socket": "it listens on TCP only" },
-  coveredBy: {
-    "slow reader": "that of `S3Server`, which is an `ApiServer` too",
-    "full disk": "the store contract's refused write",
-  },
 });
 
 async function readEverything(url: string): Promise<void> {

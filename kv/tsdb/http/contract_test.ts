@@ -90,10 +90,6 @@ serverContract({
     "digits": "it takes no JSON: labels are text, and values are doubles",
     "failing callbacks": "`log` is its only callback",
   },
-  coveredBy: {
-    "slow reader": "that of `S3Server`, which is an `ApiServer` too",
-    "full disk": "the store contract's refused write",
-  },
 });
 
 const READS = [
