@@ -23,6 +23,7 @@ const DAMAGES = [
 
 storeContract({
   name: "A node",
+  smallDiskMib: 256,
   async open(folder, log) {
     const started = await startNode({ folder, log }), { member, node: { api } } = started;
     return {
