@@ -82,6 +82,16 @@ export async function ourGitHere(cwd: string, ...args: string[]): Promise<Ran> {
   return { code, out: decodeText(out), err: decodeText(err) };
 }
 
+/**
+ * Turns stack traces off until the result is disposed. Each command looks for dozens of files that
+ * are not there, and the traces of those errors take a tenth of its time.
+ */
+export function withoutStacks(): Disposable {
+  const limit = Error.stackTraceLimit;
+  Error.stackTraceLimit = 0;
+  return { [Symbol.dispose]: () => void (Error.stackTraceLimit = limit) };
+}
+
 /** Runs a line of the shell, in which `git` is the real one. */
 export function shell(cwd: string, line: string): Promise<Ran> {
   return run("sh", ["-c", line], cwd);

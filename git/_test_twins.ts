@@ -13,7 +13,8 @@ import { dirname } from "@std/path/posix";
 import { decodeText, encodeText, shellQuote, toByteString } from "./_bytes.ts";
 import { type DiskState, readDiskState, stateDifferences } from "./_test_disk_state.ts";
 import { maskOutput } from "./_test_prose.ts";
-import { ENV, type Ran } from "./_test_support.ts";
+import { type FolderCopy, readFolder, scratchFolder, writeFolder } from "./_test_scratch.ts";
+import { ENV, type Ran, withoutStacks } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { intendedDifference } from "./_test_intended.ts";
 import type { Case } from "./_test_stated_result.ts";
@@ -130,9 +131,13 @@ function edit(folder: string, [verb, name, ...rest]: string[]): void {
   if (!old?.isFile || text !== Deno.readTextFileSync(path)) Deno.writeTextFileSync(path, text);
 }
 
+/** The templates that this process has built, by their `setup`. */
+const templates = new Map<string, FolderCopy>();
+
 /** The two copies. One shell starts every real Git, as forking this process costs far more. */
 export class Twins implements AsyncDisposable {
-  readonly #root = Deno.realPathSync(Deno.makeTempDirSync({ prefix: "twins" }));
+  readonly #scratch = scratchFolder();
+  readonly #root = this.#scratch.path;
   readonly #env = {
     ...ENV,
     PATH: Deno.env.get("PATH") ?? "",
@@ -150,8 +155,6 @@ export class Twins implements AsyncDisposable {
   }).spawn();
   readonly #input = this.#shell.stdin.getWriter();
   readonly #output = this.#shell.stdout.getReader();
-  /** The template's folders, and its files with their content. */
-  readonly #template = new Map<string, Uint8Array | undefined>();
   #time = 0;
   #converts = false;
   #edited = false;
@@ -176,6 +179,10 @@ export class Twins implements AsyncDisposable {
   constructor(judges: "everything" | "losses" = "everything", setup = "") {
     this.#judges = judges;
     this.#setup = setup;
+    Deno.writeTextFileSync(this.#env.GIT_CONFIG_GLOBAL, SETTINGS);
+    for (const name of ["template", "real", "ours", "trial"]) {
+      Deno.mkdirSync(`${this.#root}/${name}`);
+    }
   }
 
   async #onRealSide<T>(action: (side: string) => T): Promise<Awaited<T>> {
@@ -194,37 +201,23 @@ export class Twins implements AsyncDisposable {
 
   async #buildTemplate(): Promise<void> {
     const folder = `${this.#root}/template`;
-    Deno.writeTextFileSync(this.#env.GIT_CONFIG_GLOBAL, SETTINGS);
-    for (const name of ["template", "real", "ours", "trial"]) {
-      Deno.mkdirSync(`${this.#root}/${name}`);
-    }
     const { code, err } = await this.#run(
       folder,
       `sh -c ${shellQuote(`${TEMPLATE}\n${this.#setup}`)}`,
     );
     if (code !== 0) throw new Error(`Cannot build the template: ${err}`);
-    const load = (prefix: string) => {
-      for (const { name, isDirectory } of Deno.readDirSync(folder + prefix)) {
-        const path = `${prefix}/${name}`;
-        this.#template.set(path, isDirectory ? undefined : Deno.readFileSync(folder + path));
-        if (isDirectory) load(path);
-      }
-    };
-    load("");
+    templates.set(this.#setup, readFolder(folder));
   }
 
   #copyTemplate(side: string): void {
     Deno.removeSync(side, { recursive: true });
     Deno.mkdirSync(side);
-    for (const [path, data] of this.#template) {
-      if (data === undefined) Deno.mkdirSync(side + path);
-      else Deno.writeFileSync(side + path, data);
-    }
+    writeFolder(side, templates.get(this.#setup)!);
   }
 
   /** Makes both sides fresh copies of the template. */
   async reset(): Promise<void> {
-    if (this.#template.size === 0) await this.#buildTemplate();
+    if (!templates.has(this.#setup)) await this.#buildTemplate();
     for (const side of ["real", "ours"]) this.#copyTemplate(`${this.#root}/${side}`);
     this.#journal = [];
     this.#time = 1112912000;
@@ -290,12 +283,14 @@ export class Twins implements AsyncDisposable {
     const command = `git ${words.map(shellQuote).join(" ")}`;
     const expected = await this.#onRealSide((side) => runGit(side, `exec ${command}`));
     const settings = IGNORES_RENAMES.test(line) ? ["-c", "merge.renames=true"] : [];
-    const runOurs = (words: string[]) =>
-      runCommand(words.map(encodeText), {
+    const runOurs = async (words: string[]) => {
+      using _stacks = withoutStacks();
+      return await runCommand(words.map(encodeText), {
         cwd: `${ours}/${folder}`,
         env: { ...this.#env, GIT_AUTHOR_DATE: date, GIT_COMMITTER_DATE: date },
         input: new TextEncoder().encode(input),
       });
+    };
     // In a sparse checkout, the refresh also records which files have come back.
     if (refresh !== "" && [...before.keys()].some((key) => key.endsWith("/sparse-checkout"))) {
       await runOurs(REFRESH);
@@ -462,6 +457,6 @@ export class Twins implements AsyncDisposable {
     await this.#input.close();
     await this.#output.cancel();
     await this.#shell.status;
-    Deno.removeSync(this.#root, { recursive: true });
+    this.#scratch[Symbol.dispose]();
   }
 }

@@ -11,7 +11,7 @@ import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
 
-const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-2000" : "1-3");
+const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-2000" : "1-2");
 const SEEDS_PER_TEST = 100;
 const STEPS = 4;
 

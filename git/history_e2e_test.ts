@@ -1,10 +1,10 @@
 /** Walks over seeded random histories, beside the real Git. */
 import { assert, assertEquals } from "@std/assert";
-import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { compare } from "./_test_compare.ts";
+import { scratchFolder } from "./_test_scratch.ts";
 import { HAVE_GIT, ourGitHere, realGit, shell } from "./_test_support.ts";
 
 const SEEDS = IS_SOAK ? 15 : 2;
@@ -53,7 +53,7 @@ function historyTest(
 ): void {
   ifAllowed.test({ name, ignore: !HAVE_GIT }, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
-      using folder = temporaryFolder();
+      using folder = scratchFolder();
       const { path } = folder;
       const random = randomIntegers(seed);
       const timeOf = (n: number) => clocks === "right" ? 100 * n : 100 * random(seed % 2 ? 50 : 2);

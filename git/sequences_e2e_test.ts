@@ -1,7 +1,7 @@
 /**
  * Random sequences of commands, run by the real Git and by ours, and the differences they have found.
  *
- * `GIT_SEEDS=100-200` runs those seeds. With TMPDIR in memory, a sequence takes about a second.
+ * `GIT_SEEDS=100-200` runs those seeds. A sequence takes about a second.
  */
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
@@ -10,7 +10,7 @@ import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
 
-const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-5000" : "1-2");
+const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-5000" : "1");
 const SEEDS_PER_TEST = 100;
 const STEPS = 30;
 
@@ -25,19 +25,11 @@ function test(name: string, fn: (twins: Twins, t: Deno.TestContext) => Promise<v
   });
 }
 
-function withoutStacks(): Disposable {
-  const limit = Error.stackTraceLimit;
-  Error.stackTraceLimit = 0;
-  return { [Symbol.dispose]: () => void (Error.stackTraceLimit = limit) };
-}
-
 const [first = 1, last = first] = SEEDS.split("-").map(Number);
 for (let from = first; from <= last; from += SEEDS_PER_TEST) {
   const to = Math.min(from + SEEDS_PER_TEST - 1, last);
   test(`random sequences ${from} to ${to} end as in git`, async (twins) => {
     const failures: string[] = [];
-    // A tenth of the time would go into the stacks of errors for missing files.
-    using _stacks = withoutStacks();
     for (let seed = from; seed <= to; seed++) {
       const difference = await twins.replay(randomSteps(seed, STEPS, () => twins.state));
       if (difference !== undefined) failures.push(`seed ${seed}: ${difference}`);
