@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { maskErrors } from "../_test_prose.ts";
-import { HAVE_GIT, ourGit, type Ran, realGit } from "../_test_support.ts";
+import { HAVE_GIT, ourGitHere, type Ran, realGit } from "../_test_support.ts";
 
 type Git = (cwd: string, ...args: string[]) => Promise<Ran>;
 type Files = Record<string, string | Uint8Array>;
@@ -34,7 +34,7 @@ async function compare(
   commands: readonly string[][],
 ): Promise<void> {
   const results = [];
-  for (const git of [realGit, ourGit]) {
+  for (const git of [realGit, ourGitHere]) {
     const folder = await Deno.realPath(await Deno.makeTempDir());
     try {
       await realGit(folder, "init", "-q", "-b", "main", ".");
