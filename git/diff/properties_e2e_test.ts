@@ -31,7 +31,8 @@ fixEnvironment();
 
 const REAL_HISTORIES = setting("GROUNDWORK_GIT_HISTORIES")?.split(":");
 const SEEDS = IS_SOAK ? 2000 : 40;
-const DATA_MERGES = IS_SOAK ? 5000 : 100;
+/** By default, four of each of the seven kinds of files. */
+const DATA_MERGES = IS_SOAK ? 5000 : 28;
 const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
 /** How much longer our diffs may be, and how much more often we may conflict. */
 const TOLERANCE = 1.02;
