@@ -1,6 +1,6 @@
 /** Repositories for the tests of the class `Git`. */
 import { setting } from "../../_internal/testing/settings.ts";
-import { temporaryDirectory } from "../_files.ts";
+import { type FolderCopy, readFolder, scratchFolder, writeFolder } from "../_test_scratch.ts";
 import { ENV } from "../_test_support.ts";
 import { Git } from "../git.ts";
 
@@ -25,12 +25,11 @@ export interface Scene extends Disposable {
   publish(): Promise<Git>;
 }
 
-/**
- * `main` has the commits `one` and `two` of the file `a`, and the tag `v1`. `ahead` adds `b` to
- * `two`, `side` adds `c` to `one`, and `rival` changes `a` of `one`.
- */
-export async function scene(): Promise<Scene> {
-  const root = temporaryDirectory();
+/** The repository of {@linkcode scene}, which this process builds once. */
+let template: FolderCopy | undefined;
+
+async function buildTemplate(): Promise<FolderCopy> {
+  using root = scratchFolder();
   const git = await Git.init(`${root.path}/work`, { env, initialBranch: "main" });
   const branchOff = async (name: string, path: string) => {
     await git.checkout(name, { create: true });
@@ -44,6 +43,18 @@ export async function scene(): Promise<Scene> {
   await save(git, "a", "two");
   await branchOff("ahead", "b");
   await git.tag("v1");
+  return readFolder(root.path);
+}
+
+/**
+ * `main` has the commits `one` and `two` of the file `a`, and the tag `v1`. `ahead` adds `b` to
+ * `two`, `side` adds `c` to `one`, and `rival` changes `a` of `one`.
+ */
+export async function scene(): Promise<Scene> {
+  const root = scratchFolder();
+  writeFolder(root.path, template ??= await buildTemplate());
+  const git = await Git.open(`${root.path}/work`, { env });
+  await git.run(["update-index", "--refresh"]);
 
   async function publish(): Promise<Git> {
     const options = { env, bare: true, initialBranch: "main" };
