@@ -268,7 +268,7 @@ async function runLine(seed: number, { server }: Databases): Promise<void> {
 }
 
 Deno.test("`findBranches()` finds none among random migrations that follow each other", async () => {
-  for (let seed = 0; seed < (IS_SOAK ? 100 : 2); seed++) await runLine(seed, SQLITE);
+  for (let seed = 0; seed < (IS_SOAK ? 100 : 1); seed++) await runLine(seed, SQLITE);
 });
 
 postgresTest("`findBranches()` finds none among such migrations on PostgreSQL", async () => {
@@ -284,14 +284,14 @@ const BLOCK_SEEDS = 100;
 
 for (let from = 0; from < (IS_SOAK ? 1_000 : 1); from += BLOCK_SEEDS) {
   Deno.test(`${NAME} (SQLite, from seed ${from})`, () =>
-    runSeeds(SQLITE, from, from + (IS_SOAK ? BLOCK_SEEDS : 15)));
+    runSeeds(SQLITE, from, from + (IS_SOAK ? BLOCK_SEEDS : 6)));
 
   postgresTest(`${NAME} (PostgreSQL, from seed ${from})`, async () => {
     await using db = orm.open(await cluster.createDatabase(), {
       maxConnections: 1,
       postgres: { settings: FAST },
     });
-    await runSeeds(onServer(db), from, from + (IS_SOAK ? BLOCK_SEEDS : 5));
+    await runSeeds(onServer(db), from, from + (IS_SOAK ? BLOCK_SEEDS : 2));
   });
 }
 

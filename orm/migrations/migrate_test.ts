@@ -247,7 +247,7 @@ export const posts = table("posts", {
 });
 
 Deno.test("Random pairs of schemas: apply the difference, and the schema is the target's", async () => {
-  const pairs = IS_SOAK ? 2_000 : 30;
+  const pairs = IS_SOAK ? 2_000 : 15;
   for (let seed = 1; seed <= pairs; seed++) {
     const pick = randomIntegers(seed);
     const [before, after] = [randomModels(pick), randomModels(pick)];

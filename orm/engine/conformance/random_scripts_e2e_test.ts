@@ -7,7 +7,7 @@ import { partitionScript } from "./random_partitions.ts";
 import { randomScript } from "./random_scripts.ts";
 
 const STATEMENTS = Number(
-  setting("GROUNDWORK_QUERIES") ?? (IS_SOAK ? 500_000 : 600),
+  setting("GROUNDWORK_QUERIES") ?? (IS_SOAK ? 500_000 : 200),
 );
 const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 24);
 

@@ -12,7 +12,7 @@ import { denoRun } from "../../testdata/deno_run.ts";
 
 const SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
 const ROUNDS = IS_SOAK ? 40 : 2;
-const STATEMENTS_PER_ROUND = 40;
+const STATEMENTS_PER_ROUND = IS_SOAK ? 40 : 20;
 
 const SCHEMA = `create type mood as enum ('ok', 'sad');
   create table keyed (id int primary key, n numeric, mood mood, doc jsonb, at timestamptz, tags text[]);

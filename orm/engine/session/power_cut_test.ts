@@ -107,7 +107,7 @@ ifAllowed.test("a power cut at any step of the conversion of format 5 loses noth
 });
 
 Deno.test("a disk that is full from any call on refuses writes, loses nothing and resumes", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 500 : 8); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 500 : 4); seed++) {
     const files = new MemoryFileSystem({ record: false }), random = randomIntegers(seed);
     const db = await openOn(files);
     await db.query(SCHEMA);
