@@ -1,11 +1,13 @@
 // The scripts in testdata/ must print the same through psql as they do on PostgreSQL.
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
-import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { cluster, findPrograms, postgresTest } from "../postgres/_test_cluster.ts";
 import { withMaskedSentences } from "./conformance/sentences.ts";
 import { Engine, EngineServer } from "./mod.ts";
 
 const FOLDER = new URL("testdata/", import.meta.url);
+/** The programs themselves come first: Debian's wrappers start Perl for each call. */
+const PATH = [findPrograms(), Deno.env.get("PATH")].filter(Boolean).join(":");
 
 /** Runs a client program, and returns its standard output and standard error in order. */
 async function client(args: string[], input = ""): Promise<string> {
@@ -13,7 +15,7 @@ async function client(args: string[], input = ""): Promise<string> {
     args: ["-c", '"$@" 2>&1', "sh", ...args],
     stdin: "piped",
     stdout: "piped",
-    env: { PGTZ: "UTC", LC_ALL: "C.UTF-8" },
+    env: { PATH, PGTZ: "UTC", LC_ALL: "C.UTF-8" },
   }).spawn();
   const [{ stdout }] = await Promise.all([
     child.output(),
