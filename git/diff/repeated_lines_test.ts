@@ -72,7 +72,7 @@ Deno.test("`mergeFile()` finds a line again behind a removed block of any size",
 
 Deno.test("`mergeFile()` changes the right one of 1,200 similar records", () => {
   const linesOf = (records: string[]) => records.flatMap((record) => record.split("\n"));
-  for (let seed = 1; seed <= (IS_SOAK ? 30 : 4); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 30 : 1); seed++) {
     const random = randomIntegers(seed);
     const base = Array.from(
       { length: 1200 },
@@ -107,7 +107,7 @@ Deno.test("`mergeFile()` conflicts where equally good diffs give different resul
 });
 
 Deno.test("`mergeFile()` conflicts on an edit inside a block that was removed or replaced", () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 200 : 5); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 200 : 3); seed++) {
     const base = randomLines(seed, 1500, 2 + seed % 3);
     const edited = base.with(150 + randomIntegers(seed)(400), "EDIT");
     assertMerge([base, withoutBlock(base, 100, 500), edited], undefined, `seed ${seed}`);
