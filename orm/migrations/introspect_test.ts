@@ -20,7 +20,7 @@ import {
   table,
   text,
 } from "../mod.ts";
-import { cluster, serverTest } from "../postgres/_test_cluster.ts";
+import { cluster, serverTest, slowServerTest } from "../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../testdata/round_trip.ts";
 
 const modelsOf = async (db: Database) => await modelsIn(await sourceOf(db));
@@ -169,7 +169,7 @@ serverTest(
   },
 );
 
-serverTest(
+slowServerTest(
   "What lives beside the tables of PostgreSQL survives every migration (Deno)",
   async () => {
     const url = await cluster.createDatabase();

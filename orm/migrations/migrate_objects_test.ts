@@ -1,6 +1,7 @@
 // Slow: it dumps, migrates or restores whole schemas.
 /** Migrations of schemas, views, enums and whatever else is not a plain table. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -25,7 +26,7 @@ import {
   text,
   view,
 } from "../mod.ts";
-import { cluster, serverTest } from "../postgres/_test_cluster.ts";
+import { cluster, serverTest, slowServerTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import released from "../testdata/released_migrations.json" with { type: "json" };
 import { releasedModels } from "../testdata/released_models.ts";
@@ -81,9 +82,10 @@ databaseTest(
     await pushSchema(db, modelsFor(99));
     assertEquals(await names(), []);
   },
+  { onEngine: IS_SOAK },
 );
 
-serverTest(
+slowServerTest(
   "Tables in other schemas are migrated, and their neighbours left alone (Deno)",
   async () => {
     await using db = open(await cluster.createDatabase());

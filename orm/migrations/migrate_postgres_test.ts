@@ -32,7 +32,8 @@ import {
 } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
-const PAIRS = IS_SOAK ? 2_000 : 20;
+const PAIRS = IS_SOAK ? 2_000 : 8;
+const ENGINE_PAIRS = IS_SOAK ? 2 : 1;
 const KILLED_PAIRS = IS_SOAK ? 50 : 1;
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });
@@ -160,7 +161,7 @@ serverTest(
     const folder = await Deno.makeTempDir();
     const module = new URL("../mod.ts", import.meta.url).href;
     try {
-      for (let seed = 1; seed <= (IS_SOAK ? 200 : cluster.isInProcess ? 2 : 5); seed++) {
+      for (let seed = 1; seed <= (IS_SOAK ? 200 : cluster.isInProcess ? 2 : 3); seed++) {
         const schema = await describeModels(randomModels(randomIntegers(seed)), db);
         const source = modelSource(schema).replace("@groundwork/std/orm", module);
         const file = `${folder}/models_${seed}.ts`;
@@ -188,7 +189,7 @@ serverTest(
   "Random pairs of schemas on PostgreSQL: the difference makes the target, rows stay",
   async () => {
     await using db = open(await cluster.createDatabase());
-    const pairs = cluster.isInProcess ? 2 : PAIRS;
+    const pairs = cluster.isInProcess ? ENGINE_PAIRS : PAIRS;
     for (let seed = 1; seed <= pairs; seed++) {
       const pick = randomIntegers(seed);
       const [before, after] = [randomModels(pick), randomModels(pick)];

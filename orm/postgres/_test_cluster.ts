@@ -10,10 +10,11 @@
  * @module
  */
 import { dirname } from "@std/path";
+import process from "node:process";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
-import { setting } from "../../_internal/testing/settings.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import type { Engine, EngineServerOptions } from "../engine/mod.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
@@ -95,9 +96,12 @@ host    replication all 127.0.0.1/32 scram-sha-256
 /** Whether the server is the SQL engine. */
 export const onEngine: boolean = setting("GROUNDWORK_POSTGRES") === "engine";
 
-/** Ends the servers when the process with the pid `$1` is gone; `$2` is the folder. */
+/**
+ * Ends the servers when the process with the pid `$1` is gone; `$2` is the folder. It looks seldom,
+ * since each look starts a program.
+ */
 const WATCHER = `
-while kill -0 "$1" 2>/dev/null; do sleep 0.2; done
+while kill -0 "$1" 2>/dev/null; do sleep 2; done
 for file in "$2"/*/postmaster.pid "$2"/*/data/postmaster.pid; do
   pid=$(head -n 1 "$file" 2>/dev/null)
   if [ -n "$pid" ]; then
@@ -221,6 +225,8 @@ async function start(folder: string, programs: string): Promise<number> {
     max_prepared_transactions: 10,
     password_encryption: "scram-sha-256",
     timezone: "UTC",
+    // Each test leaves a database behind, to which a worker would come once a minute.
+    ...!IS_SOAK && { autovacuum_naptime: "1d" },
   };
   const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
   await Deno.writeTextFile(`${folder}/data/postgresql.auto.conf`, lines.join(""));
@@ -263,6 +269,9 @@ function describe(folder: string, port: number, programs: string): TestCluster {
       ["-h", "127.0.0.1", "-p", String(port), "-U", "postgres", "-qAtX", "-c", script, database],
       { env: { PGPASSWORD: "postgres" } },
     );
+  // Since version 15 each block of the template goes through the log, which costs twice as much.
+  const logsBlocks = !onEngine && Number(Deno.readTextFileSync(`${folder}/data/PG_VERSION`)) >= 15;
+  const strategy = logsBlocks ? "STRATEGY file_copy" : "";
   return {
     port,
     socketDirectory: folder,
@@ -276,7 +285,7 @@ function describe(folder: string, port: number, programs: string): TestCluster {
     psql,
     async createDatabase() {
       const name = `gw_${crypto.randomUUID().replaceAll("-", "")}`;
-      await psql(`CREATE DATABASE ${name} TEMPLATE template0 ENCODING 'UTF8'`);
+      await psql(`CREATE DATABASE ${name} TEMPLATE template0 ENCODING 'UTF8' ${strategy}`);
       return url(name);
     },
   };
@@ -316,7 +325,8 @@ function existing(url: string): TestCluster {
  */
 async function open(): Promise<TestCluster | string> {
   // The first argument of `.ci/test/test_batch.ts` is the kind of tests; no unit test needs the server.
-  if (Deno.args[0] === "unit") return "only unit tests run";
+  // Node.js runs no other kind.
+  if (Deno.args[0] === "unit" || !("deno" in process.versions)) return "only unit tests run";
   const url = setting("GROUNDWORK_POSTGRES_URL");
   if (url) return existing(url);
   const programs = findPrograms();
@@ -399,6 +409,15 @@ export function serverTest(
 ): void {
   postgresTest(name, run, options);
   engineTest(name, run, options);
+}
+
+/**
+ * Like {@linkcode serverTest}, but only `soak` runs it on the engine. This is for tests that describe
+ * many schemas, which takes the engine much longer than PostgreSQL.
+ */
+export function slowServerTest(name: string, run: (test: Deno.TestContext) => Promise<void>): void {
+  postgresTest(name, run);
+  engineTest(`${name} (soak)`, run);
 }
 
 /** Registers only the unit test of {@linkcode serverTest}. */
