@@ -40,10 +40,16 @@ export const PROBES: Readonly<Record<string, readonly Probe[]>> = {
   denokv: [{ port: 4_512, variable: "DENO_KV_URL", ...HTTP }],
 };
 
-/** All services but Deno KV, which has no image. */
-export const COMPOSE = `services:
+/** The services of {@linkcode SMALL_COMPOSE}: those that `--real` replaces, and one that is always ours. */
+export const FEW_SERVICES = ["postgres", "redis", "mail"];
+
+export const SMALL_COMPOSE = `services:
   db: { image: postgres, ports: ["5432:5432"], environment: { POSTGRES_HOST_AUTH_METHOD: trust, LANG: C } }
   cache: { image: redis, ports: ["6379:6379"] }
+  mail: { image: axllent/mailpit, ports: ["1025:1025", "8025:8025"] }`;
+
+/** All services but Deno KV, which has no image. */
+export const COMPOSE = `${SMALL_COMPOSE}
   queue: { image: "rabbitmq:management", ports: ["5672:5672", "15672:15672"] }
   events: { image: apache/kafka, ports: ["9092:9092"] }
   search:
@@ -53,14 +59,14 @@ export const COMPOSE = `services:
   etcd: { image: bitnami/etcd, ports: ["2379:2379"], environment: { ALLOW_NONE_AUTHENTICATION: "yes" } }
   metrics: { image: prom/prometheus, ports: ["9090:9090"] }
   logs: { image: grafana/loki, ports: ["3100:3100"] }
-  files: { image: bitnami/minio, ports: ["9000:9000"] }
-  mail: { image: axllent/mailpit, ports: ["1025:1025", "8025:8025"] }`;
+  files: { image: bitnami/minio, ports: ["9000:9000"] }`;
 
 /**
- * `probe(label)` fails unless each port answers, and is the very server that its variable leads to. In a worker
- * that is its fork. It then adds the label and the port of that Redis to a file.
+ * Returns a module whose `probe(label)` fails unless each port of these services answers, and is the very server
+ * that its variable leads to. In a worker that is its fork. It then adds the label and the port of that Redis to
+ * a file.
  */
-export const PROBE_MODULE = `
+export const probeModule = (services: readonly string[]): string => `
 const assert = require("node:assert");
 const { once } = require("node:events");
 const net = require("node:net");
@@ -75,7 +81,7 @@ async function ask(target, { request, response }) {
   return remotePort;
 }
 
-const PROBES = ${JSON.stringify(Object.values(PROBES).flat())};
+const PROBES = ${JSON.stringify(services.flatMap((name) => PROBES[name]!))};
 exports.ask = (target, port) => ask(target, PROBES.find((probe) => probe.port === port));
 
 exports.probe = async (label) => {

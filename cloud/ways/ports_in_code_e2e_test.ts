@@ -15,14 +15,18 @@ import { testInNamespaces } from "../real/_test_namespaces.ts";
 import { rowsOf, valueOf } from "../real/_test_programs.ts";
 import { globalSetup } from "../testing/global_setup.ts";
 import { testableServices } from "../testing/start.ts";
-import { COMPOSE, PROBE_MODULE, PROBES } from "./_test_port_probes.ts";
+import { COMPOSE, FEW_SERVICES, probeModule, PROBES, SMALL_COMPOSE } from "./_test_port_probes.ts";
 
 const PORTS = Object.values(PROBES).flat().map(({ port }) => port);
 const OTHER_PORTS = PORTS.filter((port) => port !== 5_432 && port !== 6_379);
 const WARNING =
   /^groundwork: Port \d+ belongs to another program.* can change that program's data/gm;
 const MODULES = "PORTS_IN_CODE_MODULES";
-const FILES = { "compose.yaml": COMPOSE, "probe.cjs": PROBE_MODULE };
+const FILES = { "compose.yaml": COMPOSE, "probe.cjs": probeModule(Object.keys(PROBES)) };
+/** Each worker of each runner forks every service. The test of named services has them all in a worker. */
+const RUNNER_FILES = IS_SOAK
+  ? FILES
+  : { "compose.yaml": SMALL_COMPOSE, "probe.cjs": probeModule(FEW_SERVICES) };
 const SCRIPT = `node -e 'require("./probe.cjs").probe("script")'`;
 
 const installations = new Installations();
@@ -45,7 +49,7 @@ function projectOfRunners(isParallel) {
       'module.exports = { ...require("../kit.cjs"), ...require("../probe.cjs") };';
     return `(cd ${runner}; ${script})`;
   });
-  return { files: { ...FILES, ...files }, script: [SCRIPT, ...scripts].join("\n") };
+  return { files: { ...RUNNER_FILES, ...files }, script: [SCRIPT, ...scripts].join("\n") };
 }
 
 Deno.test("Every server that tests can start has a port to probe", () => {
@@ -96,7 +100,8 @@ testInNamespaces("Each way of choosing services leads their ports to them", asyn
 
   await t.step("named services, with and without workers", async () => {
     const names = Object.keys(PROBES).join(" ");
-    await run(names, SCRIPT);
+    // Later steps have all containers, and some named services, in a run without workers.
+    if (IS_SOAK) await run(names, SCRIPT);
     await run(`--parallel=1 ${names}`, "node --test a.test.cjs", probes);
   });
 
