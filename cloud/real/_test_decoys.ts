@@ -12,7 +12,8 @@ const ADDRESSES = {
 };
 
 /**
- * Starts both, which take any login. `visits` gets the address of each connection.
+ * Listens for both, which take any login. `visits` gets the address of each connection. Most tests
+ * expect none, so a server starts only for its first client.
  *
  * @param otherPorts The ports of further servers, which hang up.
  */
@@ -23,10 +24,14 @@ export async function startDecoys(
   const visits: (string | number)[] = [];
 
   for (const kind of ["postgres", "redis"] as const) {
-    const { port } = resources.use(await startInstalled(kind));
+    let server: ReturnType<typeof startInstalled> | undefined;
+    resources.defer(async () => await (await server)?.stop());
+
     for (const address of ADDRESSES[kind]) {
-      const door = createServer((client) => {
+      const door = createServer(async (client) => {
         visits.push(address);
+        client.on("error", () => {});
+        const { port } = await (server ??= startInstalled(kind));
         pipeline(client, connect(port, HOST), client, () => {});
       });
       const isPath = typeof address === "string";
