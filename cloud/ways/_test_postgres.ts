@@ -100,7 +100,8 @@ export const POSTGRES: ServerTable = {
       commands: {
         image: "postgres:15",
         ports: [5432],
-        environment: { POSTGRES_HOST_AUTH_METHOD: "trust" },
+        // An installed server may first have to compile the image's own locale.
+        environment: { POSTGRES_HOST_AUTH_METHOD: "trust", LANG: "C" },
       },
       helper: { start: "startPostgres", options: {} },
     },

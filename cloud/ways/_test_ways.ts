@@ -33,6 +33,8 @@ export interface Way {
   readonly isInstalled?: boolean;
   /** The servers that it has; all by default. */
   readonly servers?: readonly ServerTable["server"][];
+  /** The only servers that it starts outside a soak run; all that it has by default. */
+  readonly quickServers?: readonly ServerTable["server"][];
   /** The only servers whose forks are checked outside a soak run; all by default. */
   readonly quickForks?: readonly ServerTable["server"][];
   start(project: Project): Promise<Servers>;
@@ -292,12 +294,14 @@ export const WAYS: readonly Way[] = [
   { name: "run", start: (project) => startRun(project, []) },
   {
     name: "run --docker",
-    // Each fork costs a process and a thread, and those of `up` are made by the same code.
+    // `up` makes containers and their forks by the same code. Deno KV is the one without an image.
+    quickServers: ["postgres", "redis", "denokv"],
     quickForks: ["postgres"],
     start: (project) => startDockerRun(project, []),
   },
   { name: "up", start: (project) => startUp(project, []) },
-  { name: "helper", start: startHelpers },
+  // The forks of `run` are made by the same code.
+  { name: "helper", quickForks: ["postgres"], start: startHelpers },
   { ...INSTALLED, name: "run --real", start: (project) => startRun(project, [REAL]) },
   {
     ...INSTALLED,

@@ -66,7 +66,8 @@ Deno.test("Every server that tests can start has a table", () => {
 });
 
 async function checkWay(t: Deno.TestContext, way: Way): Promise<void> {
-  const tables = TABLES.filter(({ server }) => way.servers?.includes(server) ?? true);
+  const names = IS_SOAK ? way.servers : way.quickServers ?? way.servers;
+  const tables = TABLES.filter(({ server }) => names?.includes(server) ?? true);
   const rows = tables.flatMap((table) => rowsOf(table, way));
   await using project = new Project(tables);
   const servers = await way.start(project);
@@ -90,8 +91,10 @@ for (const way of WAYS) {
   const isQuickInNamespaces = way.name === "run --real";
   // The test in namespaces asks the same cases.
   const isRepeated = isQuickInNamespaces && canIsolate();
+  // `run --real` has the same programs, and `run --docker` the same containers.
+  const isCombination = way.name === "run --real --docker";
   const title = `The servers of \`${way.name}\` answer as the table says` +
-    (isRepeated ? " (soak)" : "");
+    (isRepeated || isCombination ? " (soak)" : "");
   const { name, ignore } = needing(way.isInstalled ? ["postgres", "redis"] : [], title);
   Deno.test(name, { ignore: ignore || Deno.build.os === "windows" }, (t) => checkWay(t, way));
   if (!way.isInstalled) continue;
