@@ -11,6 +11,7 @@ import { projectWith } from "../compose/_test_project.ts";
 import { override } from "../testing/projects.ts";
 import { startPostgres } from "../testing/start.ts";
 import { startDecoys } from "./_test_decoys.ts";
+import { copyInPlaceOfInitdb } from "./_test_initdb.ts";
 import { testInNamespaces } from "./_test_namespaces.ts";
 import { rowsOf, startInstalled, valueOf } from "./_test_programs.ts";
 
@@ -33,7 +34,9 @@ const FILES = {
   });`,
 };
 
-testInNamespaces("An installed PostgreSQL links to its container's address", async (t) => {
+const test = (title, run) => testInNamespaces(title, run, copyInPlaceOfInitdb);
+
+test("An installed PostgreSQL links to its container's address", async (t) => {
   await using project = projectWith(FILES);
   const runSql = (sql) => project.gw([..."run --real postgres -- psql -c".split(" "), sql]);
 
@@ -90,7 +93,7 @@ testInNamespaces("An installed PostgreSQL links to its container's address", asy
   });
 });
 
-testInNamespaces("Our PostgreSQL links as its container would", async (t) => {
+test("Our PostgreSQL links as its container would", async (t) => {
   await using decoys = await startDecoys();
   const mark = (link) => `SELECT dblink_exec('${link}', 'INSERT INTO marks DEFAULT VALUES')`;
   const setUp = `CREATE EXTENSION dblink;
@@ -135,11 +138,13 @@ testInNamespaces("Our PostgreSQL links as its container would", async (t) => {
   assertEquals(decoys.visits, []);
 
   await using alone = await Engine.open();
-  await alone.query("CREATE EXTENSION dblink; SELECT dblink_connect('host=127.0.0.1')");
+  await alone.query(
+    "CREATE EXTENSION dblink; SELECT dblink_connect('host=127.0.0.1 connect_timeout=0')",
+  );
   assertEquals(new Set(decoys.visits), new Set([5_432]), "an engine by itself dials the port");
 });
 
-testInNamespaces("A server outside the run refuses an installed PostgreSQL's links", async (t) => {
+test("A server outside the run refuses an installed PostgreSQL's links", async (t) => {
   const write = (link) => `SELECT dblink_exec('${link}', 'CREATE TABLE astray ()')`;
   const usual = "host=localhost port=5432";
   const isClean = "SELECT to_regclass('astray') IS NULL";
@@ -193,7 +198,7 @@ testInNamespaces("A server outside the run refuses an installed PostgreSQL's lin
   });
 });
 
-testInNamespaces("No form of link reaches a server outside the run", async (t) => {
+test("No form of link reaches a server outside the run", async (t) => {
   const usual = "host=localhost port=5432";
   const options = "options=-csearch_path=public";
   const marks = (link) => `SELECT dblink_exec('${link}', 'CREATE TABLE IF NOT EXISTS mark ()')`;
@@ -210,17 +215,15 @@ testInNamespaces("No form of link reaches a server outside the run", async (t) =
       ...statements.flatMap((sql) => ["-c", sql]),
     ]);
 
+  await using server = await startInstalled("postgres", { migrations: join(project.path, "sql") });
+
   await t.step("a server that starts later refuses a plain link", async () => {
-    await using server = await startInstalled("postgres", {
-      migrations: join(project.path, "sql"),
-    });
     await using outsider = await startInstalled("postgres", { port: 5_432 });
     await rowsOf(outsider.url, "DELETE FROM pg_am WHERE amtype = 't' AND amname <> 'heap'");
     await assertRejects(() => rowsOf(server.url, marks(usual)));
     assertEquals(await valueOf(outsider.url, isMarked), false);
   });
 
-  await using server = await startInstalled("postgres", { migrations: join(project.path, "sql") });
   await using decoys = await startDecoys([54_322]);
 
   await t.step(
