@@ -166,8 +166,9 @@ ifAllowed.test("a reader of the log that stands still stops neither requests nor
   const data = await Deno.makeTempDir();
   const stack = new StartedStack(data, ["console", "files", "--log", "-", "--log-format", "json"]);
   const [, url] = await stack.until(/console runs at (http:[^"]+)"/);
-  // More than a pipe holds, and the stream before it.
-  for (let i = 0; i < 1_500; i++) assertEquals((await get(`${url}x`)).status, 404);
+  // Each line has the path twice. That is more than a pipe holds, and the stream before it.
+  const path = "x".repeat(1_000);
+  for (let i = 0; i < 200; i++) assertEquals((await get(url + path)).status, 404);
   stack.process.kill("SIGTERM");
   const { code } = await stack.process.status;
   assertEquals(code, 0);
