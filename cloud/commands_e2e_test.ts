@@ -70,6 +70,33 @@ async function runAll(lines) {
   return lines.map((_, i) => ({ out: outs[2 * i], code: Number(outs[2 * i + 1]), err: errs[i] }));
 }
 
+/** Returns command lines with a typo, each with the word that was meant. */
+function typosOf(entries) {
+  const cases = [];
+  for (const { path, name, entry, names } of entries) {
+    const option = optionsOf(entry).find(({ name, help }) => help !== null && name.length > 3);
+    if (names) {
+      const meant = names.find(({ length }) => length > 4) ?? names[0];
+      cases.push([[...path, meant.slice(0, -1)], meant], [[...path, `${meant}e`], meant]);
+    } else if (option && !name.startsWith("git ") && name !== "containers runtime") {
+      cases.push([[...path, `--${option.name}x`], `--${option.name}`]);
+    }
+  }
+  cases.push([["sql", "serev"], "serve"]);
+  return cases;
+}
+
+let helpsAndTypos;
+
+/** Loading all commands costs more than running them, so two tests share one process. */
+function runHelpsAndTypos() {
+  return helpsAndTypos ??= allEntries().then(async (entries) => {
+    const helps = entries.map(({ path }) => [...path, "--help"]);
+    const results = await runAll([...helps, ...typosOf(entries).map(([line]) => line)]);
+    return { helps: results.slice(0, helps.length), typos: results.slice(helps.length) };
+  });
+}
+
 /** Splits an example as a shell would, up to its first pipe or redirection. */
 function splitWords(example) {
   const words = example.match(/(?:'[^']*'|"(?:\\.|[^"])*"|[^\s'"])+/g) ?? [];
@@ -81,7 +108,7 @@ function splitWords(example) {
 ifAllowed.test("every command has its own help, with examples that it accepts", async () => {
   const entries = await allEntries();
   assert(entries.length > 300);
-  const results = await runAll(entries.map(({ path }) => [...path, "--help"]));
+  const { helps: results } = await runHelpsAndTypos();
   const problems = [];
   for (const [i, { name, entry }] of entries.entries()) {
     const { code, out } = results[i];
@@ -118,18 +145,8 @@ ifAllowed.test("no command has two places in the help, and a service's command h
 });
 
 ifAllowed.test("a typo gets a suggestion, and creates nothing", async () => {
-  const cases = [];
-  for (const { path, name, entry, names } of await allEntries()) {
-    const option = optionsOf(entry).find(({ name, help }) => help !== null && name.length > 3);
-    if (names) {
-      const meant = names.find(({ length }) => length > 4) ?? names[0];
-      cases.push([[...path, meant.slice(0, -1)], meant], [[...path, `${meant}e`], meant]);
-    } else if (option && !name.startsWith("git ") && name !== "containers runtime") {
-      cases.push([[...path, `--${option.name}x`], `--${option.name}`]);
-    }
-  }
-  cases.push([["sql", "serev"], "serve"]);
-  const results = await runAll(cases.map(([line]) => line));
+  const cases = typosOf(await allEntries());
+  const { typos: results } = await runHelpsAndTypos();
   const problems = cases.flatMap(([line, meant], i) => {
     const { code, err } = results[i];
     // Git and `docker run` have exit codes of their own.
