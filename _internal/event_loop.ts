@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { isDeno } from "./runtime.ts";
 import { immediate, systemClock } from "./time.ts";
 
 /** Longest time between two turns, in milliseconds. */
@@ -12,6 +13,8 @@ const TURN_MS = 8;
 const LOOK_EVERY = 64;
 /** Deno's scheduler looks at sockets when it has nothing to do, and else in one round out of 61. */
 const ROUNDS = 64;
+/** Bytes from a socket that count as one unit of work. */
+const BYTES_PER_UNIT = 16_384;
 
 let work = 0;
 let turnedAt = 0;
@@ -65,4 +68,9 @@ export function turnIfDue(units = 1): Promise<void> | undefined {
   work = 0;
   if (turning !== undefined) return turning;
   return systemClock.monotonic() - turnedAt < TURN_MS ? undefined : turn();
+}
+
+/** Like {@linkcode turnIfDue}, for a loop of reads. On Deno, those of a full socket settle at once. */
+export function turnAfterRead(count: number): Promise<void> | undefined {
+  return isDeno() ? turnIfDue(count / BYTES_PER_UNIT) : undefined;
 }

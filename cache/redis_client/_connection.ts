@@ -5,6 +5,7 @@
  * written and not written. Whoever owns it decides what is asked again.
  */
 import { backoffMs } from "../../_internal/backoff.ts";
+import { turnAfterRead } from "../../_internal/event_loop.ts";
 import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
@@ -357,6 +358,9 @@ export class Connection {
       }
       if (this.#retiring !== undefined && this.#sent.size === 0) return this.#end(this.#retiring);
       this.#notifyIdle();
+
+      const turn = turnAfterRead(count);
+      if (turn !== undefined) await turn;
     }
   }
 

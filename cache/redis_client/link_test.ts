@@ -2,6 +2,7 @@
 /** Connections that break: nothing is lost or repeated without a word. */
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { backoffMs } from "../../_internal/backoff.ts";
+import { runsTimersInFlood } from "../../_internal/testing/flood.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
@@ -506,4 +507,11 @@ ifAllowed.test("`RedisClient` stays usable on a server that remains a replica", 
     assertEquals(seen.length, 6);
     assertEquals(seen.at(-1) === "0 GET b", reconnect === false);
   }
+});
+
+ifAllowed.test("a server that never pauses does not hold up timers (Deno)", async () => {
+  await using server = await startOwn();
+  const push = new TextEncoder().encode(">2\r\n+news\r\n+hello\r\n");
+  const connect = () => RedisClient.connect(server.url);
+  assert(await runsTimersInFlood(connect, (client) => client.ping(), push));
 });

@@ -1,4 +1,5 @@
 import { Deque } from "@std/data-structures/deque";
+import { turnAfterRead } from "../../_internal/event_loop.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts";
 import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
@@ -650,6 +651,9 @@ export class BasicConnection implements AsyncDisposable {
         this.#end += count;
         this.#parse();
         if (this.#gate === undefined) this.#underWay.peekFront()?.paused();
+
+        const turn = turnAfterRead(count);
+        if (turn !== undefined) await turn;
       }
     } catch (error) {
       this.#lose(error);

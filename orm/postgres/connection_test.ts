@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { DatabaseError } from "../errors.ts";
-import { cluster, freePort, postgresTest, serverTest } from "./_test_cluster.ts";
+import { runsTimersInFlood } from "../../_internal/testing/flood.ts";
+import { cluster, engineTest, freePort, postgresTest, serverTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
 import { ConnectError, ConnectionLostError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -451,6 +452,14 @@ serverTest(
       await assertRejects(() => connection.batch([{ text }]), DatabaseError);
       assertEquals((await connection.query("SELECT 4 AS v")).rows, [{ v: 4 }]);
     }
+  },
+);
+
+engineTest(
+  "a server that never pauses does not hold up timers or a cancellation (Deno)",
+  async () => {
+    const notice = new TextEncoder().encode("N\0\0\0\x0cMhello\0\0");
+    assert(await runsTimersInFlood(connect, (connection) => connection.query("SELECT 1"), notice));
   },
 );
 
