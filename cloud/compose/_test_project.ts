@@ -3,7 +3,9 @@ import { assert } from "@std/assert";
 import { basename, dirname, join } from "@std/path";
 import { readdirSync, rmSync } from "node:fs";
 import { defined } from "../../_internal/defined.ts";
+import { onSmallDisk } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { open, sql } from "../../orm/mod.ts";
 import { readProject } from "../compose_file/project.ts";
@@ -71,6 +73,18 @@ export function projectWith(
       rmSync(home, { recursive: true });
     },
   };
+}
+
+/** Like `onSmallDisk()`, but the new process too starts the package's commands, if this one does. */
+export function runCommandsOnSmallDisk(
+  testName: string,
+  test: (disk: string) => Promise<void>,
+): Promise<void> {
+  return onSmallDisk(testName, (disk) => {
+    const standIn = setting("GROUNDWORK_STAND_IN");
+    if (standIn !== undefined) Object.assign(Deno, { execPath: () => standIn });
+    return test(disk);
+  });
 }
 
 /** Returns the number of times that it has been called for a server's data, with this call. */

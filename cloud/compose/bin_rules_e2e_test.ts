@@ -80,111 +80,112 @@ ifAllowed.test("what `undo` and `up` displace is set aside, and never expires", 
   assertMatch(await machine.ok("shop", "compose ps"), /^scratch /m);
 });
 
-const NO_ROOM = "a lack of room stops a command, and deletes nothing (Deno)";
+async function stopWithoutRoom(namespace: string): Promise<void> {
+  for (const isBindMount of [true, false]) {
+    using disk = new TestDisk(namespace, !isBindMount);
+    using variables = new DisposableStack();
+    if (isBindMount) variables.defer(override(process.env, { TMPDIR: disk.path }));
+    const file = WITH_FOLDER.replace("services:", "services:\n  cache: { image: redis:7 }");
+    await using machine = await shopWith(file, (path) => disk.mountAt(path));
+    await visit(machine);
+    await machine.ok("shop", "reset db --yes");
+    await visit(machine);
+    await visit(machine);
+    writeFileSync(join(dataInState(machine), "work"), new Uint8Array(26 * MIB));
+    const binned = await machine.binned();
+
+    disk.leave(20 * MIB);
+    assertMatch(
+      await said(machine, "reset --yes", 2),
+      /no room to copy .* volume purge.* --purge/,
+    );
+    for (const line of ["undo --dry-run", "undo"]) {
+      assertMatch(
+        await said(machine, line, 1),
+        /no room to set aside .* volume purge.* --purge/,
+      );
+    }
+    assertEquals([await visit(machine), await machine.binned()], [3, binned]);
+
+    disk.leave(MIB);
+    assertMatch(
+      await said(machine, "up -d", 0, "blog"),
+      /Warning: the bin has .* only .* free/,
+    );
+    assertEquals(await machine.binned(), binned);
+    disk.leave(undefined);
+  }
+}
+
+async function undoOnTightDisk(namespace: string): Promise<void> {
+  using disk = new TestDisk(namespace, true);
+  await using machine = await shopWith(WITH_FOLDER, (path) => disk.mountAt(path));
+  const store = (sizeBytes: number) =>
+    writeFileSync(join(dataInState(machine), "work"), new Uint8Array(sizeBytes));
+  for (const _ of [1, 2]) await visit(machine);
+  store(2 * MIB);
+  await machine.ok("shop", "reset --yes");
+  disk.leave(3 * MIB);
+  await machine.ok("shop", "undo");
+  assertEquals(await visit(machine), 3);
+
+  disk.leave(undefined);
+  await machine.ok("shop", "reset --yes");
+  store(6 * MIB);
+  disk.leave(3 * MIB);
+  assertMatch(await said(machine, "undo", 1), /but not with "[^"]* volume purge"/);
+
+  disk.leave(undefined);
+  await visit(machine, "blog");
+  await machine.ok("blog", "down");
+  const [wanted, other] = await machine.binned();
+  disk.leave(3 * MIB);
+  const refusal = await said(machine, "undo", 1);
+  const advice = refusal.match(/volume (?:purge|restore)[^"]*/g);
+  assertEquals(advice, [`volume purge ${other}`, `volume restore ${wanted}`]);
+  await machine.ok("shop", advice![0]!);
+  await machine.ok("shop", "reset --yes --purge");
+  await machine.stopAll();
+  await machine.ok("shop", advice![1]!);
+  assertEquals(await visit(machine), 4);
+  disk.leave(undefined);
+}
+
+async function purgeOnFullDisk(namespace: string): Promise<void> {
+  using disk = new TestDisk(namespace);
+  await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
+  await visit(machine);
+  disk.leave(0);
+  assertMatch(await said(machine, "down -v", 2), /--purge.* stop[^"]*" stops the services/);
+  assertMatch(await machine.ok("shop", "compose ps"), / Up /);
+
+  disk.leave(undefined);
+  await machine.ok("shop", "down");
+  disk.leave(0);
+  for (const line of ["docker volume rm shop_data", "volume rm shop_data"]) {
+    assertMatch(await said(machine, line, 1), /no room .* volume purge.* --purge/);
+  }
+  assertEquals(await machine.ok(".", "volume ls -q"), "shop_data");
+  await machine.ok("shop", "volume rm shop_data --purge");
+  assertEquals(await machine.ok(".", "volume ls -q"), "");
+}
+
+// The steps share a process, which takes longer to load than they take to run.
+const SMALL_DISK = "the bin keeps its rules on a small disk (Deno)";
 ifAllowed.test(
-  NO_ROOM,
+  SMALL_DISK,
   { ignore: !canMountSmallDisk() },
-  () =>
-    onSmallDisk(NO_ROOM, async (namespace) => {
-      for (const isBindMount of [true, false]) {
-        using disk = new TestDisk(namespace, !isBindMount);
-        using variables = new DisposableStack();
-        if (isBindMount) variables.defer(override(process.env, { TMPDIR: disk.path }));
-        const file = WITH_FOLDER.replace("services:", "services:\n  cache: { image: redis:7 }");
-        await using machine = await shopWith(file, (path) => disk.mountAt(path));
-        await visit(machine);
-        await machine.ok("shop", "reset db --yes");
-        await visit(machine);
-        await visit(machine);
-        writeFileSync(join(dataInState(machine), "work"), new Uint8Array(26 * MIB));
-        const binned = await machine.binned();
-
-        disk.leave(20 * MIB);
-        assertMatch(
-          await said(machine, "reset --yes", 2),
-          /no room to copy .* volume purge.* --purge/,
-        );
-        for (const line of ["undo --dry-run", "undo"]) {
-          assertMatch(
-            await said(machine, line, 1),
-            /no room to set aside .* volume purge.* --purge/,
-          );
-        }
-        assertEquals([await visit(machine), await machine.binned()], [3, binned]);
-
-        disk.leave(MIB);
-        assertMatch(
-          await said(machine, "up -d", 0, "blog"),
-          /Warning: the bin has .* only .* free/,
-        );
-        assertEquals(await machine.binned(), binned);
-        disk.leave(undefined);
-      }
-    }),
-);
-
-const TIGHT = "`undo` on a tight disk works if it can, and never advises to purge its data (Deno)";
-ifAllowed.test(
-  TIGHT,
-  { ignore: !canMountSmallDisk() },
-  () =>
-    onSmallDisk(TIGHT, async (namespace) => {
-      using disk = new TestDisk(namespace, true);
-      await using machine = await shopWith(WITH_FOLDER, (path) => disk.mountAt(path));
-      const store = (sizeBytes: number) =>
-        writeFileSync(join(dataInState(machine), "work"), new Uint8Array(sizeBytes));
-      for (const _ of [1, 2]) await visit(machine);
-      store(2 * MIB);
-      await machine.ok("shop", "reset --yes");
-      disk.leave(3 * MIB);
-      await machine.ok("shop", "undo");
-      assertEquals(await visit(machine), 3);
-
-      disk.leave(undefined);
-      await machine.ok("shop", "reset --yes");
-      store(6 * MIB);
-      disk.leave(3 * MIB);
-      assertMatch(await said(machine, "undo", 1), /but not with "[^"]* volume purge"/);
-
-      disk.leave(undefined);
-      await visit(machine, "blog");
-      await machine.ok("blog", "down");
-      const [wanted, other] = await machine.binned();
-      disk.leave(3 * MIB);
-      const refusal = await said(machine, "undo", 1);
-      const advice = refusal.match(/volume (?:purge|restore)[^"]*/g);
-      assertEquals(advice, [`volume purge ${other}`, `volume restore ${wanted}`]);
-      await machine.ok("shop", advice![0]!);
-      await machine.ok("shop", "reset --yes --purge");
-      await machine.stopAll();
-      await machine.ok("shop", advice![1]!);
-      assertEquals(await visit(machine), 4);
-      disk.leave(undefined);
-    }),
-);
-
-const FULL = "on a full disk, only `--purge` removes data (Deno)";
-ifAllowed.test(
-  FULL,
-  { ignore: !canMountSmallDisk() },
-  () =>
-    onSmallDisk(FULL, async (namespace) => {
-      using disk = new TestDisk(namespace);
-      await using machine = await shopWith(WITH_VOLUME, (path) => disk.mountAt(path));
-      await visit(machine);
-      disk.leave(0);
-      assertMatch(await said(machine, "down -v", 2), /--purge.* stop[^"]*" stops the services/);
-      assertMatch(await machine.ok("shop", "compose ps"), / Up /);
-
-      disk.leave(undefined);
-      await machine.ok("shop", "down");
-      disk.leave(0);
-      for (const line of ["docker volume rm shop_data", "volume rm shop_data"]) {
-        assertMatch(await said(machine, line, 1), /no room .* volume purge.* --purge/);
-      }
-      assertEquals(await machine.ok(".", "volume ls -q"), "shop_data");
-      await machine.ok("shop", "volume rm shop_data --purge");
-      assertEquals(await machine.ok(".", "volume ls -q"), "");
+  (t) =>
+    onSmallDisk(SMALL_DISK, async (namespace) => {
+      await t.step(
+        "a lack of room stops a command, and deletes nothing",
+        () => stopWithoutRoom(namespace),
+      );
+      await t.step(
+        "`undo` on a tight disk works if it can, and never advises to purge its data",
+        () => undoOnTightDisk(namespace),
+      );
+      await t.step("on a full disk, only `--purge` removes data", () => purgeOnFullDisk(namespace));
     }),
 );
 
@@ -295,7 +296,7 @@ ifAllowed.test("services from before the bin's rules are older, even with our ve
   assertEquals(await visit(machine), 3);
 });
 
-ifAllowed.test("`env` and `status` follow the login of a restored snapshot (Deno)", async () => {
+ifAllowed.test("`env` and `status` follow the login of a restored snapshot", async () => {
   // Beside another server, PostgreSQL has a thread of its own.
   const services = "services:\n  cache: { image: redis:7 }";
   const fileWith = (login: string) => postgresWith(login).replace("services:", services);

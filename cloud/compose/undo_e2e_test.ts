@@ -4,14 +4,14 @@ import { renameSync, rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
+import { canMountSmallDisk, fillDisk } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { listBin } from "../stack/bin.ts";
 import { describeBinned } from "../stack/bin_messages.ts";
 import { TestClock } from "./_test_clock.ts";
 import { override } from "../testing/projects.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
-import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
+import { countVisit, projectWith, runCommandsOnSmallDisk, urlsIn } from "./_test_project.ts";
 
 const WITH_VOLUME = redisWith("data:/data");
 const PLAIN = redisWith("", "", "command: --appendonly yes --appendfsync always");
@@ -444,7 +444,7 @@ ifAllowed.test(
   NO_ROOM,
   { ignore: !canMountSmallDisk() },
   () =>
-    onSmallDisk(NO_ROOM, async (disk) => {
+    runCommandsOnSmallDisk(NO_ROOM, async (disk) => {
       await using project = projectWith({ "compose.yaml": redisWith("./state:/data") }, disk);
       const visit = async () => await countVisit(urlsIn(await project.ok("up -d"))["db"]!);
       await visit();
