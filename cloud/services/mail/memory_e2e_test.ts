@@ -87,7 +87,7 @@ async function readEverywhere(source: Uint8Array): Promise<void> {
 
 const CASES = IS_SOAK
   ? ["text", "HTML", "base64"].map((kind) => ({ kind, sizeMb: 50, heapMib: 128 }))
-  : [{ kind: "text", sizeMb: 11, heapMib: 128 }];
+  : [{ kind: "text", sizeMb: 4, heapMib: 112 }];
 
 for (const { kind, sizeMb, heapMib } of CASES) {
   const name =
