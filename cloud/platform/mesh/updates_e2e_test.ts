@@ -8,6 +8,8 @@ import { eventually } from "../../../_internal/testing/until.ts";
 import { Platform, PlatformError } from "../mod.ts";
 
 const [UPDATES, BROKEN_RELEASES] = IS_SOAK ? [20, 5] : [1, 1];
+/** The share of slow requests sets the rate, which is what the test costs. */
+const SLOW_EVERY = IS_SOAK ? 10 : 3;
 /** Some requests take longer than the way from the controller to a SIGTERM, also on a busy machine. */
 const PROGRAM = `
 const fault = Deno.env.get("FAULT");
@@ -16,7 +18,7 @@ if (fault === "exit") Deno.exit(3);
 Deno.serve({ hostname: "127.0.0.1", port: +Deno.env.get("PORT") }, async (request) => {
   if (fault === "unhealthy") return new Response("", { status: 500 });
   if (request.method === "POST" && await request.text() !== "order") return new Response("", { status: 400 });
-  if (request.method === "POST" && ++count % 10 === 0) await new Promise((done) => setTimeout(done, 700));
+  if (request.method === "POST" && ++count % ${SLOW_EVERY} === 0) await new Promise((done) => setTimeout(done, 700));
   return new Response(Deno.env.get("VERSION"));
 });`;
 
