@@ -5,6 +5,7 @@ import { RedisServer } from "../../cache/redis/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { redisWith, TestMachine } from "./_test_machine.ts";
 import { countVisit } from "./_test_project.ts";
 
@@ -34,8 +35,15 @@ async function visit(machine: TestMachine): Promise<number> {
   return await countVisit(await machine.up("."));
 }
 
-for (const [copy, db] of [["compose cp", "db"], ["docker cp", "shop-db-1"]]) {
-  for (const mount of ["data:/data", "./state:/data", ""]) {
+const MOUNTS = ["data:/data", "./state:/data", ""];
+/** Outside a soak test, the two commands share the mounts between them. */
+const COMMANDS = [
+  { copy: "compose cp", db: "db", mounts: IS_SOAK ? MOUNTS : MOUNTS.slice(0, 1) },
+  { copy: "docker cp", db: "shop-db-1", mounts: IS_SOAK ? MOUNTS : MOUNTS.slice(1) },
+];
+
+for (const { copy, db, mounts } of COMMANDS) {
+  for (const mount of mounts) {
     ifAllowed.test(`\`${copy}\` backs up and restores dump.rdb, in ${mount || "no mount"}`, async () => {
       await using machine = await shopWith(mount, "command: --loglevel warning");
       await visit(machine);

@@ -35,8 +35,8 @@ import {
 
 /** A busy day draws from everything. The other kind only switches between branches, and so meets their faults often. */
 const SERIES = [
-  { kind: "busy", seeds: IS_SOAK ? "1-500" : "2-4", steps: 24 },
-  { kind: "branching", seeds: IS_SOAK ? "1-100" : "3-4", steps: 5 },
+  { kind: "busy", seeds: IS_SOAK ? "1-500" : "3-4", steps: 24 },
+  { kind: "branching", seeds: IS_SOAK ? "1-100" : "3", steps: 5 },
 ] as const;
 /** Each batch has a process of its own, in a mount namespace. */
 const BATCH_SIZE = 25;
