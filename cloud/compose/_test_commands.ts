@@ -58,8 +58,9 @@ export function compose(words: string | string[]): Promise<Outcome> {
 }
 
 /** Runs a short form, such as `groundwork up`. */
-export function groundwork(words: string): Promise<Outcome> {
-  return captured(() => runCommands(SHORT_FORMS, words.split(" "), undefined));
+export function groundwork(words: string | string[]): Promise<Outcome> {
+  const list = typeof words === "string" ? words.split(" ") : words;
+  return captured(() => runCommands(SHORT_FORMS, list, undefined));
 }
 
 /** Writes files into a new folder, which is the current one until its disposal. */

@@ -10,17 +10,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import {
-  canMountSmallDisk,
-  exposedPaths,
-  fillDisk,
-  onSmallDisk,
-} from "../../_internal/testing/folders.ts";
+import { canMountSmallDisk, exposedPaths, fillDisk } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { connectToHost } from "../host/project_channel.ts";
 import { findRunning, type RunningInfo } from "../stack/running.ts";
-import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
+import { type HostedProject, hostedProjectWith } from "./_test_hosted_project.ts";
+import { countVisit, projectWith, runCommandsOnSmallDisk, urlsIn } from "./_test_project.ts";
 
 function redis(name: string, mount: string): string {
   const command = "--appendonly yes --appendfsync always";
@@ -30,18 +26,18 @@ function redis(name: string, mount: string): string {
 
 const ACME = `name: acme\nvolumes: { data: }\nservices:${redis("db", "data")}`;
 
-async function visit(project: TestProject, folder = ""): Promise<number> {
+async function visit(project: HostedProject, folder = ""): Promise<number> {
   return await countVisit(urlsIn(await project.ok("up -d", folder))["db"]!);
 }
 
 /** Returns the message of a command that must fail. */
-async function refusal(project: TestProject, words: string, folder = ""): Promise<string> {
+async function refusal(project: HostedProject, words: string, folder = ""): Promise<string> {
   const { code, stderr } = await project.gw(words, folder);
   assertEquals(code, 1, `${words}: ${stderr}`);
   return stderr;
 }
 
-function hostOf(project: TestProject): RunningInfo {
+function hostOf(project: HostedProject): RunningInfo {
   return findRunning(join(project.store, "acme")) as RunningInfo;
 }
 
@@ -61,7 +57,7 @@ ifAllowed.test("commands that contradict each other at once leave the volume who
 
 ifAllowed.test("a project neither opens nor resets the data that another project runs on", async () => {
   const file = `volumes: { data: { external: true } }\nservices:${redis("db", "data")}`;
-  await using project = projectWith({ "a/compose.yaml": file, "b/compose.yaml": file });
+  await using project = hostedProjectWith({ "a/compose.yaml": file, "b/compose.yaml": file });
   await visit(project, "a");
   for (const words of ["up -d", "reset --yes"]) {
     assertMatch(await refusal(project, words, "b"), /a-db-1 runs on the data .* --project-name a"/);
@@ -89,28 +85,32 @@ ifAllowed.test("a project of a later version is listed, but neither opened nor d
 });
 
 const FULL = "on a full disk, commands say where it is, and `down --volumes --purge` makes room";
-ifAllowed.test(FULL, { ignore: !canMountSmallDisk() }, () =>
-  onSmallDisk(FULL, async (disk) => {
-    const file = ACME.replace("data: }", "data: , spare: }") + redis("cache", "spare");
-    await using project = projectWith({ "compose.yaml": file }, disk);
-    await visit(project);
-    {
-      using _ballast = fillDisk(disk);
-      const advice = `The disk of ${join(project.store, "acme")} is full`;
-      assertStringIncludes(await refusal(project, "up -d"), advice);
-      const { code, stderr } = await project.gw("down -v cache");
-      assertEquals(code, 2, stderr);
-      assertStringIncludes(stderr, "To delete this data for good, add --purge");
-      const purged = await project.ok("down -v --purge cache");
-      assertStringIncludes(purged, "Deleted the volume acme_spare");
-    }
-    await project.ok("stop");
-    {
-      using _ballast = fillDisk(disk);
-      assertMatch(await refusal(project, "compose start"), /The disk of .* is full/);
-    }
-    assertEquals(await visit(project), 2);
-  }));
+ifAllowed.test(
+  FULL,
+  { ignore: !canMountSmallDisk() },
+  () =>
+    runCommandsOnSmallDisk(FULL, async (disk) => {
+      const file = ACME.replace("data: }", "data: , spare: }") + redis("cache", "spare");
+      await using project = projectWith({ "compose.yaml": file }, disk);
+      await visit(project);
+      {
+        using _ballast = fillDisk(disk);
+        const advice = `The disk of ${join(project.store, "acme")} is full`;
+        assertStringIncludes(await refusal(project, "up -d"), advice);
+        const { code, stderr } = await project.gw("down -v cache");
+        assertEquals(code, 2, stderr);
+        assertStringIncludes(stderr, "To delete this data for good, add --purge");
+        const purged = await project.ok("down -v --purge cache");
+        assertStringIncludes(purged, "Deleted the volume acme_spare");
+      }
+      await project.ok("stop");
+      {
+        using _ballast = fillDisk(disk);
+        assertMatch(await refusal(project, "compose start"), /The disk of .* is full/);
+      }
+      assertEquals(await visit(project), 2);
+    }),
+);
 
 ifAllowed.test("a host outlives the checkout that has started it, and says when it was killed", async () => {
   // With two servers, PostgreSQL needs a thread.
@@ -134,7 +134,9 @@ ifAllowed.test("a host outlives the checkout that has started it, and says when 
 });
 
 ifAllowed.test("a mounted folder keeps its data when a link is left in its old place", async () => {
-  await using project = projectWith({ "old/compose.yaml": `services:${redis("db", "./state")}` });
+  await using project = hostedProjectWith({
+    "old/compose.yaml": `services:${redis("db", "./state")}`,
+  });
   await visit(project, "old");
   await project.ok("down", "old");
   renameSync(join(project.path, "old"), join(project.path, "new"));

@@ -12,9 +12,10 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { findRunning, type RunningInfo } from "../stack/running.ts";
-import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
+import { type HostedProject, hostedProjectWith } from "./_test_hosted_project.ts";
+import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
 
-async function statesOf(project: TestProject): Promise<string> {
+async function statesOf(project: HostedProject): Promise<string> {
   const output = await project.ok("compose ps -a --format {{.Service}}={{.State}}");
   return output.trim().replaceAll("\n", " ");
 }
@@ -37,7 +38,7 @@ ifAllowed.test("adding, changing or stopping one service leaves the others alone
   db: { image: redis, ports: ["6379"], tmpfs: [/data] }
   cache: { image: redis, ports: ["6379"], ${more} }
   mysql: { image: mysql }`;
-  await using project = projectWith({ "compose.yaml": file("") });
+  await using project = hostedProjectWith({ "compose.yaml": file("") });
   const { db } = urlsIn(await project.ok("up -d db"));
   await using client = await RedisClient.connect(db!);
   const connection = await client.command("CLIENT", "ID");
@@ -103,7 +104,7 @@ services:
 });
 
 ifAllowed.test("a service restarts with one that it depends on only if it asks to", async () => {
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "compose.yaml": `services:
   a: { image: redis }
   b: { image: redis, tmpfs: [/data], depends_on: { a: { restart: true } } }
@@ -157,7 +158,7 @@ ifAllowed.test("`exec`, `run` and set-up containers run our programs, and no oth
 });
 
 ifAllowed.test("`compose cp` copies to and from the files that `exec` sees, and no others", async () => {
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "compose.yaml": "services:\n  cache: { image: redis }",
     "seed/a.txt": "one",
   });
@@ -169,7 +170,7 @@ ifAllowed.test("`compose cp` copies to and from the files that `exec` sees, and 
 });
 
 ifAllowed.test("`compose up` reports a set-up container that fails", async () => {
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "compose.yaml": `services:
   a: { image: redis }
   seed: { image: redis, command: sh -c "echo no luck; exit 3" }

@@ -4,7 +4,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
+import { type HostedProject, hostedProjectWith } from "./_test_hosted_project.ts";
+import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
 
 const SERVICES_IN_FILE = 6;
 /** The entries that every clone has. */
@@ -19,10 +20,14 @@ interface Drawn {
   place: Place;
 }
 
-/** Each way to tell a server of its data path, with that path. */
-const SERVERS: [Record<string, unknown>, string][] = [
+/** A way to tell a server of its data path, with that path. */
+type Server = [keys: Record<string, unknown>, path: string];
+
+const REDIS_SERVERS: Server[] = [
   [{ image: "redis:7", command: "redis-server --appendonly yes" }, "/data"],
   [{ image: "redis:7", command: "redis-server --appendonly yes --dir /srv/r/db" }, "/srv/r/db"],
+];
+const POSTGRES_SERVERS: Server[] = [
   [{ image: "postgres:16", environment: ["POSTGRES_PASSWORD=x"] }, "/var/lib/postgresql/data"],
   [{ image: "postgres:18", environment: ["POSTGRES_PASSWORD=x"] }, "/var/lib/postgresql/18/docker"],
   [
@@ -32,6 +37,12 @@ const SERVERS: [Record<string, unknown>, string][] = [
 ];
 const PLACES: Place[] = ["container", "tmpfs", "volume", "named volume", "external volume", "bind"];
 
+/** PostgreSQL costs more to start than all the rest, so only a soak test has several. */
+function serversFor(place: Place): Server[] {
+  if (IS_SOAK) return [...REDIS_SERVERS, ...POSTGRES_SERVERS];
+  return place === "bind" ? POSTGRES_SERVERS : REDIS_SERVERS;
+}
+
 /** Draws a service whose data is in some place, beside mounts that only look as if they held it. */
 function drawService(
   random: Random,
@@ -39,7 +50,7 @@ function drawService(
   place: Place,
   volumes: Record<string, unknown>,
 ): Drawn {
-  const [keys, path] = random.pick(SERVERS);
+  const [keys, path] = random.pick(serversFor(place));
   // The images declare a volume at their default path, which would hide a mount above it.
   const target = path.startsWith("/srv") && random.chance(0.5) ? dirname(path) : path;
   const mounts: unknown[] = [];
@@ -178,7 +189,7 @@ ifAllowed.test("data survives `stop`, `down`, `down -v`, moves, `git clean` and 
 
 /** Runs `up`, and returns the visits of each server and what was said on standard error. */
 async function visitAll(
-  project: TestProject,
+  project: HostedProject,
   below = "",
 ): Promise<[Record<string, number>, string]> {
   const { code, stdout, stderr } = await project.gw("up -d", below);
@@ -189,7 +200,7 @@ async function visitAll(
 }
 
 ifAllowed.test("`up` names the volume that a renamed project has left, and follows a deleted folder", async () => {
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "shop/compose.yaml": `services:
   a: { image: redis, volumes: ["data:/data"] }
   b: { image: redis, volumes: ["./state:/data"] }
@@ -323,7 +334,7 @@ ifAllowed.test("`reset` leaves no file of a broker that has been used", async ()
 });
 
 ifAllowed.test("files in a volume last as long as the volume, and all its containers see them", async () => {
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "compose.yaml": `name: shop
 services:
   cache: { image: redis, volumes: ["data:/data", "backups:/backups"] }

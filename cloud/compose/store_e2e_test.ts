@@ -7,7 +7,8 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { findRunning, type RunningInfo } from "../stack/running.ts";
 import { commandLine } from "../stack/_test_cli.ts";
-import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
+import { type HostedProject, hostedProjectWith } from "./_test_hosted_project.ts";
+import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
 
 function redis(mount: string, port = "6379"): string {
   return `services:
@@ -16,7 +17,7 @@ function redis(mount: string, port = "6379"): string {
 
 const ACME = `name: acme\n${redis("data")}\nvolumes: { data: }`;
 
-async function visit(project: TestProject, folder = ""): Promise<number> {
+async function visit(project: HostedProject, folder = ""): Promise<number> {
   return await countVisit(urlsIn(await project.ok("up -d", folder))["db"]!);
 }
 
@@ -49,7 +50,7 @@ ifAllowed.test("checkouts of one project share its host and data, which outlast 
 
 ifAllowed.test("an external volume and a mounted folder have one database, from wherever they are used", async () => {
   const external = `${redis("data")}\nvolumes: { data: { external: true } }`;
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "a/compose.yaml": external,
     "b/compose.yaml": external,
     "root/compose.yaml": "include: [api/compose.yaml]",

@@ -4,17 +4,22 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { open, sql } from "../../orm/mod.ts";
-import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
+import { type HostedProject, hostedProjectWith } from "./_test_hosted_project.ts";
+import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
 
 function postgres(name: string, keys: string, variables = "POSTGRES_PASSWORD: pw"): string {
   return `services:\n  ${name}: { ports: ["5432"], environment: { ${variables} }, ${keys} }\nvolumes: { pg: }`;
 }
 
-function rewrite(project: TestProject, text: string): void {
+function rewrite(project: HostedProject, text: string): void {
   writeFileSync(join(project.path, "compose.yaml"), text);
 }
 
-async function urlAfterUp(project: TestProject, words = "up -d", service = "db"): Promise<string> {
+async function urlAfterUp(
+  project: HostedProject,
+  words = "up -d",
+  service = "db",
+): Promise<string> {
   return urlsIn(await project.ok(words))[service]!;
 }
 
@@ -42,7 +47,7 @@ ifAllowed.test("`reset` keeps to its file, and commands that delete name each vo
 });
 
 ifAllowed.test("a new mount point does not hide a volume's data in silence", async () => {
-  await using project = projectWith({ "compose.yaml": postgres("db", ON_16) });
+  await using project = hostedProjectWith({ "compose.yaml": postgres("db", ON_16) });
   await countVisit(await urlAfterUp(project));
 
   const on18 = 'image: "postgres:18", volumes: ["pg:/var/lib/postgresql"]';
@@ -85,7 +90,7 @@ ifAllowed.test("the login of an image counts only at the first start", async () 
 });
 
 ifAllowed.test("what an init script writes to postgresql.conf takes effect, and stays", async () => {
-  await using project = projectWith({
+  await using project = hostedProjectWith({
     "compose.yaml": postgres(
       "db",
       'image: "postgres:16", volumes: ["./a.sh:/docker-entrypoint-initdb.d/a.sh"]',
