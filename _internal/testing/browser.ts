@@ -4,6 +4,30 @@ import { findProgram } from "./programs.ts";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
+/** Chromium's features that cost much of a start or of a navigation, and that no page needs. */
+const DISABLED_FEATURES = [
+  "WebUIOmniboxPopup",
+  "WebUIOmniboxAimPopup",
+  "SpareRendererForSitePerProcess",
+  "RenderDocument",
+  "BackForwardCache",
+];
+
+/** Even a headless browser draws its own tabs and toolbar, which can cost more than the page. */
+const FRUGAL_FLAGS = [
+  "--no-startup-window",
+  "--kiosk",
+  "--wm-window-animations-disabled",
+  "--animation-duration-scale=0",
+  "--force-prefers-reduced-motion",
+  "--disable-extensions",
+  "--enable-features=NetworkServiceInProcess2",
+  `--disable-features=${DISABLED_FEATURES.join()}`,
+];
+
+/** The longest pause between two looks at a page. Each look wakes three processes. */
+const MAX_PAUSE_MS = 200;
+
 /** Path of a Chromium on this machine, or undefined. */
 export function findChromium(): string | undefined {
   return NAMES.map(findProgram).find(Boolean);
@@ -60,13 +84,10 @@ export class Chromium implements AsyncDisposable {
         "--disable-component-update",
         "--disable-sync",
         "--disable-dev-shm-usage",
-        // A quarter of a start would go into these, which no page needs.
-        "--disable-extensions",
-        "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
+        ...FRUGAL_FLAGS,
         ...(rules === undefined ? [] : [`--host-resolver-rules=${rules}`]),
         "--remote-debugging-port=0",
         `--user-data-dir=${profile}`,
-        "about:blank",
       ],
       stdin: "null",
       stdout: "null",
@@ -119,7 +140,7 @@ export class Chromium implements AsyncDisposable {
     const { targetId } = await this.send("Target.createTarget", target);
     const { sessionId } = await this.send("Target.attachToTarget", { targetId, flatten: true });
     const page = new Page(this, sessionId, targetId);
-    for (const domain of ["Page", "Runtime", "Log", "Network"]) await page.send(`${domain}.enable`);
+    for (const domain of ["Page", "Runtime", "Log"]) await page.send(`${domain}.enable`);
     await page.resize(width, height);
     await page.setDark(isDark);
     await page.navigate(url);
@@ -206,9 +227,9 @@ export class Page {
   async waitFor(expression: string, timeoutMs = 120_000): Promise<void> {
     const end = Date.now() + timeoutMs;
     const condition = `document.readyState === "complete" && (${expression})`;
-    while (!(await this.evaluate(condition).catch(() => false))) {
+    for (let looks = 1; !(await this.evaluate(condition).catch(() => false)); looks++) {
       if (Date.now() > end) throw new Error(`Timed out waiting for ${expression}`);
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await new Promise((resolve) => setTimeout(resolve, Math.min(looks * 50, MAX_PAUSE_MS)));
     }
   }
 

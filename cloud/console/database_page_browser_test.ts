@@ -39,8 +39,6 @@ const CSV =
 
 ifAllowed.test("a day's work in the console (needs Chromium)", {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
   // Its many steps share one deadline. Each wait in them has its own.
   timeout: 20 * 60_000,
 }, async (t) => {

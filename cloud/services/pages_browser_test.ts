@@ -33,8 +33,6 @@ const HEADER = `(() => {
 
 Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
   // All views share one deadline. Each wait for one has its own.
   timeout: 20 * 60_000,
 }, async () => {
@@ -46,18 +44,26 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
   const page = await browser.open(services.at(-1)!.endpoints[0]!.url, 1440, 900);
   const problems: string[] = [];
   const headers = new Set();
+  const looks = [...LOOKS];
+  const audited = new Set();
   for await (const [state, path] of visitViews(page, services, folder.path, IS_SOAK)) {
-    await page.evaluate(axe.source);
-    for (const [width, isDark] of LOOKS) {
+    // axe-core costs more than all else, so it sees a page's other views only in a soak.
+    const subject = `${state} ${path.split(/\W/)[0]}`;
+    const isAudited = IS_SOAK || !audited.has(subject);
+    audited.add(subject);
+    if (isAudited) await page.evaluate(axe.source);
+
+    // A view begins in the last look of the one before, which saves drawing it once.
+    for (const [width, isDark] of looks.reverse()) {
       await page.resize(width, 900);
       await page.setDark(isDark);
       const place = `${state} /${path} ${width} ${isDark ? "dark" : "light"}`;
       headers.add(await page.evaluate(HEADER));
       const scrolls = `document.documentElement.scrollWidth > document.documentElement.clientWidth`;
       if (await page.evaluate(scrolls)) problems.push(`${place}: scrolls sideways`);
-      for (
-        const check of [CUT_OFF, LOW_CONTRAST, ...IS_SOAK || width === 390 ? [VIOLATIONS] : []]
-      ) {
+      const checks = [CUT_OFF, LOW_CONTRAST];
+      if (IS_SOAK || isAudited && width === 390) checks.push(VIOLATIONS);
+      for (const check of checks) {
         for (const found of await page.evaluate(check)) problems.push(`${place}: ${found}`);
       }
     }
@@ -66,6 +72,8 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
   assertEquals(headers.size, LOOKS.length, `Headers differ:\n${[...headers].join("\n")}`);
 
   // The checks themselves find what is wrong.
+  await page.evaluate(axe.source);
+  await page.resize(1440, 900);
   await page.setDark(false);
   await page.evaluate(`document.documentElement.style.setProperty("--text", "#a0a0a0")`);
   await page.evaluate(`document.documentElement.removeAttribute("lang")`);
@@ -77,8 +85,6 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
 
 Deno.test(`on a phone every page is a touch away${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();
   const services = defaultServices({ port: 0, filesPort: 0, redisPort: 0 });

@@ -14,8 +14,6 @@ ifAllowed.test(
   `The limiter and crawl pages work in a browser${executable ? "" : " (needs Chromium)"}`,
   {
     ignore: executable === undefined,
-    // The WebSocket to the browser ends with the browser.
-    sanitizeOps: false,
   },
   async (t) => {
     await using cleanup = new AsyncDisposableStack();

@@ -13,8 +13,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`a page under another name reaches no port of the stack${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async (t) => {
   const dataDir = await Deno.makeTempDir();
   await Deno.mkdir(`${dataDir}/files`);
@@ -42,6 +40,7 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
     () => new Response("<title>Other site</title>", { headers: { "content-type": "text/html" } }),
   );
   await using browser = await Chromium.launch(executable!, "MAP other.example 127.0.0.1");
+  const page = await browser.open("about:blank", 800, 600);
 
   await t.step("as the same origin, once its name points here", async () => {
     for (
@@ -53,19 +52,18 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
         [console.port, "/git/a.git/info/refs?service=git-upload-pack"],
       ]
     ) {
-      const page = await browser.open(`http://other.example:${port}${path}`, 800, 600);
+      await page.navigate(`http://other.example:${port}${path}`);
       const text = await page.evaluate("document.body.textContent");
       assertStringIncludes(text, "This server answers to names of this machine only", path);
       const status = await page.evaluate(
         `fetch("/kv", { method: "POST", body: "a" }).then((response) => response.status)`,
       );
       assertEquals(status, 421, path);
-      await browser.send("Target.closeTarget", { targetId: page.targetId });
     }
   });
 
   await t.step("from its own origin", async () => {
-    const page = await browser.open(`http://other.example:${site.addr.port}/`, 800, 600);
+    await page.navigate(`http://other.example:${site.addr.port}/`);
     const paths = ["", "kv", "git/", "services", "v3/kv/put", "grpc.health.v1.Health/Check"];
     const targets = ports.flatMap((port) =>
       paths.map((path) => `http://127.0.0.1:${port}/${path}`)
@@ -85,17 +83,17 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
 
   await t.step("nor Deno KV, whose token is no secret without a password", async () => {
     const { port } = new URL(denoKv.endpoints[0]!.url);
-    const page = await browser.open(`http://other.example:${port}/`, 800, 600);
+    await page.navigate(`http://other.example:${port}/`);
     const options = `{ method: "POST", headers: { authorization: "Bearer groundwork" } }`;
     assertEquals(await page.evaluate(`fetch("/", ${options}).then(({ status }) => status)`), 403);
   });
 
   await t.step("nor S3, whose objects it may embed, but neither read nor write", async () => {
     const { port, origin } = new URL(s3.endpoints[0]!.url);
-    const renamed = await browser.open(`http://other.example:${port}/`, 800, 600);
-    assertEquals(await renamed.evaluate(`fetch("/").then(({ status }) => status)`), 421);
+    await page.navigate(`http://other.example:${port}/`);
+    assertEquals(await page.evaluate(`fetch("/").then(({ status }) => status)`), 421);
 
-    const page = await browser.open(`http://other.example:${site.addr.port}/`, 800, 600);
+    await page.navigate(`http://other.example:${site.addr.port}/`);
     const read = `fetch("${origin}/").then(() => "read", () => "refused")`;
     assertEquals(await page.evaluate(read), "refused");
     const before = stack.metrics.sequence;
@@ -108,7 +106,7 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
 
   await t.step("nor RabbitMQ's management API, whose guest is no secret either", async () => {
     const headers = { authorization: `Basic ${btoa("guest:guest")}` };
-    const page = await browser.open(`http://other.example:${new URL(management).port}/`, 800, 600);
+    await page.navigate(`http://other.example:${new URL(management).port}/`);
     const request = `fetch("/api/overview", ${JSON.stringify({ headers })})`;
     assertEquals(await page.evaluate(`${request}.then(({ status }) => status)`), 421);
     for (const [more, status] of [[{}, 200], [{ origin: "http://other.example" }, 403]] as const) {
@@ -122,7 +120,7 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
 
   await t.step("nor Redis, whose port takes no command from a request", async () => {
     const port = Number(new URL(stack.services[1]!.endpoints[0]!.url).port);
-    const page = await browser.open(`http://other.example:${site.addr.port}/`, 800, 600);
+    await page.navigate(`http://other.example:${site.addr.port}/`);
     const body = JSON.stringify("\r\nSET planted 1\r\nCONFIG SET dir /\r\n".repeat(3));
     for (const host of ["127.0.0.1", "other.example"]) {
       const options = `{ method: "POST", mode: "no-cors", body: ${body} }`;
@@ -137,7 +135,7 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
   });
 
   await t.step("while a page of the stack does", async () => {
-    const page = await browser.open(console.href, 800, 600);
+    await page.navigate(console.href);
     const secret = await page.evaluate(`fetch("/files/secret.txt").then((r) => r.text())`);
     assertEquals(secret, "a secret");
   });
@@ -147,8 +145,6 @@ ifAllowed.test(`a page under another name reaches no port of the stack${reason}`
 
 ifAllowed.test(`forms work under the public URL without TLS, where browsers say less${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();
   const services = [redisService({ port: 0 }), webConsole({ port: 0 })];

@@ -22,8 +22,7 @@ const app: AppReport = {
 
 ifAllowed.test(
   "the platform's console shows the cluster as text, and follows logs (needs Chromium)",
-  // The WebSocket to the browser ends with the browser.
-  { ignore: executable === undefined, sanitizeOps: false },
+  { ignore: executable === undefined },
   async () => {
     const nextLine = Promise.withResolvers<void>(), logsEnded = Promise.withResolvers<void>();
     const handler = consoleHandler({

@@ -31,8 +31,7 @@ ifAllowed.test("the broker's page leaves out the product that it does not stand 
 
 ifAllowed.test(
   "the broker's page follows a topic, shows lag, and sends dead letters again (needs Chromium)",
-  // The WebSocket to the browser ends with the browser.
-  { ignore: executable === undefined, sanitizeOps: false },
+  { ignore: executable === undefined },
   async () => {
     await using cleanup = new AsyncDisposableStack();
     const services = [brokerService({ port: 0 }), webConsole({ port: 0 })];

@@ -11,8 +11,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`the console works in a browser${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async (t) => {
   const dataDir = await Deno.makeTempDir();
   await Deno.mkdir(`${dataDir}/files`);

@@ -44,8 +44,6 @@ ifAllowed.test(
   `The profiler's page and drawings work in a browser${executable ? "" : " (needs Chromium)"}`,
   {
     ignore: executable === undefined,
-    // The WebSocket to the browser ends with the browser.
-    sanitizeOps: false,
   },
   async (t) => {
     await using cleanup = new AsyncDisposableStack();

@@ -13,8 +13,7 @@ const replicasOn = (store: number) =>
 
 ifAllowed.test(
   "the sharded store's page shows regions split, and replicas leave a stopped store (needs Chromium)",
-  // The WebSocket to the browser ends with the browser.
-  { ignore: executable === undefined, sanitizeOps: false },
+  { ignore: executable === undefined },
   async () => {
     await using cleanup = new AsyncDisposableStack();
     const services = [shardedService({ port: 0 }), webConsole({ port: 0 })];

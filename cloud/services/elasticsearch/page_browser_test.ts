@@ -14,8 +14,6 @@ ifAllowed.test(
   "the search page finds the manual's sections as one types, and keeps documents as text (needs Chromium)",
   {
     ignore: executable === undefined,
-    // The WebSocket to the browser ends with the browser.
-    sanitizeOps: false,
   },
   async () => {
     await using cleanup = new AsyncDisposableStack();

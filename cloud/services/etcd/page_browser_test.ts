@@ -10,8 +10,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`the Raft page writes keys, and shows an election after a partition${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();
   const stack = new Stack([raftService({ port: 0 }), webConsole({ port: 0 })], { dataDir });

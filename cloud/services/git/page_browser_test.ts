@@ -14,8 +14,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`the Git page works in a browser${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async (t) => {
   const dataDir = await Deno.makeTempDir();
   const stack = new Stack([gitService(), webConsole({ port: 0 })], { dataDir });

@@ -166,8 +166,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`The store's page follows writes and compactions in a browser${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, () =>
   withStack(async (url) => {
     await using browser = await Chromium.launch(executable!);

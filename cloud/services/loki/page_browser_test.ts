@@ -17,8 +17,6 @@ ifAllowed.test(
   "the logs page tails, pauses, searches, zooms, filters by a field and shows context (needs Chromium)",
   {
     ignore: executable === undefined,
-    // The WebSocket to the browser ends with the browser.
-    sanitizeOps: false,
   },
   async () => {
     await using cleanup = new AsyncDisposableStack();

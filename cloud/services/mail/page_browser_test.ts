@@ -22,8 +22,6 @@ function curiousMessage(url: string): string {
 
 ifAllowed.test("the inbox updates live, and a message runs and loads nothing (needs Chromium)", {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   await using cleanup = new AsyncDisposableStack();
   const services = [mailService({ port: 0 }), webConsole({ port: 0 })];

@@ -104,8 +104,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`the playground works in a browser${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();
   await using stack = new Stack([playgroundService(), webConsole({ port: 0 })], { dataDir });

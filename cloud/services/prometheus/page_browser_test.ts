@@ -32,8 +32,6 @@ ifAllowed.test(
   "Prometheus' page completes a query, draws it, and keeps labels as text (needs Chromium)",
   {
     ignore: executable === undefined,
-    // The WebSocket to the browser ends with the browser.
-    sanitizeOps: false,
   },
   async (t) => {
     await using cleanup = new AsyncDisposableStack();

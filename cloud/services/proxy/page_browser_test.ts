@@ -10,8 +10,6 @@ const executable = findChromium();
 
 ifAllowed.test("the proxy's page shows ejections and health as they change (needs Chromium)", {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   await using cleanup = new AsyncDisposableStack();
   const dataDir = cleanup.adopt(

@@ -12,8 +12,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`the Redis page works in a browser${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async (t) => {
   const dataDir = await Deno.makeTempDir();
   const redis = redisService({ port: 0, json: true });

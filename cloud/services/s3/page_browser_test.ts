@@ -17,8 +17,6 @@ const CREDENTIALS = { accessKey: "ada", secretKey: "open sesame" };
 
 ifAllowed.test("the S3 page works in a browser (needs Chromium)", {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async (t) => {
   await using cleanup = new AsyncDisposableStack();
   const s3 = s3Service({ port: 0, buckets: ["site"], ...CREDENTIALS });

@@ -10,8 +10,6 @@ const reason = executable === undefined ? " (ignored: there is no Chromium in PA
 
 ifAllowed.test(`the database's page remembers statements in the browser${reason}`, {
   ignore: executable === undefined,
-  // The WebSocket to the browser ends with the browser.
-  sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();
   const stack = new Stack([ormService(), webConsole({ port: 0 })], { dataDir });
