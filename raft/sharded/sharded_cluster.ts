@@ -36,6 +36,8 @@ const RULES: OptionRules<ShardedClusterOptions> = {
   path: "string",
 };
 const POLL_MS = 5;
+/** The stores share a thread with whatever else is starting. */
+const START_TIMEOUT_MS = 120_000;
 
 /** In the cluster's folder: `{ "version": 1, "members": Member[] }`. */
 const MEMBERS_FILE = "members.json";
@@ -103,7 +105,8 @@ export class ShardedCluster implements AsyncDisposable {
   }
 
   async #untilReplicated(replicas: number): Promise<void> {
-    await using client = await this.connect();
+    const options = { token: this.token, timeoutMs: START_TIMEOUT_MS };
+    await using client = await ShardedClient.connect(this.urls, options);
     for (;;) {
       const { regions, schedulerVoters } = await client.admin.status();
       const groups = [schedulerVoters, ...regions.map(({ voters }) => voters)];
