@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // A member that stops tells its cause, whichever method of its state machine fails, however and whenever.
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { spy } from "@std/testing/mock";
 import { Random } from "../_internal/random.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
@@ -113,12 +114,14 @@ ifAllowed.test("`RaftNode.start()` tells the error of `restore()`", async () => 
   using folder = temporaryFolder();
   const options = { id: 1n, members: new Map([[1n, "127.0.0.1:0"]]), dataDir: folder.path };
   {
+    const snapshot = spy(HEALTHY.snapshot);
     await using node = await RaftNode.start({
       ...options,
-      stateMachine: HEALTHY,
+      stateMachine: { ...HEALTHY, snapshot },
       snapshotEntries: 2,
     });
-    for (let count = 0; count < 20; count++) await node.propose(COMMAND, PATIENT);
+    // A snapshot is saved in the background, and a second one begins only after that.
+    while (snapshot.calls.length < 2) await node.propose(COMMAND, PATIENT);
   }
   const stateMachine = { ...HEALTHY, restore: FAILURES["throws an error"] };
   await assertRejects(() => RaftNode.start({ ...options, stateMachine }), Error, "broken");
