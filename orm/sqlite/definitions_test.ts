@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
 import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
 import { createTableSql } from "../migrations/schema_sql.ts";
@@ -290,7 +291,7 @@ databaseTest("A definition that is warned of is exact where it can be", async (d
   assertEquals([row?.rate, row?.count], ["0.00", 3]);
 });
 
-Deno.test("With `exact`, SQLite refuses by name what it otherwise warns of", async () => {
+ifAllowed.test("With `exact`, SQLite refuses by name what it otherwise warns of", async () => {
   const shown = table("shown", {
     at: orm.instant(),
     label: orm.text().generatedAs(orm.cast(orm.identifier("at").reads("instant"), "text")),

@@ -77,7 +77,7 @@ Deno.test("`Select.stream()` keeps rows that are too large to copy in memory", a
 });
 
 for (const workers of [0, 1]) {
-  Deno.test(`A query that a transaction awaits fails with busy (${workers} workers)`, async () => {
+  ifAllowed.test(`A query that a transaction awaits fails with busy (${workers} workers)`, async () => {
     await using db = memory({ workers, waitTimeoutMs: 20 });
     await db.createTable(items);
     const deadlock = async (outer: Handle) => {

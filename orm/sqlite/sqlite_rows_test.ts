@@ -14,7 +14,7 @@ import {
 
 const notes = table("notes", { id: integer().primaryKey(), body: text() });
 
-Deno.test("A stream of SQLite's keeps its order, and does not end at an error as if complete", async () => {
+ifAllowed.test("A stream of SQLite's keeps its order, and does not end at an error as if complete", async () => {
   for (const workers of [0, 1]) {
     await using db = memory({ workers });
     await db.createTable(notes);

@@ -1,11 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { systemClock } from "../../../../_internal/time.ts";
 import { LazyThreads } from "./lazy_threads.ts";
 import { SearchThreads } from "./search_threads.ts";
 
-Deno.test("LazyThreads turns to threads once short pages have taken a second within ten (Deno)", async () => {
+ifAllowed.test("LazyThreads turns to threads once short pages have taken a second within ten (Deno)", async () => {
   let nowMs = 1;
   using _clock = stub(systemClock, "monotonic", () => nowMs);
   using _threads = stub(SearchThreads.prototype, "search", () => Promise.resolve("thread"));
