@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
+import { until } from "../../_internal/testing/until.ts";
 import { Engine, SqlError } from "./mod.ts";
 
 export async function engineWith(sql: string): Promise<Engine> {
@@ -16,6 +17,16 @@ export async function valuesOf(
   ...params: unknown[]
 ): Promise<unknown[]> {
   return (await session.query(sql, params)).rows.flatMap(Object.values);
+}
+
+/**
+ * Waits until some sessions sleep or wait for a lock. A query may start a moment after its call, and
+ * would miss a clock that has advanced meanwhile.
+ */
+export async function untilWaiting(engine: Engine, sessions: number): Promise<void> {
+  await using observer = engine.session();
+  const waiting = "select from pg_stat_activity where wait_event_type in ('Timeout', 'Lock')";
+  await until(async () => (await observer.query(waiting)).rows.length === sessions);
 }
 
 export async function assertFails(query: Promise<unknown>, code: string): Promise<void> {

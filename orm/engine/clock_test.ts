@@ -3,6 +3,7 @@ import { FakeTime } from "@std/testing/time";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { open, sql } from "../mod.ts";
+import { untilWaiting } from "./_test_helpers.ts";
 import { Engine, SqlError } from "./mod.ts";
 
 const codeOf = (promise: Promise<unknown>) => promise.then(() => "ok", (error) => error.code);
@@ -36,7 +37,7 @@ Deno.test("Engine and its forks follow the clock option", async () => {
   await db.query("SET timezone = 'UTC'");
   assertEquals((await db.query(hours)).rows, [{ a: "2030 00", b: "2030 00" }]);
   const slept = db.query("SELECT pg_sleep(3600)");
-  await clock.advance(0);
+  await untilWaiting(db, 1);
   await clock.advance(3_600_000);
   await slept;
   assertEquals((await db.query(hours)).rows, [{ a: "2030 01", b: "2030 01" }]);
@@ -46,7 +47,7 @@ Deno.test("Engine and its forks follow the clock option", async () => {
     SqlError,
     "statement timeout",
   );
-  await clock.advance(0);
+  await untilWaiting(db, 1);
   await clock.advance(60_000);
   await late;
 });

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { ManualClock } from "../../../../_internal/manual_clock.ts";
 import { MemoryFileSystem } from "../../../../kv/mod.ts";
-import { engineWith, valuesOf } from "../../_test_helpers.ts";
+import { engineWith, untilWaiting, valuesOf } from "../../_test_helpers.ts";
 import { clusters } from "../../engine.ts";
 import { Engine } from "../../mod.ts";
 import { openOn } from "../../session/_test_folders.ts";
@@ -70,7 +70,7 @@ ifAllowed.test("a sleeping session shows its wait, and a deadlock and a spill ar
   await using db = await Engine.open(undefined, { clock, version: 17 });
   await using other = db.session();
   const slept = other.query("select pg_sleep(1)");
-  await clock.advance(0);
+  await untilWaiting(db, 1);
   const waits = `select type, name from pg_stat_activity
     join pg_wait_events on (type, name) = (wait_event_type, wait_event) where state = 'active'`;
   assertEquals(await valuesOf(db, waits), ["Timeout", "PgSleep"]);
@@ -85,7 +85,7 @@ ifAllowed.test("a sleeping session shows its wait, and a deadlock and a spill ar
       session.query(`select pg_advisory_lock(${key})`).catch(() => session.query("discard all"))
     ),
   );
-  await clock.advance(0);
+  await untilWaiting(db, 2);
   await clock.advance(1_000);
   await ended;
 
