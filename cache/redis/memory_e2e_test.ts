@@ -164,10 +164,11 @@ ifAllowed.test("`RedisServer` keeps only the piece of a string that a script sto
 });
 
 ifAllowed.test("`RedisServer` outlives `DUMP` and `GET` of values that its heap cannot hold twice (soak)", async () => {
+  // The server's code takes 12 MiB and the list 29, of the 45 from which writes are refused.
   const output = await withServer(
     64,
     {},
-    `for (let i = 0; i < 700; i++) await redis.command("RPUSH", "list", String(i).padEnd(50_000));
+    `for (let i = 0; i < 600; i++) await redis.command("RPUSH", "list", String(i).padEnd(50_000));
     using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
     await conn.write(new TextEncoder().encode("DUMP list\\r\\nQUIT\\r\\n"));
     const buffer = new Uint8Array(2 ** 20);
@@ -179,5 +180,5 @@ ifAllowed.test("`RedisServer` outlives `DUMP` and `GET` of values that its heap 
     await redis.command("SETRANGE", "bits", 80_000_000, "x");
     console.log(Math.floor(total / 50_000), refusal, await redis.get("bits").catch((error) => error.code));`,
   );
-  assertEquals(output, "700 OOM OOM");
+  assertEquals(output, "600 OOM OOM");
 });
