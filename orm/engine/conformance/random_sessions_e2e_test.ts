@@ -34,15 +34,21 @@ postgresTest("sessions and forks that share plans give PostgreSQL's results", as
 });
 
 postgresTest(
-  "the comparison notices a cache that ignores definitions, or roles and settings (soak)",
+  "the comparison notices a cache that ignores definitions, settings or temporary tables (soak)",
   async () => {
-    const steps = randomSessions(1, 700);
+    const steps = randomSessions(1, 1_100);
     const expected = await sessionsOnPostgres(cluster.url, steps);
     assertEquals(await compareSessions(expected, steps), undefined);
 
     const faults = {
       definitions: () => replaced(CatalogReads.prototype, "holdIn", { value: () => true }),
-      environment: () => replaced(Names.prototype, "environment", { get: () => 0 }),
+      settings: () => replaced(Names.prototype, "commonEnvironment", { get: () => 0 }),
+      "temporary tables": () =>
+        replaced(Names.prototype, "environment", {
+          get(this: Names) {
+            return this.commonEnvironment;
+          },
+        }),
     };
     for (const [name, inject] of Object.entries(faults)) {
       using _fault = inject();
