@@ -187,6 +187,9 @@ export class WalReader {
       this.checksum = checksum;
       return undefined;
     }
+    // That record has no data, so its checksum would also be right for another type.
+    if (this.position === 0) return "the segment does not begin with a checksum";
+
     const expected = crc32c(data, 0, data.length, this.checksum);
     if (expected !== checksum) return "wrong checksum";
     this.checksum = expected;

@@ -7,6 +7,8 @@ import type { Entry } from "./types.ts";
 import { type WalContents, WriteAheadLog } from "./_wal.ts";
 
 const METADATA = { memberId: 0xfedc_ba98_7654_3210n, clusterId: 7n };
+/** No checksum protects this frame, since its record has no data. */
+const FIRST_FRAME_BYTES = 16;
 
 /** A disk on which everything happens at once. */
 function newDisk(seed = 1): SimulatedDisk {
@@ -84,7 +86,8 @@ Deno.test("WriteAheadLog finds each bit that changed, and never ends before it w
   const size = original.findLastIndex((byte) => byte !== 0) + 1;
   const missed: string[] = [];
   for (let at = 0; at < size; at++) {
-    for (let bit = IS_SOAK ? 0 : at % 8; bit < 8; bit += IS_SOAK ? 1 : 8) {
+    const bits = IS_SOAK || at < FIRST_FRAME_BYTES ? [0, 1, 2, 3, 4, 5, 6, 7] : [at % 8];
+    for (const bit of bits) {
       const bytes = original.slice();
       bytes[at]! ^= 1 << bit;
       disk.create(name).write(bytes, 0);
