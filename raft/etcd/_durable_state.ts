@@ -279,7 +279,7 @@ export class DurableState implements DurableStateMachine<Applied> {
     this.#timer?.cancel();
     this.#timer = undefined;
     const { store } = this.#state;
-    for (const versions of inBatches(store.versionsFrom(this.#savedRevision + 1), sizeOf)) {
+    for (const versions of inBatches(store.takeUnsaved(this.#savedRevision), sizeOf)) {
       this.#database!.enqueue({
         operations: () =>
           versions.map((one) =>

@@ -131,6 +131,7 @@ export class MvccStore {
   #frozenViews = 0;
   /** Compacted versions whose values a frozen view may still read. */
   readonly #garbage: Version[][] = [];
+  readonly #compactedDeletions: Version[] = [];
 
   /** Without a storage, all values stay in memory. */
   constructor(storage?: ValueStorage) {
@@ -331,7 +332,12 @@ export class MvccStore {
     }
     this.compactRevision = revision;
     this.#versions = versions.filter(({ isDropped }) => !isDropped);
-    this.#garbage.push(versions.filter(({ isDropped }) => isDropped));
+
+    const dropped = versions.filter(({ isDropped }) => isDropped);
+    if (this.#storage !== undefined) {
+      for (const one of dropped) if (one.version === 0) this.#compactedDeletions.push(one);
+    }
+    this.#garbage.push(dropped);
     this.#discardGarbage();
   }
 
@@ -370,6 +376,15 @@ export class MvccStore {
   /** The versions from a revision on, in the order in which they were written. */
   versionsFrom(revision: number): Version[] {
     return this.#versions.slice(positionOf(this.#versions, revision));
+  }
+
+  /**
+   * Returns the versions after a revision that the storage has to write. They include the deletions that were
+   * compacted since the last call: without one, a crash before the removal of its put would bring the key back.
+   */
+  takeUnsaved(savedRevision: number): Version[] {
+    const deletions = this.#compactedDeletions.splice(0).filter(({ main }) => main > savedRevision);
+    return deletions.concat(this.versionsFrom(savedRevision + 1));
   }
 
   /** All versions of this moment. They can be read until the view is disposed, in spite of compactions. */

@@ -118,6 +118,33 @@ Deno.test("a power cut leaves the state of some entry since the last snapshot, a
   }
 });
 
+Deno.test("a key that is deleted and compacted between two writes stays deleted after a power cut", async () => {
+  const log = entriesOf([
+    { put: { key: bytes("gone"), value: bytes("1") } },
+    { deleteRange: { key: bytes("gone") } },
+    { put: { key: bytes("kept"), value: bytes("2") } },
+    { compaction: { revision: 4n } },
+  ]);
+  for (const isExporting of [false, true]) {
+    await using member = await open();
+    const { machine, fileSystem } = member;
+    machine.apply(log.slice(0, 1));
+    await machine.snapshot();
+    const firstCut = fileSystem.changes;
+
+    // An export puts off the removal of compacted versions.
+    using _export = isExporting ? machine.exportState() : undefined;
+    machine.apply(log.slice(1));
+    await machine.snapshot();
+
+    for (let cut = firstCut; cut <= fileSystem.changes; cut++) {
+      await using after = await open(fileSystem.crash((count) => count - 1, cut));
+      after.machine.apply(log);
+      assertEquals(describe(after.state), inMemory(log), `cut ${cut}, export: ${isExporting}`);
+    }
+  }
+});
+
 Deno.test("an import that breaks off or is out of date changes nothing, and leaves no files", async () => {
   const log = randomLog(new Random(0));
   await using member = await open();
