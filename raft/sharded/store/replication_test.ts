@@ -67,6 +67,8 @@ for (const [seed, [project, clients, ...conditions]] of CASES.entries()) {
     const { violation, counts } = await simulate({
       ...{ seed, commands: LISTS, workload, clients, faults, stores: 5 },
       durationMs: (IS_SOAK ? 20_000 : 600) * (1 + faults.length),
+      // Restarts at the usual pace leave no time for an election, and so none for writes.
+      maxGapMs: IS_SOAK && conditions.includes("restarts") ? 4_000 : undefined,
       settings: {
         regionBytes: splits ? 1_024 : 2 ** 30,
         logBytes: conditions.includes("a short log") ? 2_048 : 2 ** 30,

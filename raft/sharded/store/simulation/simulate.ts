@@ -30,6 +30,8 @@ export interface SimulationOptions {
   readonly clients?: number | undefined;
   /** The simulated time with faults. Default: 3 seconds. */
   readonly durationMs?: number | undefined;
+  /** The longest time from one fault to the next. Default: 900. */
+  readonly maxGapMs?: number | undefined;
   /** Default: a choice of the seed. */
   readonly faults?: readonly Fault[] | undefined;
   /** Default: regions, mostly of 2 KB, that merge at once, a log of a few KB, and ticks of 40 ms. */
@@ -174,7 +176,7 @@ async function experiment(
   counts: Record<string, number>,
 ): Promise<void> {
   const { random } = world;
-  const { workload, stores = 3 + random.below(3), durationMs = 3_000 } = options;
+  const { workload, stores = 3 + random.below(3), durationMs = 3_000, maxGapMs = 900 } = options;
   const faults = options.faults ??
     (Object.keys(FAULTS) as Fault[]).filter(() => random.chance(0.6));
   await world.grow(stores);
@@ -210,7 +212,7 @@ async function experiment(
       counts[fault] = (counts[fault] ?? 0) + 1;
       FAULTS[fault](scene);
     }
-    await world.sleep(random.below(900));
+    await world.sleep(random.below(maxGapMs));
   }
   ending.abort();
   world.heal();
