@@ -64,6 +64,9 @@ export async function recover(
   await log.replay(replay);
   [minMs, isLate] = [-Infinity, true];
   await new WriteAheadLog(folder.files, `${folder.path}/wbl`).replay(replay);
+  for (const [id, series] of byId) {
+    if (!head.series.has(id)) log.aliases.set(id, series.labels).set(series.id, series.labels);
+  }
   head.sweep();
   if (isDamaged) log.replaceAll(head.series.values());
   return hasLate;

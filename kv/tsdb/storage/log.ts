@@ -9,7 +9,7 @@ import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { LogWriter } from "../../../_internal/disk/log_writer.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { Samples, TimeSeriesError } from "../../series/internal.ts";
+import { type LabelList, Samples, TimeSeriesError } from "../../series/internal.ts";
 import { damage, FieldReader } from "./_binary.ts";
 import { removeFolder, sizeOf } from "./_files.ts";
 import type { HeadSeries } from "./_head_series.ts";
@@ -47,6 +47,9 @@ export class WriteAheadLog {
   #number = -1;
   /** The last segment that a checkpoint has replaced. */
   checkpoint = -1;
+  /** All numbers of the series that had several in the replayed segments. */
+  readonly aliases: Map<number, LabelList> = new Map();
+  #lastReplayed = -1;
   /** The places of those who read along. */
   readonly followers: Map<string, LogPlace> = new Map();
   readonly #writer: LogWriter = new LogWriter(() => {
@@ -112,6 +115,7 @@ export class WriteAheadLog {
         replay,
       );
     }
+    this.#lastReplayed = this.#number;
   }
 
   async #replayFile(path: string, isLast: boolean, replay: Replay): Promise<void> {
@@ -284,6 +288,10 @@ export class WriteAheadLog {
       maxMs = Math.max(maxMs, batch.maxMs);
       batch.clear();
     };
+    // While a replayed segment is left, a sample may have one number and its tombstone another.
+    if (last < this.#lastReplayed) {
+      for (const [id, labels] of this.aliases) batch.series(id, labels);
+    }
     for (const series of all) {
       batch.series(series.id, series.labels);
       samples.clear();
