@@ -237,6 +237,8 @@ export class Block {
   }
 
   remove(): void {
+    // An earlier try has got past the rename. The next start clears away what it has left.
+    if (!this.#files.list(this.path).includes(META)) return;
     this.#caches.indexes.delete(this);
     this.#caches.files.close(`${this.path}/`);
     this.#files.rename(`${this.path}/${META}`, `${this.path}/${UNFINISHED}`);

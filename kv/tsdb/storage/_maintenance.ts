@@ -121,6 +121,9 @@ export class Maintenance {
   /** The last segment of the log at the last cut of the head, until the log is truncated. */
   #sealed: number | undefined;
 
+  /** The blocks that the last rewrite has replaced, until their files are gone. */
+  #replaced: readonly Block[] = [];
+
   constructor(readonly host: Host, readonly folder: Folder, readonly log: WriteAheadLog) {}
 
   /** Retention comes even if writing fails, since it is what makes room on a full disk. */
@@ -135,6 +138,7 @@ export class Maintenance {
       await this.#remove(this.#expired());
       await this.#remove(this.#excess());
     }
+    await this.#removeReplaced(this.#replaced);
     for (let group; (group = this.#nextGroup());) await this.#merge(group);
     for (const resolutionMs of LEVEL_FOLDERS.keys()) await this.#purgeSummaries(resolutionMs);
   }
@@ -280,6 +284,13 @@ export class Maintenance {
     await this.host.failures.watch("reloads_failures", remove);
   }
 
+  /** Only their successor marks these blocks as obsolete, so no other rewrite may come before this has succeeded. */
+  async #removeReplaced(blocks: readonly Block[]): Promise<void> {
+    this.#replaced = blocks;
+    await this.#remove(blocks);
+    this.#replaced = [];
+  }
+
   /** Tells which series have wholly expired in a block. `ttlMs` is for those without a rule. */
   #expiryIn(
     block: Block,
@@ -348,7 +359,7 @@ export class Maintenance {
       compaction,
       signal,
     }, blocks);
-    await this.#remove(blocks);
+    await this.#removeReplaced(blocks);
   }
 
   /** Writes downsampled blocks again without the series that are wholly deleted, or expired by a rule. */
@@ -382,7 +393,7 @@ export class Maintenance {
         compaction,
         signal,
       }, [block]);
-      await this.#remove([block]);
+      await this.#removeReplaced([block]);
     }
   }
 }

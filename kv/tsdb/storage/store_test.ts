@@ -1,5 +1,5 @@
 /** Orders of deletions, maintenance and restarts that the model test seldom reaches. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { Matcher, Samples } from "../../series/internal.ts";
 import { toSettings } from "../options.ts";
@@ -70,5 +70,25 @@ Deno.test("a series with two numbers in the log keeps its samples after a checkp
 
   store = await restart(store, files);
   assertEquals([store.wal!.checkpoint, await hoursOf(store, "kept")], [0, [1, 3.5]]);
+  await store.close();
+});
+
+Deno.test("a block that could not be removed after a merge brings no deleted samples back", async () => {
+  const files = new MemoryFileSystem();
+  let store = await open(files);
+  for (const name of ["first", "second", "kept"]) append(store, name, 0);
+  append(store, "kept", 3.5);
+  await store.compact();
+
+  await deleteSeries(store, "first");
+  files.fail = ({ name, path }) =>
+    name === "rename" && path.endsWith("/meta.json") ? "EIO" : undefined;
+  await assertRejects(() => store.compact(), Error, "EIO");
+  files.fail = undefined;
+  await deleteSeries(store, "second");
+  await store.compact();
+
+  store = await restart(store, files);
+  assertEquals([await hoursOf(store, "second"), await hoursOf(store, "kept")], [[], [0, 3.5]]);
   await store.close();
 });
