@@ -87,17 +87,18 @@ export async function compact(log: SegmentLog, options: CompactOptions): Promise
 
   const producersWithRecords = new Set<number>();
   await log.rewrite(end, (batch) => {
-    // Without the log's last batch, readers could not tell that they have reached its end.
-    if (batch.baseOffset >= end || batch.nextOffset === log.endOffset) return batch.bytes;
+    if (batch.baseOffset >= end) return batch.bytes;
+    // Without the log's last record, readers could not tell that they have reached its end.
+    const oldest = batch.nextOffset === log.endOffset ? -Infinity : oldestTombstone;
     if (batch.isControl) {
       const isNeeded = producersWithRecords.delete(batch.producerId);
-      return isNeeded || batch.maxTimestamp >= oldestTombstone ? batch.bytes : undefined;
+      return isNeeded || batch.maxTimestamp >= oldest ? batch.bytes : undefined;
     }
     if (isAborted(batch)) return undefined;
     // A tombstone outlives the pass that removes its key's records, so that readers can meet it.
     const records = batch.records().filter(({ key, value, offset, timestamp }) =>
       key === null || (latest.get(identify(key)) ?? offset) <= offset &&
-        (value !== null || offset >= cleanOffset || timestamp >= oldestTombstone)
+        (value !== null || offset >= cleanOffset || timestamp >= oldest)
     );
     if (records.length === 0) return undefined;
     if (batch.isTransactional) producersWithRecords.add(batch.producerId);

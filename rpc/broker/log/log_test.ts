@@ -220,6 +220,30 @@ Deno.test("compaction keeps the last committed record of each key, and tombstone
   assertEquals(contents(log), ["2 c=1", "7 a=t"]);
 });
 
+Deno.test("a key that is written and deleted in a log's last batch stays deleted after compactions", async () => {
+  await using store = LogStore.open();
+  const log = store.log("t");
+  const times = { oldestTombstone: Infinity, latestTimestamp: Infinity };
+  let cleanOffset = 0;
+  for (const records of [[record("gone", "1"), record("gone", null)], [record("kept", "2")]]) {
+    log.append(records);
+    log.roll();
+    await log.flush();
+    cleanOffset = await compact(log, { cleanOffset, ...times });
+  }
+  assertEquals(contents(log), ["2 kept=2"]);
+});
+
+Deno.test("compaction keeps an old tombstone that ends the log", async () => {
+  await using store = LogStore.open();
+  const log = store.log("t");
+  log.append([record("gone", null)]);
+  log.roll();
+  await log.flush();
+  await compact(log, { cleanOffset: 1, oldestTombstone: Infinity, latestTimestamp: Infinity });
+  assertEquals(contents(log), ["0 gone=null"]);
+});
+
 Deno.test("a copy of a log that starts inside a batch survives a restart", async () => {
   await using leader = LogStore.open();
   const source = leader.log("t");
