@@ -244,6 +244,29 @@ Deno.test("compaction keeps an old tombstone that ends the log", async () => {
   assertEquals(contents(log), ["0 gone=null"]);
 });
 
+Deno.test("a segment that compaction could not remove brings no deleted key back", async () => {
+  const fileSystem = new MemoryFileSystem();
+  {
+    await using store = LogStore.open("data", { fileSystem });
+    const log = store.log("t");
+    for (const next of [record("gone", "1"), record("gone", null), record("kept", "2")]) {
+      log.append([next]);
+      log.roll();
+    }
+    await log.flush();
+
+    const options = { cleanOffset: 0, oldestTombstone: Infinity, latestTimestamp: Infinity };
+    fileSystem.fail = ({ name, path }) =>
+      name === "remove" && path.endsWith(".log") ? "EIO" : undefined;
+    await assertRejects(() => compact(log, options), Error, "EIO");
+    fileSystem.fail = undefined;
+    const cleanOffset = await compact(log, options);
+    await compact(log, { ...options, cleanOffset });
+  }
+  await using store = LogStore.open("data", { fileSystem });
+  assertEquals(contents(store.log("t")), ["2 kept=2"]);
+});
+
 Deno.test("a copy of a log that starts inside a batch survives a restart", async () => {
   await using leader = LogStore.open();
   const source = leader.log("t");

@@ -464,7 +464,9 @@ export class SegmentLog implements WritableLog {
           this.#record("synced", segment, segment.sizeBytes);
         } else {
           this.#writeMeta(this.startOffset, segment);
-          this.#segments.splice(this.#segments.indexOf(segment), 1)[0]!.remove();
+          // If its file stays, so must the segment, or the tombstones of its records would go.
+          segment.remove();
+          this.#segments.splice(this.#segments.indexOf(segment), 1);
           files.disk.syncDirectory(this.#folder);
         }
       } finally {
