@@ -369,6 +369,8 @@ export class Store {
   async flush(): Promise<void> {
     await this.#writes.run(() => this.#freeze());
     await this.#flushFrozen();
+    // A log that an earlier flush failed to remove would be replayed once a deletion has removed its segment.
+    this.#folder?.removeWalsUpTo(this.#folder.list("seg").at(-1) ?? 0);
   }
 
   /** Runs a change to the segments, while no other runs. */

@@ -401,3 +401,17 @@ Deno.test("the write-ahead log gives back metadata and the streams of one batch"
     [["a", "é0", "0"], ["b", "é1", undefined], ["a", "é2", "2"]],
   );
 });
+
+Deno.test("a log that a flush could not remove brings no deleted lines back", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using logs = await openStore({ fileSystem }, "/logs");
+  await send(logs, 0);
+  fileSystem.fail = ({ name, path }) =>
+    name === "remove" && path.endsWith(".wal") ? "EIO" : undefined;
+  await assertRejects(() => logs.delete({ source: "s0" }), Error, "EIO");
+  fileSystem.fail = undefined;
+
+  assertEquals(await logs.delete({ source: "s0" }), { lines: 5 });
+  await using after = await openStore({ fileSystem: fileSystem.crash(() => 0) }, "/logs");
+  assertEquals(await texts(after), []);
+});
