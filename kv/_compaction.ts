@@ -90,20 +90,29 @@ function nextInTurn(tables: readonly Table[], after: Uint8Array | undefined): Ta
 
 /** Takes in what must go along: overlapping tables of level 0, and of the next level. */
 export function widen(version: Version, level: number, picked: readonly Table[]): Picked {
-  let tables = picked;
-  let [from, to] = rangeOf(tables);
-  // Also above level 0: LevelDB may have cut the versions of one key over two tables.
-  for (;;) {
-    const more = version.overlapping(level, from, to);
-    if (more.length === tables.length) break;
-    tables = more;
-    [from, to] = rangeOf(tables);
-  }
-  const next = level + 1 < LEVELS ? version.overlapping(level + 1, from, to) : [];
+  const tables = withOverlapping(version, level, picked);
+  const [from, to] = rangeOf(tables);
+  const next = level + 1 < LEVELS
+    ? withOverlapping(version, level + 1, version.overlapping(level + 1, from, to))
+    : [];
   const below = level + 2 < LEVELS ? version.overlapping(level + 2, from, to) : [];
   const weight = below.reduce((sum, table) => sum + table.sizeBytes, 0);
   const move = tables.length === 1 && next.length === 0 && weight <= GRANDPARENT_BYTES;
   return { level, target: level + 1, inputs: [...tables, ...next], upper: tables.length, move };
+}
+
+/** Adds the tables that share keys with these. Also above level 0: LevelDB may have cut a key's versions over two. */
+function withOverlapping(
+  version: Version,
+  level: number,
+  tables: readonly Table[],
+): readonly Table[] {
+  while (tables.length > 0) {
+    const more = version.overlapping(level, ...rangeOf(tables));
+    if (more.length === tables.length) break;
+    tables = more;
+  }
+  return tables;
 }
 
 function rangeOf(tables: readonly Table[]): [Uint8Array, Uint8Array] {
