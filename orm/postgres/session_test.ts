@@ -50,7 +50,10 @@ serverTest("Mistakes in a call are named", async () => {
     "readOnly",
   );
   assertEquals(JSON.stringify((await db.query("SELECT count(*)")).rows), '[{"count":1}]');
-  if (IS_SOAK) assertEquals(await codeOf(db.query("SELECT repeat('x', 540000000)")), "bad_value");
+  // The engine computes no value that is too long for a string.
+  if (IS_SOAK && !cluster.isInProcess) {
+    assertEquals(await codeOf(db.query("SELECT repeat('x', 540000000)")), "bad_value");
+  }
 });
 
 serverTest("Prepared statements follow a column's new type", async () => {
@@ -98,7 +101,9 @@ serverTest("The first execution of a statement is like the later ones", async ()
   assertEquals(await codeOf(db.batch([{ text: "DELETE FROM t" }, wrong])), "bad_value");
   assertEquals(await codeOf(db.batch([{ text: "TABLE typo" }, insert])), "missing_table");
   assertEquals((await db.query("TABLE t")).rowCount, 2);
-  const repeats = IS_SOAK ? 100_000_000 : 500_000;
+  // The engine computes values of up to 64 MiB.
+  const soakRepeats = cluster.isInProcess ? 20_000_000 : 100_000_000;
+  const repeats = IS_SOAK ? soakRepeats : 500_000;
   const { rows } = await db.query<{ v: Uint8Array }>(
     `SELECT repeat('abc', ${repeats})::bytea AS v`,
   );
