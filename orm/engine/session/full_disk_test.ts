@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
@@ -16,11 +17,20 @@ const STATE = "select count(*)::int, sum(length(s))::int from t where id > 0";
 const wideRows = (count: number) =>
   `select n, repeat(md5(n::text), 30) from generate_series(1000, ${1000 + count}) n`;
 
+const pageFiles = (files: MemoryFileSystem) =>
+  files.list(FOLDER).filter((name) => name.endsWith(".pages"));
+
+/** Waits for the end of checkpoints and compactions. A refusal of their writes fails all open transactions. */
+async function untilIdle(db: Engine, files: MemoryFileSystem): Promise<void> {
+  await folderOf(db).flushed;
+  await until(() => pageFiles(files).length === 1);
+  await folderOf(db).flushed;
+}
+
 /** Refuses all writes while the page files are larger than they are now by `roomBytes`. */
 function limitRoom(files: MemoryFileSystem, roomBytes: number): void {
   const usedBytes = () =>
-    files.list(FOLDER).filter((name) => name.endsWith(".pages"))
-      .reduce((sum, name) => sum + files.contents(`${FOLDER}/${name}`).length, 0);
+    pageFiles(files).reduce((sum, name) => sum + files.contents(`${FOLDER}/${name}`).length, 0);
   const limitBytes = usedBytes() + roomBytes;
   files.fail = ({ name }) => name === "append" && usedBytes() > limitBytes ? "short" : undefined;
 }
@@ -71,6 +81,7 @@ Deno.test("a rollback on a full disk spares the pages of other sessions", async 
       );
       if (session !== filler) count += rows;
     }
+    await untilIdle(db, files);
     limitRoom(files, random(300_000));
     await assertFails(filler.query(`insert into t ${wideRows(3_000)}`), "53100");
     files.fail = undefined;
