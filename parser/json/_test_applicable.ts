@@ -29,14 +29,16 @@ export class Applicable {
   #ajv;
   #root;
   #isResponse;
+  #isLibrary;
 
   /** Makes `root` the only schema of an instance of Ajv. */
-  constructor(ajv, root, { isResponse = false } = {}) {
+  constructor(ajv, root, { isResponse = false, isLibrary = false } = {}) {
     // Ajv's record of evaluated properties can throw, so it is kept only where a schema needs it.
     ajv.opts.unevaluated = JSON.stringify(root).includes('"unevaluated');
     this.#ajv = ajv.removeSchema().addSchema(root, "root");
     this.#root = root;
     this.#isResponse = isResponse;
+    this.#isLibrary = isLibrary;
   }
 
   isValid(value, pointer = "#") {
@@ -82,7 +84,8 @@ export class Applicable {
     for (const union of ["anyOf", "oneOf"].filter((keyword) => keyword in schema)) {
       const matching = [...schema[union].keys()]
         .filter((at) => this.isValid(value, `${pointer}/${union}/${at}`));
-      lists.push(matching.flatMap((at) => below(union, at)));
+      const [first = [], ...later] = matching.map((at) => below(union, at));
+      lists.push([first, ...later.filter((ways) => !this.#isPassedOver(ways, value))].flat());
     }
     for (const name of Object.keys(schema.dependentSchemas ?? {})) {
       if (isContainer(value) && name in value) lists.push(below("dependentSchemas", name));
@@ -95,6 +98,17 @@ export class Applicable {
       lists.push(this.#isResponse ? [[]] : [[tested]], below("else"));
     }
     return product(lists);
+  }
+
+  /** A library takes the first alternative that matches, so a later one cannot open an object. */
+  #isPassedOver(ways, value) {
+    if (!this.#isLibrary || !isContainer(value) || Array.isArray(value)) return false;
+
+    return ways.some((way) => {
+      const describing = way.map((pointer) => this.#at(pointer))
+        .filter((schema) => OBJECT_KEYWORDS.some((key) => key in schema));
+      return describing.length === 0 || describing.some((schema) => schema.additionalProperties);
+    });
   }
 
   #visit(pointers, value, path, found) {

@@ -43,8 +43,8 @@ async function runCases(draw) {
   const seen = { sent: 0, withheld: 0 };
   for (let index = 0; index < CASES; index++) {
     const random = new Random(seed + index);
-    const { schema, source, judged } = draw(random);
-    const judge = new Applicable(ajv, judged, { isResponse: true });
+    const { schema, source, judged, isLibrary } = draw(random);
+    const judge = new Applicable(ajv, judged, { isResponse: true, isLibrary });
     const send = routeOf(schema);
 
     for (let count = 0; count < VALUES_PER_CASE; count++) {
@@ -176,5 +176,5 @@ ifAllowed.test("A strict route sends what a schema of zod declares, and nothing 
   runCases((random) => {
     const schema = drawZod(random, 2);
     const { $schema: _, ...source } = z.toJSONSchema(schema);
-    return { schema, source, judged: relaxed(source) };
+    return { schema, source, judged: relaxed(source), isLibrary: true };
   }));
