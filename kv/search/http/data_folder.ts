@@ -72,6 +72,7 @@ export interface ServerState {
 const FORMAT = 1;
 /** Format 2 adds data streams, whose folders an older version does not see. Only a state with one has it. */
 const STREAM_FORMAT = 2;
+const MEMBERS = ["format", "node", "indexes", "templates", "settings"] as const;
 const STATE = "_server.json";
 const COPY = "_server.copy.json";
 const LOCK = "_lock";
@@ -101,10 +102,15 @@ function textOf(state: ServerState): string {
   return stringifyExact({ ...state, format: hasStreams ? STREAM_FORMAT : FORMAT });
 }
 
+/** Returns nothing if the file is missing or damaged. A flipped bit in a name leaves valid JSON. */
 function readState(path: string): ServerState | undefined {
   if (!fs.existsSync(path)) return undefined;
   try {
-    return parseExact<ServerState>(fs.readFileSync(path, "utf8"));
+    const state = parseExact<ServerState | null>(fs.readFileSync(path, "utf8"));
+    if (state === null) return undefined;
+
+    const isWhole = state.format > STREAM_FORMAT || MEMBERS.every((name) => state[name]);
+    return isWhole ? state : undefined;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
@@ -198,7 +204,7 @@ export class DataFolder {
     const purpose = readState(this.pathOf(COPY)) === undefined
       ? "to go on without aliases, templates and settings"
       : "to restore it from its copy";
-    const fault = this.#has(STATE) ? "is not JSON" : "is missing";
+    const fault = this.#has(STATE) ? "is damaged" : "is missing";
     throw this.#error("corrupt", `${STATE} ${fault}. ${this.#advice(purpose)}`);
   }
 

@@ -134,3 +134,21 @@ ifAllowed.test("a server notices the loss of an index's folder, and repairs its 
   await using api = await open({ dataDir });
   assertEquals(await api.ok("GET /_cat/aliases?h=alias"), "kept-alias\n");
 });
+
+ifAllowed.test("a state that lacks a member is refused, and repaired from its copy", async () => {
+  using folder = temporaryFolder();
+  const dataDir = folder.path;
+  {
+    await using api = await open({ dataDir });
+    await api.ok("PUT /kept", { aliases: { "kept-alias": {} } });
+  }
+
+  const path = join(dataDir, "_server.json");
+  const state = JSON.parse(Deno.readTextFileSync(path));
+  for (const name of Object.keys(state)) {
+    Deno.writeTextFileSync(path, JSON.stringify({ ...state, [name]: undefined }));
+    await followAdvice((await assertRejects(() => open({ dataDir }), Error, "is damaged")).message);
+    await using api = await open({ dataDir });
+    assertEquals(await api.ok("GET /_cat/aliases?h=alias"), "kept-alias\n", name);
+  }
+});
