@@ -146,7 +146,8 @@ export async function detachNode(options: NodeOptions, signal: AbortSignal): Pro
   } finally {
     signal.removeEventListener("abort", abort);
     child.stdout!.destroy();
-    child.unref();
+    // In Deno this throws for a child that never started, which would hide the reason.
+    if (child.pid !== undefined) child.unref();
   }
   signal.throwIfAborted();
   const lines = fs.readFileSync(path).subarray(size).toString().trim().split("\n")

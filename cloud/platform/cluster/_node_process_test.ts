@@ -1,10 +1,10 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import process from "node:process";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import { readNodeFile } from "./folder.ts";
-import { askToStop, runNode, stopNode } from "./_node_process.ts";
+import { askToStop, detachNode, runNode, stopNode } from "./_node_process.ts";
 import { localConnection } from "./connection.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 
@@ -65,4 +65,14 @@ ifAllowed.test("`runNode()` follows signals, also during its start, and stops th
   assertEquals(await run(() => {}, Promise.resolve("stopped")), "stop");
   assertEquals(await run(remove("node.lock")), "leave");
   assertEquals(await run(remove("node.lock", "node.json", "node.json.spare")), "stop");
+});
+
+ifAllowed.test("`detachNode()` says why a node's program cannot start (Deno)", async () => {
+  using folder = memoryFolder();
+  const { execPath } = Deno;
+  using _restored = { [Symbol.dispose]: () => void Object.assign(Deno, { execPath }) };
+  Object.assign(Deno, { execPath: () => `${folder.path}/missing` });
+
+  const options = { folder: `${folder.path}/node` };
+  await assertRejects(() => detachNode(options, new AbortController().signal), Error, "ENOENT");
 });
