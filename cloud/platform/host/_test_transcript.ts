@@ -11,6 +11,8 @@ export interface TranscriptOptions {
   driver?: "process" | "container";
   /** The words that name a program in place of the script `start`. */
   command?: string[];
+  /** Default: the program that runs the test. */
+  deno?: string;
   /** The words before Deno, such as those that change the user. */
   prefix?: string[];
   /** A module that Deno loads first. Nodes in the background would not, so they then run in the foreground. */
@@ -27,22 +29,23 @@ Deno.serve({ port: +port, hostname, onListen() {} }, ({ url }) => {
   return Response.json({ status: "healthy", instance });
 });`;
 
-async function makeApp(path: string, driver: string): Promise<void> {
+async function makeApp(path: string, driver: string, deno: string): Promise<void> {
   if (driver === "container") await makeRootfs(path);
   else Deno.mkdirSync(path);
   Deno.writeTextFileSync(`${path}/main.js`, SERVER);
   const start = driver === "container"
     ? `echo '{"status":"healthy","instance":"'$INSTANCE'"}' > health; exec httpd -f -vv -p $PORT`
-    : `exec '${Deno.execPath()}' run -A --no-config main.js`;
+    : `exec '${deno}' run -A --no-config main.js`;
   Deno.writeTextFileSync(`${path}/start`, `#!/bin/sh\n${start}\n`, { mode: 0o755 });
 }
 
 export async function runTranscript(
   folder: string,
-  { driver = "process", command = [], prefix = [], preload, env = {} }: TranscriptOptions = {},
+  { deno = Deno.execPath(), ...settings }: TranscriptOptions = {},
 ): Promise<void> {
+  const { driver = "process", command = [], prefix = [], preload, env = {} } = settings;
   const flags = ["-A", "--no-check", ...STD_FLAGS, ...preload ? [`--preload=${preload}`] : []];
-  const line = (args: string[]) => [...prefix, Deno.execPath(), "run", ...flags, CLI, ...args];
+  const line = (args: string[]) => [...prefix, deno, "run", ...flags, CLI, ...args];
   const options = {
     cwd: folder,
     env: { ...env, NO_COLOR: "1", GROUNDWORK_PLATFORM_DATA: `${folder}/cluster` },
@@ -72,7 +75,7 @@ export async function runTranscript(
         return pattern.test(text) ? text : undefined;
       });
   };
-  await makeApp(`${folder}/myapp-rootfs`, driver);
+  await makeApp(`${folder}/myapp-rootfs`, driver, deno);
 
   const init = ["init", ...FREE_PORTS, "--etcd-port", "0", "--driver", driver];
   if (!preload) cleanup.defer(async () => void await execute(line(["stop"]), options));

@@ -48,7 +48,9 @@ test(
   "without root",
   ONLY_IN_SOAK ?? (canChangeUser ? undefined : "needs root and setpriv"),
   async (folder) => {
-    // The other user cannot read our cache, so it gets a copy of the dependencies.
+    // The other user cannot read our home folder, so it gets a copy of Deno and the dependencies.
+    const deno = `${folder}/deno`;
+    Deno.copyFileSync(Deno.execPath(), deno);
     await shell(
       `mkdir ${folder}/cache; for path in npm/*/deno-std remote/https/jsr.io; do
       [ ! -e "$path" ] || cp -r --parents "$path" ${folder}/cache
@@ -56,6 +58,7 @@ test(
       await denoFolder(),
     );
     await runTranscript(folder, {
+      deno,
       prefix: ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"],
       env: { HOME: folder, DENO_DIR: `${folder}/cache` },
     });
