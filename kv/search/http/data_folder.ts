@@ -72,7 +72,9 @@ export interface ServerState {
 const FORMAT = 1;
 /** Format 2 adds data streams, whose folders an older version does not see. Only a state with one has it. */
 const STREAM_FORMAT = 2;
-const MEMBERS = ["format", "node", "indexes", "templates", "settings"] as const;
+const STATE_MEMBERS = ["format", "node", "indexes", "templates", "settings"];
+const INDEX_MEMBERS = ["uuid", "createdAtMs", "settings", "root", "aliases"];
+const TEMPLATE_KINDS = ["index_template", "component_template", "template"];
 const STATE = "_server.json";
 const COPY = "_server.copy.json";
 const LOCK = "_lock";
@@ -102,15 +104,21 @@ function textOf(state: ServerState): string {
   return stringifyExact({ ...state, format: hasStreams ? STREAM_FORMAT : FORMAT });
 }
 
-/** Returns nothing if the file is missing or damaged. A flipped bit in a name leaves valid JSON. */
+/** A flipped bit in a name leaves valid JSON. A newer format may have other members. */
+function isWhole(state: ServerState): boolean {
+  const has = (object: object, names: string[]) => names.every((name) => name in object);
+  if (state.format > STREAM_FORMAT) return true;
+
+  return has(Object(state), STATE_MEMBERS) && has(state.templates, TEMPLATE_KINDS) &&
+    Object.values(state.indexes).every((info) => has(info, INDEX_MEMBERS));
+}
+
+/** Returns nothing if the file is missing or damaged. */
 function readState(path: string): ServerState | undefined {
   if (!fs.existsSync(path)) return undefined;
   try {
     const state = parseExact<ServerState | null>(fs.readFileSync(path, "utf8"));
-    if (state === null) return undefined;
-
-    const isWhole = state.format > STREAM_FORMAT || MEMBERS.every((name) => state[name]);
-    return isWhole ? state : undefined;
+    return state !== null && isWhole(state) ? state : undefined;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

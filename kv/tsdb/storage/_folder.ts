@@ -225,9 +225,13 @@ export class Folder {
       return undefined;
     }
     if (state?.version === VERSION) return state;
+    if (state?.version === undefined) {
+      this.#giveUp(`Cannot read ${path}: it has no version`);
+      return undefined;
+    }
     throw new TimeSeriesError(
       "unsupported",
-      `Cannot open ${this.path}: its format has version ${state?.version}, and only ${VERSION} is known`,
+      `Cannot open ${this.path}: its format has version ${state.version}, and only ${VERSION} is known`,
     );
   }
 
