@@ -308,6 +308,33 @@ async function checkNothingGone(
   }
 }
 
+/** Finds the names of members, at any depth, in a JSON object. Any other file has none. */
+function memberNamesOf(bytes: Buffer): RegExpExecArray[] {
+  const text = bytes.toString("latin1");
+  return /^\{.*\}\s*$/s.test(text) ? [...text.matchAll(/(?<=")\w+(?=":)/g)] : [];
+}
+
+/** Flips a bit in the name of each member of each JSON file, which leaves it valid. Returns the failures. */
+async function damageMemberNames(
+  subject: StoreSubject,
+  data: string,
+  copy: string,
+): Promise<string[]> {
+  const failures: string[] = [];
+  for (const [name, original] of contentsOf(copy)) {
+    for (const { 0: member, index } of memberNamesOf(original)) {
+      const bytes = Buffer.from(original);
+      bytes[index]! ^= 1;
+      copyFolder(copy, data);
+      fs.writeFileSync(join(data, name), bytes);
+      await checkNothingGone(subject, data, false).catch((error: Error) => {
+        failures.push(`${name} without "${member}" at ${index}: ${error.message}`);
+      });
+    }
+  }
+  return failures;
+}
+
 async function damageBySeeds(subject: StoreSubject): Promise<void> {
   using folder = temporaryFolder();
   const data = join(folder.path, "data");
@@ -317,6 +344,7 @@ async function damageBySeeds(subject: StoreSubject): Promise<void> {
     fs.rmSync(data, { recursive: true, force: true });
     await fill(subject, data, copy, isKilled);
 
+    if (IS_SOAK && !isKilled) failures.push(...await damageMemberNames(subject, data, copy));
     for (let seed = Number(isKilled); seed < DAMAGE_SEEDS; seed += 2) {
       copyFolder(copy, data);
       const [name, how] = damageAnyFile(data, new Random(seed));
