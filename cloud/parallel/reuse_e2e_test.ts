@@ -217,7 +217,8 @@ test("another project gets a new worker, and the run says so", [], async (packag
 test("another pool gets new workers, and the run says so", [], async (packages) => {
   const reasons = {
     "--pool=threads": "they are threads",
-    "--pool=vmForks": "the pool is vmForks",
+    // On Node.js 20, Vitest 2's vmForks crashes by itself when a collection comes at the wrong time.
+    ...packages.vitest > 2 && { "--pool=vmForks": "the pool is vmForks" },
     "--no-isolate": "Vitest does not isolate the files",
   };
   for (const [flags, reason] of Object.entries(reasons)) {
