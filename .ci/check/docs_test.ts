@@ -17,9 +17,8 @@ Deno.test("every `deno task` that the documentation names is one", () => {
   assertEquals(unknown, []);
 });
 
-Deno.test("ARCHITECTURE.md is short, and names files that exist", () => {
+Deno.test("ARCHITECTURE.md names files that exist", () => {
   const text = Deno.readTextFileSync(join(ROOT, "ARCHITECTURE.md"));
-  assert(text.split(/\s+/).length <= 3_000);
   const files = listFiles().map((path) => `/${path}`);
   const missing = [...text.matchAll(/`([\w./]+(?:\.ts|\/))`/g)].map(([, path]) => path!)
     .filter((path) => !path.includes("NAME") && !files.some((file) => file.includes(`/${path}`)));

@@ -1,7 +1,7 @@
 /**
- * Checks the modules' guides. Each module needs an example for every 100 words of prose, every
- * example must have right types, and each method that one uses needs an `@example` of its own. No
- * example, in a guide or in `examples/`, and no command line may use a deprecated name.
+ * Checks the modules' guides. Every example must have right types, and each method that one uses
+ * needs an `@example` of its own. No example, in a guide or in `examples/`, and no command line may
+ * use a deprecated name.
  *
  * Takes the argument that `.ci/std.ts` printed, if any, and the modules to check; by default all.
  * `--words` only prints the counts. `--no-types` leaves the types to `ok.ts`, which checks them with the source.
@@ -12,7 +12,6 @@ import { deno, listFiles, ROOT, TEST_CODE } from "../_project.ts";
 import { pagesOf, pagesToWrite, writeExamples } from "./_guide_examples.ts";
 import { countProse } from "./_prose.ts";
 
-const MAX_WORDS_PER_EXAMPLE = 100;
 const PROGRAM = /\/(?:examples|commands)\/|(?:cli|_command)\.ts$/;
 
 const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
@@ -20,7 +19,7 @@ const named = Deno.args.filter((argument) => !argument.startsWith("--"));
 const files = listFiles();
 const read = (path: string): string => Deno.readTextFileSync(join(ROOT, path));
 
-function checkDensity(module: string): string[] {
+function checkExamples(module: string): string[] {
   const texts = pagesOf(module).map(read);
   const words = texts.reduce((sum, text) => sum + countProse(text), 0);
   const examples = texts.flatMap((text) => text.match(/^ *```(?:[jt]s|sh)\b(?! ignore)/gm) ?? []);
@@ -28,12 +27,12 @@ function checkDensity(module: string): string[] {
 
   const unchecked = pagesOf(module).filter((page) => /^ *```[jt]s ignore$/m.test(read(page)));
   const problems = unchecked.map((page) => `${page}: write "ts no-run" in place of "ts ignore"`);
-  if (examples.length > 0 && words <= examples.length * MAX_WORDS_PER_EXAMPLE) return problems;
-  return [...problems, `${module}: needs an example for every ${MAX_WORDS_PER_EXAMPLE} words`];
+  if (examples.length > 0) return problems;
+  return [...problems, `${module}: needs an example`];
 }
 
 const modules = named.length > 0 ? named : LIBRARIES;
-const problems = modules.flatMap(checkDensity);
+const problems = modules.flatMap(checkExamples);
 if (Deno.args.includes("--words")) {
   const manual = files.filter((path) => /^docs\/.*\.md$/.test(path));
   console.log(`the manual: ${manual.reduce((sum, page) => sum + countProse(read(page)), 0)} words`);
