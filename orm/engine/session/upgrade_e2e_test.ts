@@ -7,7 +7,7 @@ import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { Engine } from "../mod.ts";
 
-const RELEASES = ["GROUNDWORK_PREVIOUS", "GROUNDWORK_LAST_RELEASE"];
+const RELEASES = ["GROUNDWORK_LAST_RELEASE", "GROUNDWORK_PREVIOUS"];
 
 const MAKE_VIEWS = `DO $$ DECLARE one record; BEGIN
   FOR one IN SELECT oid, relname FROM pg_class WHERE oid < 16384 AND relkind IN ('r', 'v') LOOP
@@ -36,8 +36,7 @@ async function describe(db) {
 
 for (const variable of RELEASES) {
   const checkout = setting(variable);
-  const mark = variable === RELEASES[0] ? "" : " (soak)";
-  const name = `views over system relations that ${variable} stored mean the same${mark}`;
+  const name = `views over system relations that ${variable} stored mean the same`;
 
   ifAllowed.test(
     checkout ? name : `${name} (needs ${variable})`,
@@ -54,7 +53,7 @@ for (const variable of RELEASES) {
     },
   );
 
-  const replacing = `a view that ${variable} stored can be replaced by its own definition${mark}`;
+  const replacing = `a view that ${variable} stored can be replaced by its own definition`;
   ifAllowed.test(
     checkout ? replacing : `${replacing} (needs ${variable})`,
     { ignore: !checkout },
