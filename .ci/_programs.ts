@@ -6,8 +6,8 @@ import { ROOT } from "./_project.ts";
 const SUFFIX = Deno.build.os === "windows" ? ".cmd" : "";
 export const NPM = `npm${SUFFIX}`;
 export const NPX = `npx${SUFFIX}`;
-/** The major versions of Node.js that are tested. */
-export const NODE_VERSIONS: readonly string[] = ["20", "22"];
+/** The major versions of Node.js that each commit tests. */
+export const NODE_VERSIONS: readonly string[] = ["20", "24"];
 
 export type Environment = Record<string, string>;
 
@@ -30,7 +30,7 @@ export async function run(
   );
 }
 
-/** Finds a major version of Node.js: the one in `PATH` if it fits, and otherwise npm's. */
+/** Finds a version of Node.js, such as `24` or `22.13`: the one in `PATH` if it fits, and otherwise npm's. */
 export async function findNode(version: string): Promise<string> {
   const print = ["node", "-p", "process.version+process.execPath"];
   let printed = await run(ROOT, print);

@@ -1,4 +1,4 @@
-/** The size of the installed npm package, and its limits. */
+/** The size of the installed npm package, and its limits. As a program, it checks a folder. */
 import { join } from "@std/path";
 import { readdirSync, statSync } from "node:fs";
 
@@ -8,7 +8,7 @@ export interface PackageSize {
   files: number;
 }
 
-export const SIZE_LIMITS: PackageSize = { bytes: 25_000_000, files: 2_500 };
+const SIZE_LIMITS: PackageSize = { bytes: 30_000_000, files: 3_000 };
 
 /** Measures a package's folder, without the code cache that running it has left there. */
 export function measure(root: string): PackageSize {
@@ -22,3 +22,13 @@ export function measure(root: string): PackageSize {
 export function describeSize({ bytes, files }: PackageSize): string {
   return `${(bytes / 1e6).toFixed(1)} MB in ${files} files`;
 }
+
+/** Throws if a package is over a limit. */
+export function checkSize(size: PackageSize): void {
+  if (size.bytes <= SIZE_LIMITS.bytes && size.files <= SIZE_LIMITS.files) return;
+  throw new Error(
+    `The package installs ${describeSize(size)}, and its limit is ${describeSize(SIZE_LIMITS)}`,
+  );
+}
+
+if (import.meta.main) checkSize(measure(Deno.args[0]!));

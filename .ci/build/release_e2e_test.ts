@@ -7,7 +7,9 @@ import { ROOT } from "../_project.ts";
 const PROGRAMS = {
   npm: `[ "$1" = view ] && exec cat "$STATE/npm"
     [ ! -e "$STATE/npm_down" ] && echo published >> "$STATE/npm"`,
-  npx: `[ "$3" = task ] && exec mkdir -p "$5/std" "$5/web"
+  tar: "true",
+  npx: `[ "$4" = script ] && exec test ! -e "$STATE/too_large"
+    [ "$3" = task ] && exec mkdir -p "$5/std" "$5/web"
     [ ! -e "$STATE/jsr_down" ] && echo published >> "$STATE/jsr"`,
   curl: `case "$*" in
     */versions/*) exec test -e "$STATE/jsr" ;;
@@ -66,4 +68,8 @@ Deno.test("a release publishes nothing unless it may, and a second run completes
   assertEquals(await release(), [1, 1, 0]);
   Deno.removeSync(at("state/jsr_down"));
   assertEquals(await release(), [0, 1, 1]);
+
+  for (const name of ["npm", "jsr"]) Deno.removeSync(at(`state/${name}`));
+  Deno.writeTextFileSync(at("state/too_large"), "");
+  assertEquals(await release(), [1, 0, 1]);
 });

@@ -6,7 +6,7 @@ import { homedir, tmpdir } from "node:os";
 import { pinned } from "../../_internal/testing/pinned.ts";
 import { findNode, NODE_VERSIONS, NPM, run } from "../_programs.ts";
 import { findUncovered } from "../build/node_gaps.ts";
-import { describeSize, measure, SIZE_LIMITS } from "../build/package_size.ts";
+import { checkSize, describeSize, measure } from "../build/package_size.ts";
 import { readConfig, ROOT } from "../_project.ts";
 import { hasCommonJs } from "../build/pack.ts";
 
@@ -150,10 +150,8 @@ export async function checkWithNodeAlone(folder: string): Promise<void> {
 export async function checkOnNode(folder: string): Promise<void> {
   const root = join(folder, "node_modules", PACKAGE);
   const size = measure(root);
-  assert(
-    size.bytes <= SIZE_LIMITS.bytes && size.files <= SIZE_LIMITS.files,
-    `The package installs ${describeSize(size)}, and its limit is ${describeSize(SIZE_LIMITS)}`,
-  );
+  // In a release, `.ci/release` checks the size, so that it holds back only npm.
+  if (Deno.args.includes("--brief")) checkSize(size);
   console.log(`ok     ${describeSize(size)}`);
   checkContents(root);
   console.log("ok     the notices and the manual");

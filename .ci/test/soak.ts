@@ -7,6 +7,7 @@
  * `--shard=2/3` runs nothing else, or each shard would repeat the other parts.
  */
 import { deno, EXPORTED } from "../_project.ts";
+import { LOWEST_VERSIONS, MAJOR_VERSIONS } from "./_node_versions.ts";
 
 const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
 const targets = Deno.args.filter((argument) => !argument.startsWith("--"))
@@ -32,7 +33,14 @@ if (wanted.includes("full")) {
   runs.set("full size", ["run", "-A", ...std, ".ci/test/run_tests.ts", "soak", ...forRunner]);
 }
 if (wanted.includes("node") && modules.length > 0) {
-  runs.set("Node.js", ["run", "-A", ...std, ".ci/test/test_node.ts", ...std, ...targets]);
+  const onNode = ["run", "-A", ...std, ".ci/test/test_node.ts", ...std];
+  runs.set("Node.js", [...onNode, `--node=${MAJOR_VERSIONS.join()}`, ...targets]);
+
+  for (const { version, feature, paths } of LOWEST_VERSIONS) {
+    const chosen = paths.filter((path) => modules.includes(path.split("/")[0]!));
+    if (chosen.length === 0) continue;
+    runs.set(`${feature} on Node.js ${version}`, [...onNode, `--node=${version}`, ...chosen]);
+  }
 }
 if (wanted.includes("release")) {
   runs.set("the previous release", ["run", "-A", ...std, ".ci/compatibility/run.ts", ...targets]);

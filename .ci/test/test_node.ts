@@ -32,8 +32,9 @@ import { bundleModules, NEEDS_DENO, writeManifest, writeModules } from "../build
 const TOOLS = /^\.ci\/|^bench\//;
 const THE_STACK =
   /^cloud\/(?!exec\/|testing\/|services\/\w+\/(?:testing|_migrations|init_scripts)_test\.ts)/;
-/** The stand-in for Deno, and the helpers' threads. */
-const NEAR_THE_VERSION = /^_internal\/(?:node|net)\/|^cloud\/testing\/start_test/;
+/** The stand-in for Deno, the classes of `fetch()`, async contexts, and the helpers' threads. */
+const NEAR_THE_VERSION =
+  /^_internal\/(?:node|net)\/|^web\/|^rpc\/tests\/|context\w*_test|^cloud\/testing\/start_test/;
 /** Tests of sockets, TLS, files, threads and the classes of `fetch()`, which each runtime has its own of. */
 const NEAR_THE_RUNTIME: readonly RegExp[] = [
   NEAR_THE_VERSION,

@@ -1,6 +1,6 @@
 /** The exact versions of the packages that tests install, so that no new release can fail a commit. */
 
-/** One version for each major version that is tested. */
+/** A major version means its first entry. Later ones are asked for as `22.13`. */
 const VERSIONS: Readonly<Record<string, readonly string[]>> = {
   "@faker-js/faker": ["10.6.0"],
   "@types/node": ["20.19.43", "22.20.8"],
@@ -14,7 +14,17 @@ const VERSIONS: Readonly<Record<string, readonly string[]>> = {
   "mocha": ["9.2.2", "10.8.2", "11.8.0", "12.0.3"],
   "mochawesome": ["7.1.4"],
   "msw": ["2.11.6"],
-  "node": ["20.20.2", "22.24.0", "24.24.0"],
+  "node": [
+    "20.20.2",
+    "22.24.0",
+    "24.24.0",
+    "26.15.1",
+    "20.0.0",
+    "20.10.0",
+    "22.0.0",
+    "22.13.0",
+    "22.15.0",
+  ],
   "npm": ["10.9.11"],
   "portfinder": ["1.0.38"],
   "reflect-metadata": ["0.2.2"],

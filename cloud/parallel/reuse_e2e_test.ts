@@ -42,7 +42,7 @@ test(
   },
 );
 
-test("mocks and modules are reset, and what a package sets up stays", [4], async (packages) => {
+test("mocks and modules are reset, and what a package sets up stays", [4, 5], async (packages) => {
   const files = {
     "module.mjs": "export const state = { count: 0 };",
     ...packageOf("polyfill", 'process.env.FROM_FILE ??= "read"; Reflect.polyfilled = () => true;'),

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { pinnedVersion } from "../../_internal/testing/pinned.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { runProject, twoFiles } from "./_test_project.ts";
 import { PROJECTS, TIMEOUT_MS } from "./_test_runner_projects.ts";
@@ -9,8 +10,8 @@ import { GENERATIONS, install } from "./_test_runners.ts";
 const ignore = Deno.build.os !== "linux";
 
 const WITH_ALL_CHECKS = GENERATIONS[2];
-/** These have both kinds of Vitest's pools, and the others only repeat their paths. */
-const QUICK_GENERATIONS = [WITH_ALL_CHECKS, GENERATIONS[3]];
+/** These have both kinds of Vitest's pools, and the newest version of each runner. */
+const QUICK_GENERATIONS = [WITH_ALL_CHECKS, ...GENERATIONS.slice(3)];
 /** In the first of them, `checkForkPerFile()` and `verdicts_e2e_test.ts` need these runners lifted too. */
 const LIFTED_ELSEWHERE = IS_SOAK ? [] : ["node", "vitest", "jest", "mocha"];
 
@@ -211,5 +212,15 @@ for (const { node, vitest } of GENERATIONS) {
     using installed = await install({ node, vitest });
     await checkChanges(installed.modules, "vitest", vitest);
     await checkChanges(installed.modules, "vitest", vitest, "--parallel=2 --reuse-workers redis");
+  });
+}
+
+// The lowest version that the manual promises, and the newest.
+for (const node of ["20.10", "26"]) {
+  ifAllowed.test(`run --parallel lifts node:test on Node.js ${node} (soak)`, {
+    ignore: ignore || !IS_SOAK,
+  }, async () => {
+    using installed = await install({ node: pinnedVersion("node", node) });
+    await checkLifting(installed.modules, "node", parseInt(node));
   });
 }
