@@ -3,6 +3,7 @@
  * lease on its key before it begins. A write or a removal revokes the lease, and the load may then store nothing.
  */
 import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { Fills } from "./_fills.ts";
 
 /** The right to store the value of one load. */
 export interface Lease extends Disposable {
@@ -11,6 +12,7 @@ export interface Lease extends Disposable {
 
 /** The leases of all caches of this process on one store. */
 export class LocalLeases {
+  readonly fills: Fills = new Fills();
   readonly #held = new Map<unknown, Set<Lease>>();
 
   take(key: unknown): Lease {
@@ -44,7 +46,7 @@ export function localLeasesOf(store: object, prefix: string): LocalLeases {
 
 /** A lease that the store itself keeps, so that a write of any process revokes it. */
 export interface SharedLease<V> {
-  /** Stores a value, unless the lease is revoked or the key has one, and tells whether it did. */
+  /** Offers the store a value. Returns `false` if the lease is revoked or the key has one. */
   fill(value: V, ttlMs: number | undefined): Promise<boolean>;
   /** Gives the lease up. It never rejects. */
   release(): Promise<void>;

@@ -200,7 +200,8 @@ ifAllowed.test("No load of a `TieredCache` undoes another process's write in Red
     };
     await redis.command("FLUSHALL");
     const peek = async (key) => JSON.parse(await redis.get(key)) ?? undefined;
-    await runTiers(world, () => ({ command }), peek);
+    const tolerant = { loadOnError: () => true, timeoutMs: Infinity };
+    await runTiers(world, () => ({ command }), peek, world.random.pick([{}, tolerant]));
   }
 });
 
@@ -229,6 +230,18 @@ Deno.test("No load of a `TieredCache` undoes another one's write in a `Map`", as
   for (const world of worlds(6)) {
     const map = new Map();
     await runTiers(world, () => map, (key) => map.get(key));
+  }
+});
+
+Deno.test("No load of a `TieredCache` undoes a write in a store that reorders writes", async () => {
+  for (const world of worlds(30)) {
+    const map = new Map();
+    const store = {
+      get: (key) => map.get(key),
+      set: (key, value) => world.delay(`write of ${key}`).then(() => map.set(key, value)),
+      delete: (key) => map.delete(key),
+    };
+    await runTiers(world, () => store, store.get);
   }
 });
 

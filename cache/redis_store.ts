@@ -104,23 +104,22 @@ export function redisStore<K extends string | number, V>(
     set(key, value, ttlMs) {
       const name = nameOf(key);
       const content = contentOf(value, ttlMs);
-      if (content.length === 0) return leases.revoke(name, name);
+      if (content.length === 0) return leases.remove(name);
 
       // The value stops a load too, but it may expire before that load ends.
       const sent = [client.command("SET", name, ...content), leases.revoke(name)];
       // Neither command may still be on its way when the caller hears of a failure.
       return Promise.allSettled(sent).then(() => Promise.all(sent)).then(([reply]) => reply);
     },
-    delete: (key) => leases.revoke(nameOf(key), nameOf(key)),
+    delete: (key) => leases.remove(nameOf(key)),
   };
 
   sharedLeases.set(store, async (key: K) => {
-    const name = nameOf(key);
-    const token = await leases.take(name);
-    if (token === undefined) return undefined;
+    const lease = await leases.take(nameOf(key));
+    if (lease === undefined) return undefined;
     return {
-      fill: (value, ttlMs) => leases.fill(name, token, contentOf(value as V, ttlMs)),
-      release: () => leases.fill(name, token, []).then(() => {}, () => {}),
+      fill: (value, ttlMs) => lease.fill(contentOf(value as V, ttlMs)),
+      release: lease.release,
     };
   });
   return store;

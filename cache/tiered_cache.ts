@@ -6,12 +6,22 @@ import { redisStore, type RedisStoreClient } from "./redis_store.ts";
 import { type CacheDatabase, databaseStore } from "./_database_store.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { Flights } from "./_flights.ts";
-import { type Lease, type LocalLeases, localLeasesOf, sharedLeases } from "./_leases.ts";
+import {
+  type Lease,
+  type LocalLeases,
+  localLeasesOf,
+  type SharedLease,
+  sharedLeases,
+} from "./_leases.ts";
 import { ENTRY_RULES } from "./_options.ts";
+import { StoreGuard, UNAVAILABLE } from "./_store_guard.ts";
 
+const CACHE_RULES = { prefix: "string", loadOnError: "function", timeoutMs: "positive" } as const;
 const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };
 /** How long later calls of `get()` share a read of the store, which may have stalled. */
 const READ_PATIENCE_MS = 1_000;
+/** The default of `timeoutMs` for a cache that can do without its store. */
+const FALLBACK_TIMEOUT_MS = 500;
 
 /**
  * The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return
@@ -36,6 +46,27 @@ export interface CacheStore<K, V> {
 }
 
 export type { CacheDatabase };
+
+/**
+ * Options of a {@linkcode TieredCache}.
+ *
+ * @category Two tiers
+ */
+export interface TieredCacheOptions<K> {
+  /** Keeps this cache's keys apart from those of others in Redis or a `kv` database. */
+  prefix?: string;
+  /**
+   * Called when the store fails or times out during `get()` or `getOrLoad()`. If it returns `true`,
+   * `get()` reports a miss, and `getOrLoad()` loads the value and caches it locally. `set()` and
+   * `delete()` still reject. By default every error of the store reaches the caller.
+   */
+  loadOnError?: (error: unknown, key: K) => boolean;
+  /**
+   * How long to wait for each answer of the store before failing with a `TimeoutError`. A write
+   * that times out may still take effect. Default: 500 with `loadOnError`, otherwise no limit.
+   */
+  timeoutMs?: number;
+}
 
 /** The first local cache that has used each database without a prefix. */
 const UNPREFIXED = new WeakMap<CacheDatabase, { local: object; warn(message: string): void }>();
@@ -71,11 +102,9 @@ function storeOf<K, V>(
 }
 
 /**
- * A cache in the process in front of a slower store that processes share. Errors of the store reach the caller.
- * Another process's write is seen once the local copy expires, so give the local cache a `ttlMs`.
- *
- * A load never undoes a later `set()` or `delete()` of a cache on the same Redis or `kv` database. With any
- * other store, it can still undo another process's `delete()`, or a write just as the load ends.
+ * A cache in the process in front of a slower store that processes share. Errors of the store reach
+ * the caller, unless you pass `loadOnError`. Another process's write is seen once the local copy
+ * expires, so give the local cache a `ttlMs`.
  *
  * The `ttlMs` of `set()` and `getOrLoad()` is the value's lifetime in the store. `redisStore()`
  * keeps JSON, so other processes get a `Date` as a string unless you pass a `reviver`. A `kv`
@@ -85,7 +114,8 @@ function storeOf<K, V>(
  *
  * A slow load never undoes a later `set()` or `delete()` in Redis or `kv`. If Redis refuses `EVAL`
  * or the keys `groundwork-lease:*`, you get a warning. Then, as with a store of your own or a
- * writer of version 0.3.0, a load can undo another process's `delete()`.
+ * writer of version 0.3.0, a load can undo another process's write. Within one process, a write
+ * waits up to a minute for a loaded value that is already on its way to such a store.
  *
  * @example
  * ```ts
@@ -103,6 +133,7 @@ function storeOf<K, V>(
 export class TieredCache<K, V> {
   readonly #local: Cache<K, V>;
   readonly #store: CacheStore<K, V>;
+  readonly #guard: StoreGuard<K>;
   readonly #deadlines: Deadlines<K>;
   /** Tells a load that its key was written meanwhile. */
   readonly #leases: LocalLeases;
@@ -122,9 +153,12 @@ export class TieredCache<K, V> {
   constructor(
     local: Cache<K, V>,
     store: CacheStore<K, V> | RedisStoreClient | CacheDatabase,
-    options: { prefix?: string } = {},
+    options: TieredCacheOptions<K> = {},
   ) {
-    const { prefix } = checkOptions("TieredCache", options, { prefix: "string" });
+    const { prefix, loadOnError, timeoutMs } = checkOptions("TieredCache", options, CACHE_RULES);
+    const defaultTimeoutMs = loadOnError === undefined ? Infinity : FALLBACK_TIMEOUT_MS;
+
+    this.#guard = new StoreGuard(timeoutMs ?? defaultTimeoutMs, loadOnError);
     this.#local = local;
     this.#deadlines = new Deadlines(local);
     this.#store = storeOf(store, local, prefix);
@@ -158,6 +192,8 @@ export class TieredCache<K, V> {
     return await this.#reads.runInBackground(key, async (flight) => {
       using lease = this.#leases.take(key);
       const stored = await this.#read(key, lease);
+      if (stored === UNAVAILABLE) return undefined;
+
       if (stored !== undefined && lease.isHeld && !flight.forgotten) this.#local.set(key, stored);
       return stored;
     }, READ_PATIENCE_MS);
@@ -184,10 +220,7 @@ export class TieredCache<K, V> {
       using lease = this.#leases.take(key);
       signal.addEventListener("abort", () => lease[Symbol.dispose]());
 
-      const stored = await this.#read(key, lease, ttlMs);
-      const value = stored !== undefined
-        ? stored
-        : await this.#load(key, () => loader(key, signal, previous), lease, ttlMs);
+      const value = await this.#readOrLoad(key, () => loader(key, signal, previous), lease, ttlMs);
       // This makes the local cache keep nothing of a load that was overtaken.
       if (!lease.isHeld && !signal.aborted) this.#local.delete(key);
       return value;
@@ -235,47 +268,84 @@ export class TieredCache<K, V> {
     return this.#write(key, () => this.#store.delete(key));
   }
 
-  /** Loads a value, and stores it unless the key was written meanwhile: then the lease is lost. */
-  async #load(key: K, load: () => V | Promise<V>, lease: Lease, ttlMs?: number): Promise<V> {
-    const shared = await sharedLeases.get(this.#store)?.(key as never);
+  /** Reads a value, or loads and stores it. If the key is written meanwhile, the lease is lost. */
+  async #readOrLoad(key: K, load: () => V | Promise<V>, lease: Lease, ttlMs?: number): Promise<V> {
+    const stored = await this.#read(key, lease, ttlMs);
+    if (stored !== undefined && stored !== UNAVAILABLE) return stored;
+
+    const shared = stored === UNAVAILABLE ? UNAVAILABLE : await this.#takeSharedLease(key);
+    if (shared !== UNAVAILABLE) return await this.#loadIntoStore(key, load, lease, shared, ttlMs);
+
+    // The store may be back when this load ends, but without a lease it could undo a write there.
+    const value = await load();
+    if (lease.isHeld) this.#deadlines.set(key, callerClock.now(), ttlMs);
+    return value;
+  }
+
+  async #takeSharedLease(key: K): Promise<SharedLease<V> | undefined | typeof UNAVAILABLE> {
+    const taking = sharedLeases.get(this.#store)?.(key as never);
+    if (taking === undefined) return undefined;
+
+    let shared: SharedLease<V> | undefined | typeof UNAVAILABLE = UNAVAILABLE;
+    try {
+      shared = await this.#guard.attempt(key, taking);
+      return shared;
+    } finally {
+      if (shared === UNAVAILABLE) taking.then((late) => late?.release(), () => {});
+    }
+  }
+
+  async #loadIntoStore(
+    key: K,
+    load: () => V | Promise<V>,
+    lease: Lease,
+    shared: SharedLease<V> | undefined,
+    ttlMs: number | undefined,
+  ): Promise<V> {
+    let isAnswered = false;
     try {
       const value = await load();
-      if (!lease.isHeld) {
-        void shared?.release();
-        return value;
-      }
+      if (!lease.isHeld) return value;
 
       const sinceMs = callerClock.now();
-      const isStored = await (shared?.fill(value, ttlMs) ?? this.#fill(key, value, lease, ttlMs));
-      if (!isStored) lease[Symbol.dispose]();
+      const filling = shared?.fill(value, ttlMs) ?? this.#fill(key, value, lease, ttlMs);
+      const outcome = await this.#guard.attempt(key, filling);
+      isAnswered = outcome !== UNAVAILABLE;
+
+      if (outcome === false) lease[Symbol.dispose]();
       else if (lease.isHeld) this.#deadlines.set(key, sinceMs, ttlMs);
       return value;
-    } catch (error) {
-      void shared?.release();
-      throw error;
+    } finally {
+      if (!isAnswered) void shared?.release();
     }
   }
 
   /** Stores a loaded value in a store without leases of its own, and tells whether it did. */
   async #fill(key: K, value: V, lease: Lease, ttlMs: number | undefined): Promise<boolean> {
     if (await this.#isValue(key, await this.#store.get(key)) || !lease.isHeld) return false;
-    await this.#store.set(key, value, ttlMs);
+    await this.#leases.fills.run(key, () => this.#store.set(key, value, ttlMs));
     return true;
   }
 
   /** Reads a value from the store, and notes when a local copy of it must end. */
-  async #read(key: K, lease: Lease, ttlMs?: number): Promise<V | undefined> {
+  async #read(key: K, lease: Lease, ttlMs?: number): Promise<V | undefined | typeof UNAVAILABLE> {
     const askedMs = callerClock.now();
-    const [stored, remainingMs] = await Promise.all([
+    const entry = await this.#guard.attempt(key, this.#fetch(key));
+    if (entry === undefined || entry === UNAVAILABLE) return entry;
+
+    const { value, remainingMs } = entry;
+    const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
+    if (isNews && lease.isHeld) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
+    return value;
+  }
+
+  async #fetch(key: K): Promise<{ value: V; remainingMs: number | undefined } | undefined> {
+    const [value, remainingMs] = await Promise.all([
       this.#store.get(key),
       // If this threw at once, nobody would hear the failure of the read.
       (async () => await this.#store.remainingMs?.(key))(),
     ]);
-    if (!await this.#isValue(key, stored)) return undefined;
-
-    const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
-    if (isNews && lease.isHeld) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
-    return stored;
+    return await this.#isValue(key, value) ? { value: value as V, remainingMs } : undefined;
   }
 
   #put(key: K, value: V, ttlMs: number | undefined): unknown {
@@ -291,12 +361,26 @@ export class TieredCache<K, V> {
   /** Loads that began before the write ended store nothing afterwards. */
   async #write(key: K, write: () => unknown): Promise<void> {
     this.#leases.revoke(key);
+    const writing = this.#leases.fills.after(key, async () => {
+      try {
+        await write();
+      } finally {
+        this.#invalidate(key);
+      }
+    });
+
     try {
-      await write();
-    } finally {
-      this.#leases.revoke(key);
-      this.#reads.forget(key);
-      this.#local.delete(key);
+      await this.#guard.confirm(writing);
+    } catch (error) {
+      // After a timeout the write goes on, but the local copy must not wait for it.
+      this.#invalidate(key);
+      throw error;
     }
+  }
+
+  #invalidate(key: K): void {
+    this.#leases.revoke(key);
+    this.#reads.forget(key);
+    this.#local.delete(key);
   }
 }

@@ -2,7 +2,7 @@ import { checkOptions, numeric, oneOf, truthy } from "../../_internal/options.ts
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
-import { keySlot, SLOTS } from "../internal.ts";
+import { failFastCommands, keySlot, SLOTS } from "../internal.ts";
 import type { Decode } from "./_command.ts";
 import { clusterPolicy } from "./_cluster_policy.ts";
 import { firstKey, isReadOnly, nameOf } from "./_command_table.ts";
@@ -110,6 +110,11 @@ class Node {
 interface Failure {
   error: unknown;
   node: Node | undefined;
+}
+
+interface RoutingOptions extends RedisCommandOptions {
+  /** Whether `TRYAGAIN` goes to the caller instead of being retried. */
+  failsWhileSlotMoves?: boolean;
 }
 
 interface Shard {
@@ -327,7 +332,7 @@ class ClusterCore implements UnitExecutor {
   execute<T>(
     words: Words,
     decode: Decode<T> | undefined,
-    options: RedisCommandOptions,
+    options: RoutingOptions,
   ): Promise<T> {
     try {
       if (decode === undefined) checkCommand(words);
@@ -417,7 +422,7 @@ class ClusterCore implements UnitExecutor {
   /** Runs something at the node of a slot, and wherever it is redirected from there. */
   async #follow<T>(
     slot: number | undefined,
-    options: RedisCommandOptions,
+    options: RoutingOptions,
     repeatable: boolean,
     run: (node: Node, asking: boolean) => Promise<T>,
     choose: (slot: number | undefined) => Node,
@@ -440,6 +445,8 @@ class ClusterCore implements UnitExecutor {
         }
       }
       if (!(error instanceof RedisError)) throw error;
+      if (error.code === "TRYAGAIN" && options.failsWhileSlotMoves) throw error;
+
       target = undefined;
       asking = false;
       const next = this.#next(error, node, repeatable);
@@ -630,6 +637,10 @@ export class RedisCluster extends RedisCommands<string> implements AsyncDisposab
     super(core);
     this.#core = core;
     this.bytes = new RedisCommands<Uint8Array>(core, { bytes: true });
+    failFastCommands.set(
+      this,
+      (...words) => core.execute(words, undefined, { failsWhileSlotMoves: true }),
+    );
   }
 
   /**
