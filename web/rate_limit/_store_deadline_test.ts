@@ -23,3 +23,24 @@ Deno.test("`rateLimit()` with `allowOnError` does not wait for a store that is d
   assertEquals((await guarded).headers.has("ratelimit"), true);
   assertEquals((await app.request("/open")).headers.has("ratelimit"), true);
 });
+
+Deno.test("`rateLimit()` with `allowOnError` still limits the keys of healthy shards", async () => {
+  let state: number[] | undefined;
+  const store: RateLimitStore = {
+    update(key, change) {
+      if (key.includes("sick")) return new Promise(() => {});
+      state = change(state, 0)?.state.slice() ?? state;
+    },
+  };
+  const app = new App().use(rateLimit(new SharedRateLimiter(new FixedWindow(1, 60_000), store), {
+    timeoutMs: 1,
+    key: (c) => c.path,
+    allowOnError: () => true,
+  })).get("/*", (c) => c.text(""));
+
+  const statuses = [];
+  for (const path of ["/sick/1", "/healthy", "/sick/2", "/healthy", "/sick/1", "/healthy"]) {
+    statuses.push((await app.request(path)).status);
+  }
+  assertEquals(statuses, [200, 200, 200, 429, 200, 429]);
+});

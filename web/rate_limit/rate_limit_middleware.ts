@@ -78,6 +78,7 @@ export function rateLimit(limiter: RateLimiter, options: RateLimitOptions = {}):
     const taking = allowOnError === undefined || typeof key !== "string"
       ? limiter.take(key, cost)
       : store.decide(
+        key,
         () => limiter.take(key, cost),
         (error) => unawaited(allowOnError(error, c)) === true,
       );

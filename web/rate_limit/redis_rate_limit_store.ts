@@ -1,5 +1,6 @@
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { sleep } from "../../_internal/time.ts";
+import { callerClock, sleep } from "../../_internal/time.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 import type { RateLimitStore, RateStateChange } from "./shared_rate_limiter.ts";
 
 /**
@@ -12,15 +13,22 @@ export type RedisLike =
   | { sendCommand(words: string[]): Promise<unknown> }
   | { command(name: string, ...args: string[]): Promise<unknown> };
 
-/** A client that lends a connection for `WATCH`, as `RedisClient` does. */
+/** A client that lends a connection for `WATCH`, as `RedisClient` and `RedisCluster` do. */
 interface SessionLender {
-  session(): Promise<
+  /** A cluster needs the key. */
+  session(key?: string): Promise<
     AsyncDisposable & {
       watch(key: string): Promise<unknown>;
       get(key: string): Promise<unknown>;
       multi(): { command(...words: string[]): { exec(): Promise<unknown> } };
     }
   >;
+}
+
+/** A transaction of `RedisCluster`, which runs on the node of its keys. */
+interface Transaction {
+  command(...words: string[]): Transaction;
+  exec(): Promise<unknown[]>;
 }
 
 /** A write that happens only if the key still has the expected value, `""` for none. */
@@ -31,15 +39,22 @@ interface Swap {
   ttlMs: string;
 }
 
+/** In a cluster, a lone `TIME` would go to any node, which may be down or have another time. */
+const READ_SCRIPT = `local stored = redis.call("GET", KEYS[1]) or ""
+local time = redis.pcall("TIME")
+if time.err then return {stored} end
+return {stored, time}`;
 const SWAP_SCRIPT = `if (redis.call("GET", KEYS[1]) or "") ~= ARGV[1] then return 0 end
 redis.call("SET", KEYS[1], ARGV[2], "PX", ARGV[3])
 return 1`;
-const NO_SCRIPTS = /unknown command|NOPERM|no permissions|not supported|disabled/i;
+const REFUSAL = /unknown command|NOPERM|no permissions|not supported|disabled/i;
 const MAX_ATTEMPTS = 50;
 
 /**
  * A {@linkcode RateLimitStore} for several machines, with the clock of the Redis server. A denial
  * costs one round trip; a grant costs a second one, a compare-and-set by `EVAL`.
+ *
+ * If the server refuses `TIME`, it warns and uses this machine's clock.
  *
  * Where the server has no scripts it uses `WATCH` and `MULTI`. Give it an ioredis or node-redis client
  * of its own then, as any other transaction on the connection ends the watch.
@@ -63,6 +78,9 @@ export class RedisRateLimitStore implements RateLimitStore {
   readonly #client: RedisLike;
   readonly #send: (name: string, ...args: string[]) => Promise<unknown>;
   #hasScripts = true;
+  #readsByScript = true;
+  #hasTime = true;
+  readonly #warn = warnOnce("GROUNDWORK_NO_REDIS_TIME");
   readonly #transactions = new Mutex();
 
   /**
@@ -88,16 +106,54 @@ export class RedisRateLimitStore implements RateLimitStore {
    */
   async update(key: string, change: RateStateChange): Promise<void> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const [stored, time] = await Promise.all([this.#send("GET", key), this.#send("TIME")]);
-      const [seconds, micros] = (time as unknown[]).map(Number);
+      const [stored, time] = await this.#read(key);
       const expected = String(stored ?? "");
-      const next = change(expected ? JSON.parse(expected) : undefined, seconds! * 1e6 + micros!);
+      const next = change(expected ? JSON.parse(expected) : undefined, microsOf(time));
       if (next === undefined) return;
       const value = JSON.stringify(next.state);
       if (await this.#swap({ key, expected, value, ttlMs: String(next.ttlMs) })) return;
       if (attempt > 0) await sleep(Math.random() * attempt);
     }
     throw new Error(`Cannot update a rate limit in Redis: ${MAX_ATTEMPTS} conflicts in a row`);
+  }
+
+  /** Returns a key's value and, if the server allows it, the reply of `TIME`. */
+  async #read(key: string): Promise<unknown[]> {
+    const reply = this.#readsByScript ? await this.#readByScript(key) : undefined;
+    if (reply !== undefined) return reply;
+    if (!this.#hasTime) return [await this.#send("GET", key)];
+
+    try {
+      return await this.#readByCommands(key);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+
+      // This throws if it was the key that the server refused.
+      const stored = await this.#send("GET", key);
+      this.#hasTime = false;
+      this.#warn("Redis refuses TIME, so rate limits use each machine's own clock. Allow TIME");
+      return [stored];
+    }
+  }
+
+  async #readByScript(key: string): Promise<unknown[] | undefined> {
+    try {
+      const reply = await this.#send("EVAL", READ_SCRIPT, "1", key);
+      if (Array.isArray(reply) && reply.length === 2) return reply;
+    } catch (error) {
+      // After a lost connection, the client retries plain reads but not scripts.
+      if ((error as { code?: unknown }).code === "ERR_REDIS_IN_FLIGHT") return undefined;
+      if (!isRefusal(error)) throw error;
+    }
+
+    this.#readsByScript = false;
+    return undefined;
+  }
+
+  #readByCommands(key: string): Promise<unknown[]> {
+    const client = this.#client;
+    if (isCluster(client)) return client.multi().command("GET", key).command("TIME").exec();
+    return Promise.all([this.#send("GET", key), this.#send("TIME")]);
   }
 
   async #swap(swap: Swap): Promise<boolean> {
@@ -107,7 +163,7 @@ export class RedisRateLimitStore implements RateLimitStore {
         return Number(await this.#send("EVAL", SWAP_SCRIPT, "1", key, expected, value, ttlMs)) ===
           1;
       } catch (error) {
-        if (!NO_SCRIPTS.test(String(error))) throw error;
+        if (!isRefusal(error)) throw error;
         this.#hasScripts = false;
       }
     }
@@ -126,9 +182,26 @@ export class RedisRateLimitStore implements RateLimitStore {
   }
 }
 
+/** Whether the server lacks or forbids a command. A transaction has that error as its cause. */
+function isRefusal(error: unknown): boolean {
+  return REFUSAL.test(`${error} ${(error as Error).cause}`);
+}
+
+function isCluster(client: object): client is { multi(): Transaction } {
+  return "session" in client && "masters" in client;
+}
+
+/** Converts a reply of `TIME`. Without one, it reads this machine's clock. */
+function microsOf(time: unknown): number {
+  if (time === undefined) return callerClock.now() * 1_000;
+
+  const [seconds, micros] = (time as unknown[]).map(Number);
+  return seconds! * 1e6 + micros!;
+}
+
 async function swapInSession(client: SessionLender, swap: Swap): Promise<boolean> {
   const { key, expected, value, ttlMs } = swap;
-  await using session = await client.session();
+  await using session = await client.session(isCluster(client) ? key : undefined);
   const [, current] = await Promise.all([session.watch(key), session.get(key)]);
   return (current ?? "") === expected &&
     await session.multi().command("SET", key, value, "PX", ttlMs).exec() !== null;
