@@ -3,8 +3,9 @@
  *
  * Source: the tips `request_policy` and `response_policy` of `COMMAND INFO` in Redis 7.
  */
-import { nameOf } from "./_command_table.ts";
+import { isReadOnly, nameOf } from "./_command_table.ts";
 import type { Words } from "./_encode.ts";
+import { allParts } from "./_partial_writes.ts";
 import { array, integer } from "./_replies.ts";
 import { RedisUsageError } from "./errors.ts";
 import type { RedisReply } from "./reply.ts";
@@ -58,5 +59,6 @@ export function clusterPolicy(
     return (run) => Promise.any(run()).catch((error) => Promise.reject(error.errors[0]));
   }
   const merge = POLICIES.get(name) ?? POLICIES.get(full);
-  return merge === undefined ? undefined : async (run) => merge(await Promise.all(run()));
+  if (merge === undefined) return undefined;
+  return async (run) => merge(await allParts(run(), !isReadOnly(words)));
 }

@@ -9,7 +9,7 @@ import { turnAfterRead } from "../../_internal/event_loop.ts";
 import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
-import { dial } from "../../_internal/net/dial.ts";
+import { dial, type DialTls } from "../../_internal/net/dial.ts";
 import { Command, CommandQueue, type Decode, type Pending, Unanswered } from "./_command.ts";
 import { INCOMPLETE, Push, ReplyReader } from "./_decode.ts";
 import { MAX_WRITE_BYTES, RequestBatch, type Words } from "./_encode.ts";
@@ -22,19 +22,39 @@ import {
   RedisUsageError,
 } from "./errors.ts";
 import type { Settings } from "./_settings.ts";
+import type { RedisTlsOptions } from "./options.ts";
 import type { RedisReply } from "./reply.ts";
 
 /** The waits between checks of whether a server has loaded its data. */
 const LOADING_BACKOFF = { baseMs: 10, maxMs: 250, jitter: 0 };
 /** Bytes of a request or a reply from which others wait as long as it moves. */
 const LARGE_BYTES = 1024 * 1024;
+/** How long a reply may take before other nodes of a cluster are preferred. */
+const STALL_MS = 1_000;
+/** Redis 6 wraps the error of a script's command in one of its own. */
+const READONLY_IN_SCRIPT = /^ERR Error running script .* -?READONLY /;
 
 function isLoading(reply: unknown): boolean {
   return reply instanceof RedisReplyError && reply.code === "LOADING";
 }
 
 function isReadOnlyError(reply: unknown): boolean {
-  return reply instanceof RedisReplyError && reply.code === "READONLY";
+  return reply instanceof RedisReplyError &&
+    (reply.code === "READONLY" || READONLY_IN_SCRIPT.test(reply.message));
+}
+
+async function askPassword(provide: () => string | Promise<string>): Promise<string> {
+  const password = await provide();
+  if (typeof password === "string") return password;
+  throw new RedisUsageError("Cannot log in: the password function did not return a string");
+}
+
+function dialTlsOf({ servername, rejectUnauthorized, ...pems }: RedisTlsOptions): DialTls {
+  return {
+    ...pems,
+    serverName: servername,
+    verify: rejectUnauthorized === false ? "none" : "full",
+  };
 }
 
 /** Takes messages that answer no command. */
@@ -121,7 +141,7 @@ export class Connection {
     try {
       const { path, discovery } = settings;
       const { hostname, port } = discovery ? await discovery.locate(stop.signal) : settings;
-      const tls = settings.tls && { ...settings.tls, serverName: settings.tls.servername };
+      const tls = settings.tls && dialTlsOf(settings.tls);
       const conn = path === undefined
         ? await dial({ hostname, port }, { tls, signal: stop.signal })
         : await dial({ path }, { signal: stop.signal });
@@ -151,7 +171,9 @@ export class Connection {
   }
 
   async #greet(): Promise<void> {
-    const { username, password, clientName, db, greeting } = this.settings;
+    const { username, password: given, clientName, db, greeting } = this.settings;
+    const password = typeof given === "function" ? await askPassword(given) : given;
+
     if (this.settings.protocol === 3) {
       const words = ["HELLO", "3"];
       if (password !== undefined) words.push("AUTH", username ?? "default", password);
@@ -211,6 +233,12 @@ export class Connection {
   /** The error that ended it. */
   get error(): RedisError | undefined {
     return this.#ended;
+  }
+
+  /** Whether the next reply is overdue, or its caller has already given up on it. */
+  get isStalled(): boolean {
+    const { head } = this.#sent;
+    return head !== null && (head.settled || systemClock.monotonic() - head.issuedAt > STALL_MS);
   }
 
   /** How many commands wait, written or not. */
@@ -413,10 +441,9 @@ export class Connection {
     if (this.#movedAt > before) {
       return this.#armDeadline(Math.max(1, Math.ceil(this.#movedAt - before)));
     }
-    const late = (sent: boolean) => (command: Pending): Error =>
-      new RedisTimeoutError(`${command.name} took more than ${limit} ms`, limit, sent);
-    this.#sent.expire(before, late(true));
-    this.#waiting.expire(before, late(false));
+    const late = (command: Pending): Error => timedOut(command, limit);
+    this.#sent.expire(before, late);
+    this.#waiting.expire(before, late);
     const oldest = this.#sent.oldest ?? this.#waiting.oldest;
     if (oldest === undefined) return;
     this.#armDeadline(Math.max(1, Math.ceil(oldest + limit - systemClock.monotonic())));
@@ -514,13 +541,21 @@ export function failAll(error: RedisError, sent: CommandQueue, waiting: CommandQ
 /** The error of a command that was written and not answered. */
 export function inFlight(command: Pending, error: RedisError): RedisConnectionError {
   if (error instanceof RedisConnectionError && error.code === "ERR_REDIS_CLOSED") {
-    return new RedisConnectionError(error.code, error.message, { cause: error, sent: true });
+    const message = `${error.message}; ${command.name} may have run`;
+    return new RedisConnectionError(error.code, message, { cause: error, sent: true });
   }
   return new RedisConnectionError(
     "ERR_REDIS_IN_FLIGHT",
     `${command.name} was sent and not answered; it may have run: ${error.message}`,
     { cause: error, sent: true },
   );
+}
+
+/** The error of a command whose time is up. */
+export function timedOut(command: Pending, timeoutMs: number): RedisTimeoutError {
+  const outcome = command.sent && !command.repeatable ? "; it may have run, or still run" : "";
+  const message = `${command.name} took more than ${timeoutMs} ms${outcome}`;
+  return new RedisTimeoutError(message, timeoutMs, command.sent);
 }
 
 /** Where a client connects to, for messages. */

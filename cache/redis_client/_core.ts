@@ -3,7 +3,7 @@ import { systemClock, type Timer } from "../../_internal/time.ts";
 import { activeSpan, inClientSpan } from "../../_internal/trace/tracer.ts";
 import { Command, CommandUnit, type Decode, type Pending } from "./_command.ts";
 import { blockingLimitMs, isReadOnly, nameOf, refusal, waitsForWrites } from "./_command_table.ts";
-import type { Connection } from "./_connection.ts";
+import { type Connection, timedOut } from "./_connection.ts";
 import type { Words } from "./_encode.ts";
 import { withKeyPrefix } from "./_key_prefix.ts";
 import { Link } from "./_link.ts";
@@ -51,14 +51,7 @@ export function sendBounded(
   if (timeoutMs !== undefined) {
     command.issuedAt = Infinity;
     if (timeoutMs > 0) {
-      timer = systemClock.after(timeoutMs, () =>
-        command.fail(
-          new RedisTimeoutError(
-            `${command.name} took more than ${timeoutMs} ms`,
-            timeoutMs,
-            command.sent,
-          ),
-        ));
+      timer = systemClock.after(timeoutMs, () => command.fail(timedOut(command, timeoutMs)));
     }
   }
   const clean = (): void => {

@@ -63,13 +63,8 @@ export class Link {
 
   /** Connects for the first time; what fails here fails the caller, without another attempt. */
   async open(signal?: AbortSignal): Promise<void> {
-    try {
-      this.#adopt(await this.#connect(signal));
-      if (this.#closed !== undefined) throw this.#closed;
-    } catch (error) {
-      this.#closed = new RedisConnectionError("ERR_REDIS_CLOSED", "The client is closed");
-      throw error;
-    }
+    this.#adopt(await this.#connect(signal));
+    if (this.#closed !== undefined) throw this.#closed;
   }
 
   #connect(signal: AbortSignal | undefined): Promise<Connection> {
@@ -87,6 +82,11 @@ export class Link {
   /** The state of the connection. */
   get state(): RedisState {
     return this.#state;
+  }
+
+  /** Whether there is a connection on which no reply is overdue. */
+  get isResponsive(): boolean {
+    return this.#connection?.isStalled === false;
   }
 
   /** The connection, when there is one. */
@@ -188,6 +188,7 @@ export class Link {
         { cause: error },
       );
       failAll(error, sent, waiting);
+      this.#failWaiting(this.#closed);
       this.#change("closed", asked ? undefined : error);
       this.onLost?.();
       return;

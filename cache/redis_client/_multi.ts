@@ -8,6 +8,7 @@ import { RedisReplyError, RedisTransactionError, RedisUsageError } from "./error
 import type { RedisMulti } from "./multi.ts";
 import type { RedisArgument, RedisReply, RedisString } from "./reply.ts";
 import { COMMAND_RULES } from "./_option_rules.ts";
+import { asPartial } from "./_partial_writes.ts";
 
 interface Step {
   words: Words;
@@ -68,7 +69,11 @@ class Multi {
     if (outcome instanceof RedisReplyError) {
       const first = replies.find((reply) => reply instanceof RedisReplyError);
       if (first !== outcome) outcome.cause = first;
-      throw outcome;
+
+      // If MULTI itself is refused, as by an ACL, the server runs the commands one by one.
+      const hasRun = replies[0] instanceof RedisReplyError &&
+        replies.some((reply) => !(reply instanceof RedisReplyError));
+      throw hasRun ? asPartial(outcome, "MULTI was refused, so commands ran without it") : outcome;
     }
     if (outcome === null) return null;
     return decodeAll(outcome as RedisReply[], steps);

@@ -1,4 +1,5 @@
 /** Options as the client uses them: read from URLs, checked, with defaults. */
+import { bindContext } from "../../_internal/async_context.ts";
 import {
   checkOptions,
   type CustomRule,
@@ -46,7 +47,7 @@ export interface Settings {
   discovery?: Discovery;
   keyPrefix: string;
   username: string | undefined;
-  password: string | undefined;
+  password: RedisClientOptions["password"];
   db: number;
   clientName: string | undefined;
   protocol: 2 | 3;
@@ -118,6 +119,11 @@ const AT_LEAST_ONE: CustomRule = {
   expected: "a number of at least 1",
   test: (value) => typeof value === "number" && value >= 1,
 };
+const PASSWORD: CustomRule = {
+  ...WORD,
+  expected: "a string or a function",
+  test: (value) => typeof value === "function" || WORD.test(value),
+};
 
 type ConnectOptions = RedisClientOptions & { signal?: AbortSignal };
 
@@ -128,7 +134,7 @@ export const COMMON_RULES: OptionRules<Omit<ConnectOptions, "sentinel">> = {
   port: AT_LEAST_ONE,
   path: "string",
   username: WORD,
-  password: WORD,
+  password: PASSWORD,
   db: "nonNegative",
   clientName: WORD,
   protocol: numeric(oneOf(2, 3)),
@@ -156,13 +162,14 @@ const SENTINEL_RULES = {
   name: "string",
   nodes: "array",
   username: WORD,
-  password: WORD,
+  password: PASSWORD,
   tls: either(truthy, "object"),
 } as const;
 const NODE_RULES = { hostname: "string", port: AT_LEAST_ONE } as const;
 const COUNT = numeric("nonNegative");
 const TLS_RULES = {
   ...CLIENT_TLS_RULES,
+  rejectUnauthorized: "boolean" as const,
   servername: {
     expected: "a host name",
     test: (value: unknown) => typeof value === "string" && value !== "",
@@ -198,14 +205,14 @@ function checkSentinel(owner: string, given: RedisSentinelOptions): RedisSentine
 
 /** Fills in the defaults of options that have been checked. */
 export function resolveOptions(options: RedisClientOptions): Settings {
-  const { reconnect } = options;
+  const { reconnect, password, onState } = options;
   return {
     hostname: options.hostname ?? "127.0.0.1",
     port: options.port ?? 6379,
     path: options.path,
     keyPrefix: options.keyPrefix ?? "",
     username: options.username,
-    password: options.password,
+    password: typeof password === "function" ? bindContext(password) : password,
     db: options.db ?? 0,
     clientName: options.clientName,
     protocol: options.protocol ?? 3,
@@ -226,7 +233,7 @@ export function resolveOptions(options: RedisClientOptions): Settings {
     maxReplyBytes: options.maxReplyBytes ?? 512 * 1024 * 1024,
     maxReplyElements: options.maxReplyElements ?? 2 ** 24,
     maxDepth: options.maxReplyDepth ?? 128,
-    onState: options.onState,
+    onState: onState && bindContext(onState),
     greeting: [],
   };
 }

@@ -9,6 +9,7 @@ import { firstKey, isReadOnly, nameOf } from "./_command_table.ts";
 import { checkCommand, ClientCore, CONFLICT_BACKOFF, type UnitExecutor } from "./_core.ts";
 import type { Words } from "./_encode.ts";
 import { prefixKey, withKeyPrefix } from "./_key_prefix.ts";
+import { allParts } from "./_partial_writes.ts";
 import { createMulti } from "./_multi.ts";
 import { array, integer } from "./_replies.ts";
 import {
@@ -261,12 +262,10 @@ class ClusterCore implements UnitExecutor {
 
   async #refresh(): Promise<void> {
     const nodes = [...this.#nodes.values()];
-    // Those that are connected come first.
-    nodes.sort((a, b) =>
-      Number(b.core.link.state === "ready") - Number(a.core.link.state === "ready")
-    );
+    // A node that hangs would delay the redirected commands of all others.
+    nodes.sort((a, b) => Number(b.core.link.isResponsive) - Number(a.core.link.isResponsive));
     for (const { core, address } of nodes) {
-      if (core.link.state !== "ready" || this.#closed) break;
+      if (core.link.state !== "ready" || this.#closed) continue;
       try {
         this.#adopt(await this.#ask(core, address));
         return await sleep(REFRESH_PAUSE_MS, { signal: this.#stop.signal });
@@ -299,7 +298,7 @@ class ClusterCore implements UnitExecutor {
 
   /** The node that a slot is written at, or any for no slot. */
   master(slot: number | undefined): Node {
-    const node = slot === undefined ? pick(this.masters()) : this.#slots[slot]?.master;
+    const node = slot === undefined ? pickResponsive(this.masters()) : this.#slots[slot]?.master;
     if (node !== undefined) return node;
     throw new RedisClusterError(
       "ERR_REDIS_NO_NODE",
@@ -323,7 +322,7 @@ class ClusterCore implements UnitExecutor {
   #nodeFor(words: Words, slot: number | undefined): Node {
     const replicas = slot === undefined ? undefined : this.#slots[slot]?.replicas;
     if (replicas !== undefined && replicas.length > 0 && isReadOnly(words)) {
-      const ready = replicas.filter((node) => node.core.link.state === "ready");
+      const ready = replicas.filter((node) => node.core.link.isResponsive);
       if (ready.length > 0) return pick(ready)!;
     }
     return this.master(slot);
@@ -432,11 +431,12 @@ class ClusterCore implements UnitExecutor {
     let target: Node | undefined;
     let asking = false;
     for (let attempt = 1;; attempt++) {
-      if (this.#closed) throw new RedisConnectionError("ERR_REDIS_CLOSED", "The client is closed");
       let error: unknown;
       let node: Node | undefined;
       if (failed !== undefined && attempt === 1) ({ error, node } = failed);
-      else {
+      else if (this.#closed) {
+        throw new RedisConnectionError("ERR_REDIS_CLOSED", "The client is closed");
+      } else {
         try {
           node = target ?? choose(slot);
           return await run(node, asking);
@@ -504,6 +504,8 @@ class ClusterCore implements UnitExecutor {
     if (error instanceof RedisClusterError) {
       return error.code === "ERR_REDIS_NO_NODE" && !this.#closed ? "refresh" : "fail";
     }
+    // A primary that hangs keeps its connections open, even after a replica has taken its place.
+    if (error.code === "ERR_REDIS_TIMEOUT") void this.refresh();
     if (!(error instanceof RedisConnectionError) || this.#closed) return "fail";
     if (error.code === "ERR_REDIS_QUEUE_FULL") return "fail";
     return !error.sent || repeatable ? "refresh" : "fail";
@@ -527,7 +529,7 @@ class ClusterCore implements UnitExecutor {
     }
     if (parts.size === 1) return undefined;
     const merge = async (): Promise<T> => {
-      const replies = await Promise.all(
+      const replies = await allParts(
         Array.from(
           parts,
           async ([slot, part]) => ({
@@ -541,6 +543,7 @@ class ClusterCore implements UnitExecutor {
             ),
           }),
         ),
+        !isReadOnly(words),
       );
       let whole: RedisReply;
       if (how.merge === "sum") whole = replies.reduce((sum, { reply }) => sum + integer(reply), 0);
@@ -595,6 +598,10 @@ function tooManyNodes(): RedisClusterError {
 
 function pick<T>(from: readonly T[]): T | undefined {
   return from[Math.floor(Math.random() * from.length)];
+}
+
+function pickResponsive(nodes: readonly Node[]): Node | undefined {
+  return pick(nodes.filter((node) => node.core.link.isResponsive)) ?? pick(nodes);
 }
 
 /** The one slot of some keys, or undefined without keys. */

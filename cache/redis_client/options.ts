@@ -25,8 +25,11 @@ export interface RedisClientOptions {
   keyPrefix?: string;
   /** The user to authenticate as. Default: the server's `default`. */
   username?: string;
-  /** The password. Default: none is sent. */
-  password?: string;
+  /**
+   * The password, or a function that is called for each new connection, as expiring tokens need.
+   * Default: none is sent.
+   */
+  password?: string | (() => string | Promise<string>);
   /** The database. Default 0. */
   db?: number;
   /** The name that `CLIENT LIST` shows. */
@@ -75,8 +78,8 @@ export interface RedisSentinelOptions {
   nodes: readonly { hostname?: string; port?: number }[];
   /** The user at the Sentinels. */
   username?: string;
-  /** The password at the Sentinels. Default: none is sent. */
-  password?: string;
+  /** The password at the Sentinels, or a function that returns it. Default: none is sent. */
+  password?: string | (() => string | Promise<string>);
   /** Whether the Sentinels use TLS, or what to trust and to present there. Default false. */
   tls?: boolean | RedisTlsOptions;
 }
@@ -90,6 +93,11 @@ export interface RedisTlsOptions {
   caCerts?: string[];
   /** The name that is sent with SNI and that the server's certificate must have. Default: the host. */
   servername?: string;
+  /**
+   * Whether the server's certificate is verified. With `false`, anyone on the network path can pose
+   * as the server, so prefer `caCerts`. Default true.
+   */
+  rejectUnauthorized?: boolean;
   /** The client's certificate chain in PEM. */
   cert?: string;
   /** The client's private key in PEM. */

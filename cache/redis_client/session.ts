@@ -4,13 +4,19 @@ import { execute, executeUnit, type UnitExecutor } from "./_core.ts";
 import type { Words } from "./_encode.ts";
 import { nothing } from "./_replies.ts";
 import { type RedisCommandOptions, RedisCommands } from "./commands.ts";
+import { RedisUsageError } from "./errors.ts";
 import { createMulti } from "./_multi.ts";
 import type { RedisMulti } from "./multi.ts";
 import type { RedisReply, RedisString } from "./reply.ts";
 
 class SessionExecutor implements UnitExecutor {
   readonly #connection: Connection;
-  readonly #send = (command: Pending): void => this.#connection.send(command);
+  /** Once it is set, the connection may belong to another session. */
+  isClosed = false;
+  readonly #send = (command: Pending): void => {
+    if (!this.isClosed) return this.#connection.send(command);
+    command.fail(new RedisUsageError(`Cannot send ${command.name}: the session is closed`));
+  };
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -64,9 +70,8 @@ export let createSession: (
  */
 export class RedisSession extends RedisCommands<string> implements AsyncDisposable {
   readonly #connection: Connection;
-  readonly #executor: UnitExecutor;
+  readonly #executor: SessionExecutor;
   readonly #release: (connection: Connection) => void;
-  #closed = false;
 
   static {
     createSession = (connection, release) => new RedisSession(connection, release);
@@ -95,12 +100,13 @@ export class RedisSession extends RedisCommands<string> implements AsyncDisposab
     return createMulti<string>(this.#executor, options);
   }
 
-  /** Gives the connection back. */
+  /** Gives the connection back. Later commands reject with a `RedisUsageError`. */
   async close(): Promise<void> {
-    if (this.#closed) return;
-    this.#closed = true;
+    if (this.#executor.isClosed) return;
+    this.#executor.isClosed = true;
+
     try {
-      if (!this.#connection.ended) await this.unwatch();
+      if (!this.#connection.ended) await this.#connection.call(["UNWATCH"]);
     } catch {
       // It cannot be told what it watches: the next one gets another.
       await this.#connection.destroy();

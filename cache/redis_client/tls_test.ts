@@ -42,3 +42,14 @@ ifAllowed.test("`tls.caCerts` trusts a self-signed certificate, and only that on
     ]
   ) await assertRejects(() => ping(server, tls), RedisConnectionError, "cert");
 });
+
+ifAllowed.test("Only `tls.rejectUnauthorized: false` accepts an unknown certificate", async () => {
+  const tls = new TestAuthority().issue("redis.test", ["redis.test"]);
+  await using server = await RedisServer.start({ port: 0, tls, log: () => {} });
+
+  assertEquals(await ping(server, { rejectUnauthorized: false }), "PONG");
+  for (const strict of [{}, { rejectUnauthorized: true }]) {
+    await assertRejects(() => ping(server, strict), RedisConnectionError, "cert");
+  }
+  await assertRejects(() => ping(server, { rejectUnauthorized: 0 as never }), RedisUsageError);
+});
