@@ -327,13 +327,17 @@ export interface RemoteKeySetOptions {
 /** The least time between reloads for unknown key ids, which anyone can make up. */
 const MIN_REFRESH_MS = 30_000;
 
+/** The first retry is immediate. The pauses then grow from this to {@linkcode MIN_REFRESH_MS}. */
+const RETRY_STEP_MS = 1_000;
+
 /** The key types that fit an algorithm: an RSA key must never become a secret. */
 const KEY_TYPES: Readonly<Record<string, string>> = { RS: "RSA", PS: "RSA", ES: "EC", Ed: "OKP" };
 
 /**
  * The keys of an identity provider, from its JWKS document (RFC 7517). They are cached, and
  * reloaded when the TTL expires or a token names an unknown key. While the provider is unreachable, the
- * cached keys stay valid. Encryption keys and RSA keys under 2,048 bits are ignored.
+ * cached keys stay valid, and a token causes another try after at most 30 seconds.
+ * Encryption keys and RSA keys under 2,048 bits are ignored.
  *
  * @example
  * ```ts
@@ -354,20 +358,33 @@ export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {
   const { ttlMs = 3_600_000, fetch: get = fetch } = options;
   let keys: (JsonWebKey & { kid?: string })[] = [];
   let loadedAtMs = -Infinity;
+  let triedAtMs = -Infinity;
+  /** The last of the failures since the keys were loaded. */
+  let failure: { error: unknown; count: number; retryAtMs: number } | undefined;
   let loading: Promise<void> | undefined;
   let work: RequestWork | undefined;
   const load = async (): Promise<void> => {
-    loadedAtMs = callerClock.now();
+    triedAtMs = callerClock.now();
     using timeout = timeoutSignal(10_000);
     const response = await get(url, { signal: timeout.signal });
     if (!response.ok) throw new Error(`The key set at ${url} answers ${response.status}`);
     const document = await response.json();
     if (!Array.isArray(document?.keys)) throw new Error(`There is no key set at ${url}`);
     keys = document.keys.filter((key: JsonWebKey | null) => key && isSignatureKey(key));
+    loadedAtMs = triedAtMs;
+    failure = undefined;
   };
+
+  const noteFailure = (error: unknown): void => {
+    const earlier = failure?.count ?? 0;
+    const waitMs = Math.min((2 ** earlier - 1) * RETRY_STEP_MS, MIN_REFRESH_MS, ttlMs);
+    failure = { error, count: earlier + 1, retryAtMs: callerClock.now() + waitMs };
+  };
+
   const refresh = async (): Promise<void> => {
     if (loading === undefined) {
-      loading = load().finally(() => loading = undefined);
+      if (failure !== undefined && callerClock.now() < failure.retryAtMs) return;
+      loading = load().catch(noteFailure).finally(() => loading = undefined);
       work = watchRequestWork(loading);
     }
     const joined = loading;
@@ -376,15 +393,9 @@ export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {
       return refresh();
     }
 
-    try {
-      await joined;
-    } catch (error) {
-      if (keys.length === 0) {
-        loadedAtMs = -Infinity;
-        throw error;
-      }
-    }
+    await joined;
   };
+
   return {
     async find(keyId, algorithm) {
       const pick = () =>
@@ -393,11 +404,18 @@ export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {
           key.kty === KEY_TYPES[algorithm.slice(0, 2)] &&
           (key.alg === undefined || key.alg === algorithm)
         );
-      const ageMs = callerClock.now() - loadedAtMs;
-      if (ageMs > ttlMs || loading !== undefined) await refresh();
+
+      const nowMs = callerClock.now();
+      const isExpired = nowMs - loadedAtMs > ttlMs;
       const key = pick();
-      if (key !== undefined || ageMs < MIN_REFRESH_MS) return key;
-      if (ageMs <= ttlMs) await refresh();
+      // During an outage, only the token that causes a retry waits for it.
+      const isRetrying = failure !== undefined && loading !== undefined;
+      if (key !== undefined && (!isExpired || isRetrying)) return key;
+
+      if (isExpired || loading !== undefined || nowMs - triedAtMs >= MIN_REFRESH_MS) {
+        await refresh();
+      }
+      if (keys.length === 0 && failure !== undefined) throw failure.error;
       return pick();
     },
   };

@@ -233,3 +233,42 @@ Deno.test("`signJwt()` refuses a claim that JSON would empty", async () => {
 
   await assertRejects(async () => await signJwt({ roles: new Set() }, options), TypeError, "roles");
 });
+
+Deno.test("`remoteKeySet()` tries again soon after a failure, but not for every token", async () => {
+  let nowMs = Date.now();
+  using _clock = stub(Date, "now", () => nowMs);
+  const refuse = () => Promise.resolve(new Response(null, { status: 429 }));
+  const publish = (kid: string) => Promise.resolve(Response.json({ keys: [{ kty: "EC", kid }] }));
+  let respond = refuse;
+  let asked = 0;
+  const set = remoteKeySet("http://login.test/keys", {
+    fetch() {
+      asked++;
+      return respond();
+    },
+  });
+  const has = async (kid: string) => await set.find(kid, "ES256") !== undefined;
+
+  for (let count = 0; count < 20; count++) await assertRejects(() => has("1"), Error, "429");
+  assertEquals(asked, 2);
+
+  nowMs += 30_000;
+  respond = () => publish("1");
+  assertEquals(await has("1"), true);
+
+  // A token with a known key does not wait for the reload that an unknown one has caused.
+  nowMs += 60_000;
+  const slow = Promise.withResolvers<Response>();
+  respond = () => slow.promise;
+  const unknown = has("2");
+  assertEquals(await has("1"), true);
+  slow.resolve(publish("1"));
+  assertEquals(await unknown, false);
+
+  nowMs += 3_600_001;
+  respond = refuse;
+  assertEquals(await has("1"), true);
+  nowMs += 30_000;
+  respond = () => publish("2");
+  assertEquals(await has("1"), false);
+});
