@@ -13,6 +13,26 @@ interface ZodNode {
   jsonSchema: Keywords;
 }
 
+interface ValibotAction {
+  valibotAction: { kind: string; type: string };
+  jsonSchema: Keywords;
+  errors?: string[];
+}
+
+/** Valibot's transformations whose output has the type of their input. */
+const KEEPS_TYPE =
+  /^(?:trim|normalize|brand|flavor|readonly|guard|filter_items|sort_items|to_(?:lower|upper|min|max)_)/;
+
+/** Describes an action that JSON Schema cannot express, such as `trim()` or `check()`. */
+function describeAction(
+  { valibotAction: { kind, type }, jsonSchema, errors }: ValibotAction,
+  side: "input" | "output",
+): Keywords | undefined {
+  if (errors === undefined) return undefined;
+  const isUnknown = side === "output" && kind === "transformation" && !KEEPS_TYPE.test(type);
+  return isUnknown ? {} : jsonSchema;
+}
+
 /** Without these options, each library throws for a `Date`. */
 export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<string, unknown> {
   if (vendor === "valibot") {
@@ -53,5 +73,8 @@ export function jsonSchemaOf(
 ): Keywords | undefined {
   const { vendor, jsonSchema } = schema["~standard"];
   const libraryOptions = libraryOptionsOf(vendor, opaque);
+  if (vendor === "valibot") {
+    libraryOptions.overrideAction = (action: ValibotAction) => describeAction(action, side);
+  }
   return jsonSchema?.[side]({ target: "draft-2020-12", libraryOptions });
 }

@@ -84,7 +84,8 @@ function chooserOf(evaluation: Evaluation): Chooser {
       Schema
     >;
     if (condition === undefined) return groups;
-    if (matches(condition, value)) return [...groups, [condition], [then]];
+    // A condition does not close an object that is open without it.
+    if (matches(condition, value)) return [...groups, [condition, true], [then]];
 
     // Without the properties that made it fail, the condition would hold.
     const tested = typeof condition === "object" ? Object.keys(condition.properties ?? {}) : [];

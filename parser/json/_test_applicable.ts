@@ -92,12 +92,23 @@ export class Applicable {
     }
 
     if ("if" in schema && this.isValid(value, `${pointer}/if`)) {
-      lists.push(this.#isResponse ? [[], ...below("if")] : below("if"), below("then"));
+      const counts = !this.#isResponse || this.#hasMark(`${pointer}/if`);
+      lists.push(counts ? [[], ...below("if")] : [[]], below("then"));
     } else if ("if" in schema) {
       const tested = { required: Object.keys(schema.if.properties ?? {}) };
       lists.push(this.#isResponse ? [[]] : [[tested]], below("else"));
     }
     return product(lists);
+  }
+
+  #hasMark(start) {
+    const pointers = new Set([start]);
+    for (const pointer of pointers) {
+      const text = JSON.stringify(this.#at(pointer));
+      if (text.includes('"writeOnly":true')) return true;
+      for (const [, target] of text.matchAll(/"\$ref":"(.*?)"/g)) pointers.add(target);
+    }
+    return false;
   }
 
   /** A library takes the first alternative that matches, so a later one cannot open an object. */

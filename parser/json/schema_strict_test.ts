@@ -352,3 +352,13 @@ Deno.test("an instance of a class with a getter is an object", () => {
   }
   assertEquals(new JsonSchema({ type: "object", required: ["name"] }).isValid(new User()), true);
 });
+
+Deno.test("`JsonSchema.strict()` leaves an object open that only a condition looks into", () => {
+  const schema = {
+    properties: { meta: { type: "object" } },
+    if: { properties: { meta: { properties: { kind: { const: "a" } } } } },
+    then: { required: ["meta"] },
+  };
+  const value = { meta: { kind: "a", other: 1 } };
+  assertEquals(check(schema, value), { value });
+});

@@ -18,6 +18,9 @@ import { type DeclaredJson, jsonText } from "../_json_text.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
 import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
+import { SchemaTree } from "./schemas/schema_tree.ts";
+import { type TransformMode, Transforms } from "./schemas/transforms.ts";
+import { withholderOf } from "./schemas/write_only.ts";
 
 /** Returns the declared part of a parsed body, or throws if that cannot be told. */
 type Filter = (body: unknown) => unknown;
@@ -54,10 +57,13 @@ export function responseWriter(schemas: Schemas): DeclaredJson["write"] {
  * Makes the function that filters a route's responses. It throws a `TypeError` for a body that
  * cannot be reduced, and for a successful JSON response whose status has no schema.
  */
-export function responseFilter(schemas: Schemas): (response: Response) => Promise<Response> {
+export function responseFilter(
+  schemas: Schemas,
+  mode: TransformMode,
+): (response: Response) => Promise<Response> {
   const filters = new Map<string, Filter | undefined>();
   for (const [status, schema] of Object.entries(schemas)) {
-    filters.set(status, schema ? filterOf(schema) : undefined);
+    filters.set(status, schema ? filterOf(schema, mode) : undefined);
   }
 
   return async (response) => {
@@ -94,7 +100,7 @@ export function responseFilter(schemas: Schemas): (response: Response) => Promis
  * Prefers the JSON Schema to running the validator: a handler returns the schema's output, which
  * need not be valid input, and some libraries keep unknown properties.
  */
-function filterOf(schema: StandardSchema & { "~judge"?(): unknown }): Filter {
+function filterOf(schema: StandardSchema & { "~judge"?(): unknown }, mode: TransformMode): Filter {
   if (schema["~judge"] !== undefined) {
     return (body) => {
       const judge = schema["~judge"]!() as SchemaJudge;
@@ -103,10 +109,28 @@ function filterOf(schema: StandardSchema & { "~judge"?(): unknown }): Filter {
   }
 
   const library = readLibrarySchema(schema);
-  if (library === undefined) return (body) => validatedOutput(schema, body);
+  const tree = SchemaTree.of(schema);
+  if (library === undefined || tree === undefined && mode === "run") {
+    if (mode === "skip") {
+      throw new TypeError("Cannot skip the transforms of a schema that has no JSON Schema");
+    }
+    const withhold = tree && withholderOf(tree);
+    return async (body) => {
+      const output = await validatedOutput(schema, body);
+      if (library !== undefined) return new Branches(library.reader, {}).pick(output);
+      return withhold ? await withhold([schema], output) : output;
+    };
+  }
+
   const { reader, checks } = library;
-  if (checks === undefined) return (body) => pickByValidator(schema, reader, body);
-  return (body) => pickByChecks(reader, checks, body);
+  const transforms = tree && new Transforms(tree, mode);
+  return async (body) => {
+    const output = transforms ? await transforms.apply(schema, body) : body;
+    if (output === WITHHELD) return output;
+    return checks === undefined
+      ? await pickByValidator(schema, reader, output)
+      : await pickByChecks(reader, checks, output);
+  };
 }
 
 /** Lets a library's own checks decide between alternatives of the same shape. */
@@ -239,14 +263,29 @@ class Branches implements Chooser {
       : branches.some((inner) => this.#isOpen(inner));
   }
 
+  #marksAnything(schema: Subschema): boolean {
+    if (!this.#reader.usesWriteOnly) return false;
+
+    const found = new Set<unknown>([schema]);
+    for (const part of found) {
+      if (!isContainer(part)) continue;
+      const keywords = part as Keywords;
+      if (keywords.writeOnly === true) return true;
+      if (typeof keywords.$ref === "string") found.add(this.#reader.targetOf(keywords));
+      for (const inner of Object.values(part)) found.add(inner);
+    }
+    return false;
+  }
+
   #conditionalsOf(keywords: Keywords, value: unknown): Subschema[][] {
     const { if: condition, then = true, else: otherwise = true } = keywords as Record<
       string,
       Subschema
     >;
     const holds = this.#judge.satisfies?.(condition!, value);
-    // A condition may declare a property, but does not close an object that is open without it.
-    if (holds !== undefined) return holds ? [[condition!, true], [then]] : [[otherwise]];
+    if (holds === false) return [[otherwise]];
+    // A condition declares nothing, and is followed only to find what it marks.
+    if (holds) return this.#marksAnything(condition!) ? [[condition!, true], [then]] : [[then]];
 
     this.isAmbiguous ||= isContainer(value);
     return [then, otherwise]

@@ -8,7 +8,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { libraryOptionsOf } from "../_json_schema_of.ts";
-import { validatedOutput } from "./_validated_output.ts";
+import { passes } from "./_validated_output.ts";
 
 /** One constraint, as its library checks it. JSON Schema cannot express a refinement. */
 type Check = (value: unknown) => boolean | Promise<boolean>;
@@ -132,10 +132,6 @@ function isWriteOnly(node: ZodNode): boolean {
   const { in: input, innerType, options = [] } = node._zod.def;
   return node.meta?.()?.writeOnly === true ||
     [input, innerType, ...options].some((inner) => inner !== undefined && isWriteOnly(inner));
-}
-
-function passes(schema: StandardSchema, value: unknown): Promise<boolean> {
-  return validatedOutput(schema, structuredClone(value)).then(() => true, () => false);
 }
 
 function readerOf(root: Keywords): SchemaReader {

@@ -4,9 +4,11 @@ import {
   checkSchema,
   describePath,
   type SchemaIssue,
+  type SchemaResult,
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
 import { jsonText } from "../_json_text.ts";
+import { isContainer } from "./_response_shapes.ts";
 
 /** An issue, with what zod adds to some. */
 interface ZodIssue extends SchemaIssue {
@@ -19,14 +21,16 @@ interface ZodIssue extends SchemaIssue {
 const ISO_DATE = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
 /**
- * Returns a validator's output for a body, which it may change. Where the validator refuses the text
+ * Returns a validator's verdict on a body, which it may change. Where the validator refuses the text
  * of a date or a `bigint`, it gets the value.
- *
- * @throws {TypeError} If the body breaks the schema.
  */
-export async function validatedOutput(schema: StandardSchema, body: unknown): Promise<unknown> {
+export async function checkJson(
+  schema: StandardSchema,
+  body: unknown,
+): Promise<SchemaResult<unknown>> {
   const holder = { body };
   let result = await checkSchema(schema, body);
+  const first = result;
   if (result.issues !== undefined) {
     for (const issue of result.issues) repair(holder, issue);
     result = await checkSchema(schema, holder.body);
@@ -38,11 +42,33 @@ export async function validatedOutput(schema: StandardSchema, body: unknown): Pr
     if (retried.issues === undefined) result = retried;
   }
 
-  // The validator may have removed properties in place, so the body must not pass for unchanged.
-  if (result.issues === undefined) return JSON.parse(jsonText(result.value) ?? "null");
+  // Later issues may be about a revived value, such as a card number that became a `bigint`.
+  if (result.issues !== undefined) return isContainer(body) ? result : first;
 
-  const [issue] = result.issues;
-  throw new TypeError(`it breaks its schema at "${describePath(issue?.path)}": ${issue?.message}`);
+  // The validator may have removed properties in place, so the body must not pass for unchanged.
+  if (result.value === undefined) return result;
+  return { value: JSON.parse(jsonText(result.value) ?? "null") };
+}
+
+/**
+ * Returns a validator's output for a body, which it may change.
+ *
+ * @throws {TypeError} If the body breaks the schema.
+ */
+export async function validatedOutput(schema: StandardSchema, body: unknown): Promise<unknown> {
+  const result = await checkJson(schema, body);
+  if (result.issues !== undefined) throw breachOf(result.issues);
+  return result.value ?? null;
+}
+
+/** Whether a validator accepts a part of a body. */
+export function passes(schema: StandardSchema, value: unknown): Promise<boolean> {
+  return checkJson(schema, structuredClone(value)).then(({ issues }) => !issues, () => false);
+}
+
+/** The error for a body that a validator refuses. */
+export function breachOf([issue]: readonly SchemaIssue[]): TypeError {
+  return new TypeError(`it breaks its schema at "${describePath(issue?.path)}": ${issue?.message}`);
 }
 
 function dateOrSame(value: unknown): unknown {

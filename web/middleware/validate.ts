@@ -1,4 +1,4 @@
-import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import {
   checkSchema,
   describePath,
@@ -16,6 +16,7 @@ import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 import { responseFilter, responseWriter } from "./_declared_responses.ts";
 import { fromText } from "./_from_text.ts";
 import { mayBeOptional } from "./optional_body.ts";
+import { listFieldsOf } from "./schemas/list_fields.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
@@ -28,6 +29,7 @@ const RULES: OptionRules<RouteDescription> = {
   headers: VALIDATOR,
   responses: "object",
   strict: "boolean",
+  transforms: oneOf("run", "skip"),
   summary: "string",
   description: "string",
   operationId: "string",
@@ -108,6 +110,12 @@ export interface RouteDescription extends RequestValidators {
    * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
    */
   readonly strict?: boolean;
+  /**
+   * Whether a strict route runs the transforms of its response schemas: `"run"` if the handler
+   * returns their input, and `"skip"` if it returns their output. Without it, the route decides for
+   * each value; see docs/reference/web.md#transforms-in-responses.
+   */
+  readonly transforms?: "run" | "skip";
   /** One line on what the route does. */
   readonly summary?: string;
   /** A longer text. */
@@ -192,6 +200,11 @@ export interface ValidationIssue {
   readonly path: string;
   /** The message for the client. */
   readonly message: string;
+  /**
+   * The issue as the schema's library reported it, with fields such as zod's `code`. It can hold
+   * the refused value, so it is not enumerable, and is not sent.
+   */
+  readonly original?: SchemaIssue & { readonly [field: string]: unknown };
 }
 
 /**
@@ -205,7 +218,7 @@ export interface ValidationProblem {
   /** The status of the response. */
   readonly status: number;
   /** All that is wrong. */
-  readonly errors: ValidationIssue[];
+  readonly errors: Omit<ValidationIssue, "original">[];
 }
 
 /**
@@ -294,8 +307,16 @@ async function read(
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
 
+const listFields = /* @__PURE__ */ new WeakMap<StandardSchema, string[]>();
+
 /** A list of one arrives as its item: where the schema asks for a list, it gets one. */
 async function checkFields(schema: StandardSchema, fields: Parts): Promise<SchemaResult<unknown>> {
+  if (!listFields.has(schema)) listFields.set(schema, listFieldsOf(schema));
+  for (const name of listFields.get(schema)!) {
+    if (Object.hasOwn(fields, name) && !Array.isArray(fields[name])) fields[name] = [fields[name]];
+  }
+
+  // Other libraries, and unions, tell us through their issues.
   const result = await checkSchema(schema, fields);
   const lists = (result.issues ?? []).flatMap((issue: SchemaIssue & { expected?: unknown }) => {
     const name = describePath(issue.path);
@@ -353,7 +374,7 @@ function addSpellings(headers: Parts, names: readonly string[]): void {
 
 /** The filter of a strict route's responses; `undefined` for any other route. */
 function filterOf(
-  { responses, strict }: RouteDescription,
+  { responses, strict, transforms }: RouteDescription,
 ): ((response: Response) => Promise<Response>) | undefined {
   if (responses === undefined) {
     if (strict) throw new TypeError('Cannot use validate(): "strict" needs "responses"');
@@ -362,7 +383,10 @@ function filterOf(
 
   const isStrict = strict ??
     Object.values(responses).some((schema) => Object(schema)["~strict"] === true);
-  return isStrict ? responseFilter(responses) : undefined;
+  if (transforms !== undefined && !isStrict) {
+    throw new TypeError('Cannot use validate(): "transforms" needs "strict"');
+  }
+  return isStrict ? responseFilter(responses, transforms) : undefined;
 }
 
 /**
@@ -478,8 +502,9 @@ export function validate(
         continue;
       }
       if (result.issues.length === 0) issues.push({ in: part, path: "", message: "invalid" });
-      for (const { message, path } of [...result.issues].slice(0, MAX_ISSUES)) {
-        issues.push({ in: part, path: describePath(path), message });
+      for (const original of [...result.issues].slice(0, MAX_ISSUES)) {
+        const issue = { in: part, path: describePath(original.path), message: original.message };
+        issues.push(Object.defineProperty(issue, "original", { value: original }));
       }
     }
     if (issues.length > 0) throw new ValidationError(issues);

@@ -96,6 +96,7 @@ Deno.test("A strict route sends nothing of an alternative whose constraints fail
   const schemas = [
     { anyOf: [{ properties: { ...role("^admin$"), ...hash } }, { properties: role("") }] },
     { properties: role(""), if: { properties: role("^admin$") }, then: { properties: hash } },
+    { properties: role(""), if: { properties: hash }, then: { required: ["role"] } },
     { anyOf: [{ properties: role("") }, { maxProperties: 0 }, { propertyNames: { const: "a" } }] },
     { propertyNames: { enum: ["role"] }, additionalProperties: { type: "string" } },
     { properties: { ...role(""), passwordHash: { type: "string", writeOnly: true } } },

@@ -1,0 +1,67 @@
+/** Looks into the types of ArkType 2 and 3. */
+import type { StandardSchema } from "../../../_internal/standard_schema.ts";
+import { isSchema, type Library, type Parts } from "./_parts.ts";
+
+/** Each kind of node has some of these members. */
+interface Node extends StandardSchema {
+  (value: unknown): unknown;
+  internal?: Node;
+  kind: string;
+  meta: { writeOnly?: unknown };
+  /** Version 3 has the input as the first of `morphs` instead. */
+  inner: { in?: Node };
+  morphs: Node[];
+  branches: Node[];
+  resolution: Node;
+  unit: unknown;
+  structure?: {
+    props: { key: string; value: Node }[];
+    index?: { signature: Node; value: Node }[];
+    sequence?: { tuple: { kind: string; node: Node }[]; variadic?: Node; postfix?: Node[] };
+  };
+}
+
+const CONSTRAINT = /^(?:min|max|exactLength|pattern|divisor|predicate|before|after|intersection)/;
+
+function structureOf(node: Node): Parts {
+  switch (node.kind) {
+    case "morph": {
+      const stages = [...node.inner.in ? [node.inner.in] : [], ...node.morphs]
+        .map((morph) => morph.kind === undefined ? { run: morph } : morph);
+      const [input, ...later] = stages;
+      return isSchema(input)
+        ? { kind: "transform", input, stages: later }
+        : { kind: "transform", stages };
+    }
+    case "union":
+      if (node.branches.length === 0) return { kind: "never" };
+      return { kind: "union", inner: node.branches };
+    case "alias":
+      return { kind: "all", inner: [node.resolution] };
+    case "unit":
+      return { kind: node.unit === undefined ? "never" : "literal" };
+  }
+  if (node.structure === undefined) return { kind: "other" };
+
+  const { props, index = [], sequence } = node.structure;
+  if (sequence !== undefined) {
+    const first = sequence.tuple.filter(({ kind }) => kind !== "variadic" && kind !== "postfix");
+    const items = first.map((item) => item.node);
+    return { kind: "array", items, rest: sequence.variadic, last: sequence.postfix };
+  }
+  return {
+    kind: "object",
+    members: Object.fromEntries(props.map(({ key, value }) => [key, value])),
+    signatures: index.map(({ signature, value }) => ({ key: signature, value })),
+  };
+}
+
+/** ArkType's description. */
+export const ARKTYPE: Library = {
+  keepsUndeclared: true,
+  isConstraint: ({ code = "" }) => CONSTRAINT.test(code),
+  partsOf(schema) {
+    const node = (schema as Node).internal ?? schema as Node;
+    return { ...structureOf(node), isWriteOnly: node.meta?.writeOnly === true };
+  },
+};

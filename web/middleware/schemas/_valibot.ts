@@ -1,0 +1,111 @@
+/** Looks into the schemas of Valibot. */
+import type { StandardSchema } from "../../../_internal/standard_schema.ts";
+import type { Library, Parts, Stage } from "./_parts.ts";
+
+/** A schema or an action. Each type has some of these members. */
+interface Node extends StandardSchema {
+  kind: string;
+  type?: string;
+  pipe?: [Node, ...Node[]];
+  metadata?: { writeOnly?: unknown };
+  entries?: Record<string, Node>;
+  rest?: Node;
+  key: Node;
+  value: Node;
+  item: Node;
+  items?: Node[];
+  options: Node[];
+  wrapped?: Node;
+  fallback?: unknown;
+  getter(input: undefined): Node;
+  "~run"(dataset: { typed?: true; value: unknown }, config: object): Promise<{ value: unknown }>;
+}
+
+/** Transformations that change only the type. */
+const INERT = ["brand", "flavor", "readonly", "guard"];
+
+function stagesOf(step: Node): Stage[] {
+  if (step.kind === "schema") return [step];
+  if (step.kind !== "transformation" || INERT.includes(step.type!)) return [];
+  return [{ run: async (value) => (await step["~run"]({ typed: true, value }, {})).value }];
+}
+
+/** `toStandardJsonSchema()` hides its schema, but a conversion shows it last. */
+function unwrap(wrapper: StandardSchema): Parts {
+  const [input, output] = (["input", "output"] as const).map((side) => {
+    let root: Node | undefined;
+    const overrideSchema = ({ valibotSchema }: { valibotSchema: Node }) => {
+      root = valibotSchema;
+    };
+    const libraryOptions = { errorMode: "ignore", overrideSchema };
+    wrapper["~standard"].jsonSchema?.[side]({ target: "draft-2020-12", libraryOptions });
+    return root;
+  });
+
+  if (input === undefined || output === undefined) return { kind: "other" };
+  if (input !== output) return { kind: "transform", input, stages: [output] };
+
+  // A pipe from a schema to itself looks just like that schema.
+  return { kind: "all", inner: [input], mayHideTransform: true };
+}
+
+function partsOf(schema: StandardSchema): Parts {
+  const node = schema as Node;
+  if (node.type === undefined) return unwrap(node);
+
+  if (node.pipe !== undefined) {
+    const [input, ...steps] = node.pipe;
+    const isWriteOnly = steps.some(({ metadata }) => metadata?.writeOnly === true);
+    const stages = steps.flatMap(stagesOf);
+    return stages.length > 0 || "fallback" in node
+      ? { kind: "transform", input, stages, isWriteOnly }
+      : { kind: "all", inner: [input], isWriteOnly };
+  }
+  if ("fallback" in node) {
+    const { fallback: _, ...input } = node;
+    return { kind: "transform", input, stages: [] };
+  }
+
+  const { entries, items, rest, wrapped } = node;
+  if (entries) return { kind: "object", members: entries, signatures: [{ value: rest }] };
+  if (items) return { kind: "array", items, rest };
+  if (wrapped) return { kind: "all", inner: [wrapped] };
+  switch (node.type) {
+    case "record":
+      return { kind: "object", members: {}, signatures: [{ key: node.key, value: node.value }] };
+    case "array":
+      return { kind: "array", items: [], rest: node.item };
+    case "union":
+    case "variant":
+      return { kind: "union", inner: node.options };
+    case "intersect":
+      return { kind: "all", inner: node.options };
+    case "lazy":
+      return targetOf(node);
+    case "literal":
+    case "picklist":
+    case "enum":
+      return { kind: "literal" };
+    case "never":
+    case "undefined":
+    case "void":
+      return { kind: "never" };
+    default:
+      return { kind: "other" };
+  }
+}
+
+function targetOf(lazy: Node): Parts {
+  // A getter that looks at the value has no one schema, so only its validator knows the output.
+  if (lazy.getter.length > 0) return { kind: "transform", stages: [] };
+
+  const target = lazy.getter(undefined);
+  return target instanceof Promise ? { kind: "other" } : { kind: "all", inner: [target] };
+}
+
+/** Valibot's description. */
+export const VALIBOT: Library = {
+  keepsUndeclared: false,
+  isConstraint: ({ kind }) => kind === "validation",
+  partsOf,
+};
