@@ -10,7 +10,10 @@ import type {
 } from "../multi/internal.ts";
 import type { StoredGroup } from "./_member_file.ts";
 
-/** A snapshot has no chunks: its receiver asks its sender for only what its own logs lack. */
+/**
+ * A snapshot's receiver asks its sender for only what its own logs lack. The chunks have no data:
+ * each confirms that the snapshot is still open, and so that the logs have not been compacted.
+ */
 export interface SnapshotHeader extends Omit<StoredGroup, "raft"> {
   readonly sender: number;
   readonly ends: readonly (readonly [log: string, endOffset: number])[];
@@ -66,7 +69,10 @@ export class LogGroup implements GroupMachine {
     const { name, replica } = this.stored;
     const ends = store.namesIn(name).map((log) => [log, store.log(log).endOffset] as const);
     const header: SnapshotHeader = { name, replica, sender, ends };
-    return { header, next: () => undefined, close() {} };
+
+    const releases = ends.map(([log]) => store.log(log).hold());
+    const close = () => releases.forEach((release) => release());
+    return { header, next: () => new Uint8Array(1), close };
   }
 
   leaderChanged(): void {

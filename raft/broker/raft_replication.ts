@@ -343,9 +343,14 @@ export class RaftReplication implements Replication, AsyncDisposable {
     const old = this.#groups.get(name);
     old?.stop();
     const isWanted = () => old !== undefined && this.#groups.get(name) === old && !this.#closed;
+    const confirmations = snapshot.chunks[Symbol.asyncIterator]();
     for (const [log, end] of ends) {
-      const pull = (offset: number) =>
-        this.#peers.callee(storeOf(sender)).call(PIECE_METHOD, jsonBytes([log, offset]), PIECE_MS);
+      const pull = async (offset: number) => {
+        const piece = await this.#peers.callee(storeOf(sender))
+          .call(PIECE_METHOD, jsonBytes([log, offset]), PIECE_MS);
+        await confirmations.next();
+        return piece;
+      };
       if (!isWanted() || !await LogReplica.copy(this.store.log(log), end, pull)) {
         throw new CallError("gone", `Cannot copy ${log}`);
       }

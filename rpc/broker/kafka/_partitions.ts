@@ -1,6 +1,7 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import { compact, retain } from "../log/cleaner.ts";
+import { Cleanings } from "../log/cleanings.ts";
 import type { WritableLog } from "../log/log.ts";
 import { encodeMarker, type Marker, RecordBatch } from "../log/record_batch.ts";
 import type { Replication } from "../log/replication.ts";
@@ -40,6 +41,8 @@ class TopicUse {
 }
 
 const MAX_SEGMENT_BYTES = 2 ** 30;
+/** Merging segments may delay the deletion of a record by this share of `retention.ms`. */
+const MERGE_DELAY = 1 / 16;
 const COORDINATOR_CONFIGS = { "cleanup.policy": "compact", "segment.bytes": String(2 ** 23) };
 /** A broker that was away must still learn of deleted topics, so their tombstones stay. */
 const METADATA_CONFIGS = { ...COORDINATOR_CONFIGS, "delete.retention.ms": "-1" };
@@ -55,7 +58,7 @@ export class Partitions {
   readonly #topics: Topics;
   readonly #clock: Clock;
   readonly #led = new WeakMap<WritableLog, Promise<Partition>>();
-  readonly #cleanOffsets = new WeakMap<SegmentLog, number>();
+  readonly #cleanings = new WeakMap<SegmentLog, Cleanings>();
   readonly #checkedOffsets = new WeakMap<SegmentLog, number>();
   readonly #clientClock: Clock;
   /** For each log, how far the clock was ahead of its last records' timestamps through jumps. */
@@ -182,7 +185,9 @@ export class Partitions {
     if (ageAt(active.baseOffset) > Math.min(numberOf(configs, "segment.ms"), maxLagMs)) log.roll();
     if (!policy.includes("compact")) return;
 
-    const cleanOffset = this.#cleanOffsets.get(log) ?? 0;
+    const cleanings = this.#cleanings.get(log) ?? new Cleanings(log);
+    this.#cleanings.set(log, cleanings);
+    const cleanOffset = cleanings.cleanOffset();
     let [sealedBytes, dirtyBytes] = [0, 0];
     for (const { sizeBytes, endOffset } of log.segments.slice(0, -1)) {
       sealedBytes += sizeBytes;
@@ -191,12 +196,15 @@ export class Partitions {
     const isDue = dirtyBytes >= sealedBytes * numberOf(configs, "min.cleanable.dirty.ratio") ||
       ageAt(cleanOffset) > maxLagMs;
     if (dirtyBytes === 0 || !isDue) return;
+
     const minLagMs = numberOf(configs, "min.compaction.lag.ms");
-    const options = {
-      cleanOffset,
-      oldestTombstone: now - numberOf(configs, "delete.retention.ms"),
-      latestTimestamp: minLagMs === 0 ? Infinity : now - minLagMs,
-    };
-    this.#cleanOffsets.set(log, await compact(log, options));
+    const latestTimestamp = minLagMs === 0 ? Infinity : now - minLagMs;
+    const horizonMs = this.#clock.now() - numberOf(configs, "delete.retention.ms");
+    const oldestTombstone = cleanings.cleanOffset(horizonMs);
+    const offset = await compact(log, { cleanOffset, oldestTombstone, latestTimestamp });
+    cleanings.add({ offset, timeMs: this.#clock.now() }, oldestTombstone);
+
+    const retentionMs = policy.includes("delete") ? numberOf(configs, "retention.ms") : Infinity;
+    await log.merge(offset, retentionMs * MERGE_DELAY);
   }
 }

@@ -19,6 +19,7 @@ interface Producer {
 interface Checkpoint {
   version: 1;
   offset: number;
+  gapOffset?: number;
   producers: [number, Producer][];
   open: [number, number][];
   aborted: [number, Span[]][];
@@ -32,10 +33,18 @@ const REMEMBERED_BATCHES = 5;
 /** Beyond these, the producer that has been silent longest is forgotten. */
 const MAX_PRODUCERS = 10_000;
 
+/** A replica may have skipped records, and with them the markers of open transactions. */
+function fitsLog({ offset, open }: Checkpoint, log: SegmentLog): boolean {
+  if (offset < log.startOffset || offset > log.durableOffset) return false;
+  return open.every(([, first]) => log.read(first, 1, first + 1).length > 0);
+}
+
 export class Producers {
   /** The offset after the last batch that was applied. */
   offset = 0;
   #savedOffset = 0;
+  /** The end of the last batches that were compacted away before they could be applied. */
+  #gapOffset = 0;
   #producers = new Map<number, Producer>();
   /** The first offset of each open transaction, lowest first. */
   #open = new Map<number, number>();
@@ -47,16 +56,16 @@ export class Producers {
   static async load(log: SegmentLog): Promise<Producers> {
     const state = new Producers();
     const saved = log.loadCheckpoint<Checkpoint>();
-    // A replica may have skipped records, and with them the markers of open transactions.
-    if (
-      saved?.version === 1 && saved.offset >= log.startOffset && saved.offset <= log.durableOffset
-    ) {
+    if (saved?.version === 1 && fitsLog(saved, log)) {
+      state.#gapOffset = saved.gapOffset ?? 0;
       state.offset = state.#savedOffset = saved.offset;
       state.#producers = new Map(saved.producers);
       state.#open = new Map(saved.open);
       state.#aborted = new Map(saved.aborted);
     }
     for (const batch of readBatches(log, state.offset)) {
+      const isAfterGap = batch.baseOffset > Math.max(state.offset, log.startOffset);
+      if (isAfterGap) state.#gapOffset = batch.baseOffset;
       state.apply(batch);
       state.#ending.length = 0;
       await turnIfDue(8);
@@ -78,6 +87,7 @@ export class Producers {
       {
         version: 1,
         offset: this.offset,
+        gapOffset: this.#gapOffset,
         producers: [...this.#producers],
         open: [...this.#open],
         aborted: [...this.#aborted],
@@ -134,7 +144,9 @@ export class Producers {
     const expected = last === undefined ? 0 : (last[0] + last[1]) % 2 ** 31;
     // A producer that was forgotten may be known again from a marker alone.
     const isUnknown = last === undefined && producerEpoch === producer.epoch;
-    if (baseSequence === expected || isUnknown) return undefined;
+    const lastOffset = producer.batches.at(-1)?.[2] ?? 0;
+    const mayFollowGap = lastOffset < this.#gapOffset && baseSequence > expected;
+    if (baseSequence === expected || isUnknown || mayFollowGap) return undefined;
     const reason = `the sequence is ${baseSequence}, not ${expected}`;
     throw refusal("out_of_order_sequence_number", reason);
   }

@@ -36,6 +36,7 @@ export function repairLogFolder(
     return [...changes, `${folder} was moved to ${aside}: its log begins anew`];
   }
   files.remove(`${folder}/checkpoint`);
+  files.remove(`${folder}/cleanings`);
   files.writeSmall(`${folder}/meta`, encodeJson({ name, startOffset, segments }));
   disk.syncDirectory(folder);
   return changes;

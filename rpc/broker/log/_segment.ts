@@ -13,6 +13,7 @@
  * with holes, from damage to bytes that were once durable. A segment gets its index when it is full;
  * a missing one is rebuilt.
  */
+import { equals } from "@std/bytes";
 import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
@@ -286,7 +287,14 @@ export class Segment {
     return bytes.subarray(start, stop);
   }
 
-  /** Puts a synced file with some of its batches in the segment's place. */
+  /** Whether a later segment was merged into this one. Offsets alone could be damaged. */
+  hasAbsorbed(later: Segment): boolean {
+    const { endOffset } = later;
+    if (later.isEmpty || this.endOffset < endOffset) return false;
+    return equals(this.read(endOffset - 1, 1, endOffset), later.read(endOffset - 1, 1, endOffset));
+  }
+
+  /** Puts a synced file of batches in the segment's place. */
   replace(path: string, folder: string): void {
     const { disk } = this.#files;
     this.#files.remove(this.#indexPath);

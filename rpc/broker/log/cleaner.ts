@@ -50,7 +50,7 @@ async function findAborted(log: SegmentLog, end: number) {
 export interface CompactOptions {
   /** Records below this offset have distinct keys already: the result of the last call, or 0. */
   cleanOffset: number;
-  /** Tombstones, and the markers of transactions of which nothing is left, go once they are older. */
+  /** Tombstones below this offset go, as do the markers of transactions that have nothing left. */
   oldestTombstone: number;
   /** Segments with a record that is later than this stay as they are. */
   latestTimestamp: number;
@@ -86,23 +86,22 @@ export async function compact(log: SegmentLog, options: CompactOptions): Promise
   }
 
   const producersWithRecords = new Set<number>();
-  await log.rewrite(end, (batch) => {
+  const isWhole = await log.rewrite(end, (batch) => {
     if (batch.baseOffset >= end) return batch.bytes;
     // Without the log's last record, readers could not tell that they have reached its end.
     const oldest = batch.nextOffset === log.endOffset ? -Infinity : oldestTombstone;
     if (batch.isControl) {
       const isNeeded = producersWithRecords.delete(batch.producerId);
-      return isNeeded || batch.maxTimestamp >= oldest ? batch.bytes : undefined;
+      return isNeeded || batch.baseOffset >= oldest ? batch.bytes : undefined;
     }
     if (isAborted(batch)) return undefined;
     // A tombstone outlives the pass that removes its key's records, so that readers can meet it.
-    const records = batch.records().filter(({ key, value, offset, timestamp }) =>
+    const bytes = batch.filter(({ key, value, offset }) =>
       key === null || (latest.get(identify(key)) ?? offset) <= offset &&
-        (value !== null || offset >= cleanOffset || timestamp >= oldest)
+        (value !== null || offset >= Math.min(cleanOffset, oldest))
     );
-    if (records.length === 0) return undefined;
-    if (batch.isTransactional) producersWithRecords.add(batch.producerId);
-    return records.length === batch.count ? batch.bytes : batch.rewrite(records);
+    if (bytes !== undefined && batch.isTransactional) producersWithRecords.add(batch.producerId);
+    return bytes;
   });
-  return Math.max(cleanOffset, end);
+  return isWhole ? Math.max(cleanOffset, end) : cleanOffset;
 }

@@ -16,11 +16,11 @@ import { Deque } from "@std/data-structures";
 import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import type { Clock } from "../../../_internal/time.ts";
+import { copyLog, encodePiece } from "./_copy.ts";
 import type { WritableLog } from "./log.ts";
 import { BrokerLogError } from "./log_error.ts";
 import type { LogStore } from "./log_store.ts";
 import {
-  batchesOf,
   encodeBatch,
   int32At,
   int64At,
@@ -50,7 +50,6 @@ export interface Proposer {
 const VERSION = 1;
 const [BEGIN, APPEND, DROP] = [0, 1, 2];
 const HEADER_BYTES = 22;
-const COPY_BYTES = 2 ** 21;
 const encoder = new TextEncoder();
 
 function encode(kind: number, state: ReplicaState, name: string, body: Uint8Array): Uint8Array {
@@ -253,34 +252,18 @@ export class LogReplica {
 
   /** Returns a piece of a log for {@linkcode LogReplica.copy}: its start offset, then batches. */
   static piece(log: SegmentLog, offset: number): Uint8Array {
-    const batches = log.read(offset, COPY_BYTES, log.endOffset);
-    const piece = new Uint8Array(8 + batches.length);
-    setInt64(piece, 0, log.startOffset);
-    piece.set(batches, 8);
-    return piece;
+    return encodePiece(log, offset);
   }
 
-  /** Fetches what a log lacks of another broker's copy, and returns whether it has reached `end`. */
-  static async copy(
+  /**
+   * Fetches what a log lacks of another broker's copy, and returns whether it has reached `end`.
+   * If that part has been compacted, the log also loses the records that the other copy has lost.
+   */
+  static copy(
     log: SegmentLog,
     end: number,
     pull: (offset: number) => Promise<Uint8Array>,
   ): Promise<boolean> {
-    do {
-      const piece = await pull(log.endOffset);
-      if (log.signal.aborted) return false;
-      const startOffset = int64At(piece, 0);
-      // The start may lie inside the first batch, which the log must take whole.
-      await log.dropBefore(
-        piece.length > 8 ? Math.min(startOffset, int64At(piece, 8)) : startOffset,
-      );
-      if (piece.length === 8) break;
-      for (const batch of batchesOf(piece.subarray(8))) {
-        if (!batch.isIntact) return false;
-        log.appendBatch(batch.bytes, batch.baseOffset);
-      }
-      await log.dropBefore(startOffset);
-    } while (log.endOffset < end);
-    return log.endOffset >= end;
+    return copyLog(log, end, pull);
   }
 }

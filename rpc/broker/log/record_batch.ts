@@ -258,6 +258,13 @@ export class RecordBatch {
     seal(this.bytes);
   }
 
+  /** Returns the batch with the records that pass a test, if any do; its own bytes if all do. */
+  filter(keeps: (record: LogRecord) => boolean): Uint8Array | undefined {
+    const records = this.records().filter(keeps);
+    if (records.length === 0) return undefined;
+    return records.length === this.count ? this.bytes : this.rewrite(records);
+  }
+
   /** Returns the batch with only some of its records, or another compression. Offsets are kept. */
   rewrite(records: readonly LogRecord[], compression: Compression = this.compression): Uint8Array {
     const out = new ByteWriter(this.bytes.length);

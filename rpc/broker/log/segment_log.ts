@@ -4,6 +4,7 @@
  * ```text
  * meta:        a small file (_files.ts) of JSON: { name, startOffset, segments? }
  * checkpoint:  a small file of JSON that belongs to the log's user
+ * cleanings:   the times of compactions (cleanings.ts)
  * OFFSET.log, OFFSET.index: the segments (_segment.ts)
  * ```
  *
@@ -13,6 +14,9 @@
  *
  * Compaction leaves gaps between segments, so a lost one shows only in `segments`: the first offsets of
  * files that must exist. A file is listed after it is made, and removed after it is no longer listed.
+ *
+ * A merge first replaces the oldest of its segments. After a crash the others may still be there,
+ * and are recognized by the batches that they share with it.
  */
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
@@ -56,6 +60,9 @@ export interface LogMeta {
   readonly startOffset: number;
   readonly segments?: readonly number[];
 }
+
+/** Returns a batch's own bytes, those of a smaller one, or nothing. */
+type BatchEditor = (batch: RecordBatch) => Uint8Array | undefined | Promise<Uint8Array | undefined>;
 
 const SYNC_INTERVAL_MS = 1000;
 const CHUNK_BYTES = 2 ** 18;
@@ -117,6 +124,10 @@ export class SegmentLog implements WritableLog {
   readonly #ended = new AbortController();
   readonly #listeners = new Set<() => void>();
   #segments: Segment[] = [];
+  /** Segments that were merged into others, and whose files are still to be removed. */
+  readonly #absorbed: Segment[] = [];
+  #rewriting: Promise<unknown> = Promise.resolve();
+  #holds = 0;
   #failure: BrokerLogError | undefined;
   /** The sync that will cover the next append, and the one under way. */
   #next: PromiseWithResolvers<void> | undefined;
@@ -150,6 +161,7 @@ export class SegmentLog implements WritableLog {
       this.endOffset = this.durableOffset = Math.max(startOffset, last?.endOffset ?? 0);
       this.#free();
       this.#expect(segments);
+      this.#findAbsorbed();
       for (const segment of this.#segments) {
         this.#record("synced", segment, segment.sizeBytes);
       }
@@ -433,59 +445,150 @@ export class SegmentLog implements WritableLog {
     }
   }
 
+  /** @internal Keeps compaction from removing records until the result is called. */
+  hold(): () => void {
+    this.#holds++;
+    return () => void this.#holds--;
+  }
+
+  /** Runs a change of the sealed segments after the earlier ones. */
+  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+    const done = this.#rewriting.then(() => {
+      // Their files would bring back the records that the change removes.
+      this.#removeAbsorbed();
+      return change();
+    });
+    this.#rewriting = done.catch(() => {});
+    return done;
+  }
+
   /**
-   * @internal Rewrites the sealed segments that start before `end`, each at once. `edit` returns a batch's own
-   * bytes, those of a smaller one, or nothing. One call may run at a time.
+   * @internal Rewrites the sealed segments that start before `end`, each at once and in order.
+   * Returns false if the log was held or closed before all were done.
    */
-  async rewrite(end: number, edit: (batch: RecordBatch) => Uint8Array | undefined): Promise<void> {
-    const { files } = this.#context;
-    for (const segment of this.#segments.slice(0, -1)) {
-      const isGone = () => this.#failure !== undefined || !this.#segments.includes(segment);
-      if (segment.baseOffset >= end || isGone()) continue;
-      const path = `${segment.path}.tmp`;
-      const file = files.disk.create(path);
-      try {
-        file.append(SEGMENT_HEADER);
-        let isChanged = false;
-        for (const batch of readBatches(this, segment.baseOffset, segment.endOffset)) {
-          const bytes = edit(batch);
-          isChanged ||= bytes !== batch.bytes;
-          if (bytes !== undefined) file.append(bytes);
-          await turnIfDue(batch.count);
-          if (isGone()) break;
-        }
-        if (isChanged) await file.syncLater();
-        if (!isChanged || isGone()) continue;
-        this.#context.inventory?.forget([this.#nameOf(segment)]);
-        // The folder is synced: a later segment may lose the tombstone of a record that this one has lost.
-        if (file.size() > SEGMENT_HEADER.length) {
-          segment.replace(path, this.#folder);
-          files.disk.syncDirectory(this.#folder);
-          this.#record("synced", segment, segment.sizeBytes);
-        } else {
-          this.#writeMeta(this.startOffset, segment);
-          // If its file stays, so must the segment, or the tombstones of its records would go.
-          segment.remove();
-          this.#segments.splice(this.#segments.indexOf(segment), 1);
-          files.disk.syncDirectory(this.#folder);
-        }
-      } finally {
-        file.close();
-        files.remove(path);
+  rewrite(end: number, edit: BatchEditor): Promise<boolean> {
+    return this.#inTurn(async () => {
+      for (const segment of this.#segments.slice(0, -1)) {
+        if (segment.baseOffset >= end) break;
+        const isDone = await this.#replace([segment], edit);
+        if (!isDone && this.#segments.includes(segment)) return false;
       }
+      return this.#failure === undefined;
+    });
+  }
+
+  /**
+   * @internal Merges neighbouring sealed segments before `end`, up to the size of a segment. Their
+   * latest timestamps must fall into the same period, since retention drops only whole segments.
+   */
+  merge(end: number, periodMs: number): Promise<void> {
+    const maxBytes = this.segmentBytes ?? this.#context.segmentBytes;
+    const periodOf = ({ maxTimestamp }: Segment) => Math.floor(maxTimestamp / periodMs);
+
+    return this.#inTurn(async () => {
+      const runs: { segments: Segment[]; sizeBytes: number }[] = [];
+      for (const segment of this.#segments.slice(0, -1)) {
+        if (segment.endOffset > end) break;
+        const run = runs.at(-1);
+        const fits = run !== undefined && run.sizeBytes + segment.sizeBytes <= maxBytes &&
+          periodOf(run.segments[0]!) === periodOf(segment);
+        if (fits) {
+          run.segments.push(segment);
+          run.sizeBytes += segment.sizeBytes;
+        } else runs.push({ segments: [segment], sizeBytes: segment.sizeBytes });
+      }
+
+      for (const { segments } of runs) {
+        if (segments.length > 1) await this.#replace(segments, ({ bytes }) => bytes);
+      }
+      this.#removeAbsorbed();
+    });
+  }
+
+  /** Replaces the first of some neighbours by the edited batches of all, unless it is stopped. */
+  async #replace(run: readonly Segment[], edit: BatchEditor): Promise<boolean> {
+    const { files } = this.#context;
+    const first = run[0]!;
+    const mustStop = () =>
+      this.#failure !== undefined || this.#holds > 0 || !this.#segments.includes(first);
+    if (mustStop()) return false;
+
+    const path = `${first.path}.tmp`;
+    const file = files.disk.create(path);
+    try {
+      file.append(SEGMENT_HEADER);
+      let isChanged = run.length > 1;
+      for (const batch of readBatches(this, first.baseOffset, run.at(-1)!.endOffset)) {
+        const bytes = await edit(batch);
+        isChanged ||= bytes !== batch.bytes;
+        if (bytes !== undefined) file.append(bytes);
+        await turnIfDue(batch.count);
+        if (mustStop()) return false;
+      }
+      if (!isChanged) return true;
+
+      await file.syncLater();
+      if (mustStop()) return false;
+      this.#install(first, file.size() > SEGMENT_HEADER.length ? path : undefined);
+      return true;
+    } finally {
+      file.close();
+      files.remove(path);
     }
   }
 
+  /** Puts a synced file in a segment's place. Without a file, it removes the segment. */
+  #install(segment: Segment, path: string | undefined): void {
+    this.#context.inventory?.forget([this.#nameOf(segment)]);
+    if (path !== undefined) {
+      segment.replace(path, this.#folder);
+      this.#findAbsorbed();
+    } else {
+      this.#writeMeta(this.startOffset, segment);
+      // If its file stays, so must the segment, or the tombstones of its records would go.
+      segment.remove();
+      this.#segments.splice(this.#segments.indexOf(segment), 1);
+    }
+
+    // A later segment may lose the tombstone of a record that this one has lost.
+    this.#context.files.disk.syncDirectory(this.#folder);
+    if (path !== undefined) this.#record("synced", segment, segment.sizeBytes);
+  }
+
+  #findAbsorbed(): void {
+    const segments = this.#segments;
+    for (let at = 1; at < segments.length - 1;) {
+      const segment = segments[at]!;
+      if (segments[at - 1]!.hasAbsorbed(segment)) {
+        this.#absorbed.push(...segments.splice(at, 1));
+        this.#context.files.close(segment.path);
+      } else at++;
+    }
+  }
+
+  #removeAbsorbed(): void {
+    if (this.#failure) return;
+    this.#findAbsorbed();
+    if (this.#absorbed.length === 0) return;
+
+    const { inventory, files } = this.#context;
+    this.#writeMeta(this.startOffset);
+    inventory?.forget(this.#absorbed.map((segment) => this.#nameOf(segment)));
+    for (const segment of this.#absorbed) segment.remove();
+    files.disk.syncDirectory(this.#folder);
+    this.#absorbed.length = 0;
+  }
+
   /** Returns what `saveCheckpoint()` was last given on this broker, if it is still there. */
-  loadCheckpoint<State>(): State | undefined {
-    return readJson(this.#context.files, `${this.#folder}/checkpoint`);
+  loadCheckpoint<State>(file: "checkpoint" | "cleanings" = "checkpoint"): State | undefined {
+    return readJson(this.#context.files, `${this.#folder}/${file}`);
   }
 
   /** Keeps state that was built from the log, so that it need not all be read again. */
-  saveCheckpoint(state: unknown): void {
+  saveCheckpoint(state: unknown, file: "checkpoint" | "cleanings" = "checkpoint"): void {
     if (this.#failure || this.#segments.length === 0) return;
     this.#syncNow();
-    this.#context.files.writeSmall(`${this.#folder}/checkpoint`, encodeJson(state));
+    this.#context.files.writeSmall(`${this.#folder}/${file}`, encodeJson(state));
   }
 
   /** Ends the log's use; its store calls this. */
