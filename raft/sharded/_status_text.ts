@@ -14,6 +14,7 @@ function leadersOf({ leaderRegion, leaderZone }: PlacementRule): string {
 /** Returns the stores, regions and rules as tables. */
 export function statusText({ scheduler, stores, regions, rules }: ClusterStatus): string {
   const size = (bytes: number) => formatBytes(bytes, { binary: true });
+  const isBroken = regions.some(({ violations }) => violations !== undefined);
   return [
     formatTable([
       ["STORE", "ADDRESS", "PLACE", "STATE", "REPLICAS", "LEADERS", "SIZE", ""],
@@ -29,7 +30,15 @@ export function statusText({ scheduler, stores, regions, rules }: ClusterStatus)
       ]),
     ]),
     formatTable([
-      ["REGION", "FIRST KEY", "LEADER", "STORES", "SIZE", "MOVE"],
+      [
+        "REGION",
+        "FIRST KEY",
+        "LEADER",
+        "STORES",
+        "SIZE",
+        "MOVE",
+        isBroken ? "BREAKS ITS RULE" : "",
+      ],
       ...regions.map((region) => [
         region.id,
         shown(region.start),
@@ -37,6 +46,7 @@ export function statusText({ scheduler, stores, regions, rules }: ClusterStatus)
         [...region.voters, ...region.learners.map((id) => `(${id})`)].join(" "),
         size(region.sizeBytes),
         region.move ?? "",
+        region.violations?.join(", ") ?? "",
       ]),
     ]),
     formatTable([

@@ -4,7 +4,7 @@ import type { Coordinator } from "./_coordinator.ts";
 import type { Entry } from "./_requests.ts";
 import { tooOld } from "./_snapshot.ts";
 import type { Span } from "./store/contract.ts";
-import { ShardedError } from "./store/sharded_error.ts";
+import { inDoubt, ShardedError } from "./store/sharded_error.ts";
 
 /** How much has been copied. */
 export interface TransferProgress {
@@ -81,7 +81,10 @@ export class Transfer {
     for await (const entries of open()) {
       await this.#coordinator.write(
         entries.map((entry) => ({ ...entry, type: "put", expected: undefined })),
-      );
+      ).catch((error) => {
+        const count = this.progress.entries;
+        throw count === 0 ? error : inDoubt(`At least ${count} entries have been written`, error);
+      });
       this.#count(entries);
     }
   }

@@ -23,6 +23,7 @@ import { decodeText } from "../../_internal/text_file.ts";
 import { sleep } from "../../_internal/time.ts";
 import { escapeBytes } from "../../kv/mod.ts";
 import { statusText } from "./_status_text.ts";
+import { shortageOf } from "./store/violations.ts";
 import {
   repairStore,
   type ShardedAdmin,
@@ -169,21 +170,28 @@ async function drain(admin: ShardedAdmin, { words }: Given, signal: AbortSignal)
 
 const RULE_OPTIONS = ["replicas", "regions", "leader-region", "leader-zone"];
 
-function setRule(admin: ShardedAdmin, { words, text, flags }: Given): Promise<void> {
+async function setRule(admin: ShardedAdmin, { words, text, flags }: Given): Promise<void> {
   const prefix = new TextEncoder().encode(words[0]);
   if (flags.delete) {
     if (RULE_OPTIONS.some((name) => text[name])) {
       throw new UsageError("--delete takes only the prefix");
     }
-    return admin.deleteRule(prefix);
+    return await admin.deleteRule(prefix);
   }
-  return admin.setRule({
+
+  const rule = {
     prefix,
     replicas: readNumber("replicas", text.replicas, 1) ?? 3,
     regions: text.regions?.split(","),
     leaderRegion: text["leader-region"],
     leaderZone: text["leader-zone"],
-  });
+  };
+  await admin.setRule(rule);
+
+  const { stores } = await admin.status();
+  const staying = stores.filter(({ state }) => state === "up" || state === "silent");
+  const shortage = shortageOf(rule, staying);
+  if (shortage !== undefined) console.error(`The rule waits for more stores: ${shortage}`);
 }
 
 const OVERWRITE = { "--overwrite": "Write over keys that are there." };

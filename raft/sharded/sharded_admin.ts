@@ -66,7 +66,10 @@ export class ShardedAdmin {
     await this.#cluster.split(checkValue("split()", "key", key, "bytes"));
   }
 
-  /** Adds a placement rule, or replaces the one with the same prefix. */
+  /**
+   * Adds a placement rule, or replaces the one with the same prefix. Throws `invalid_argument` if
+   * replicas would have to stay on stores that it forbids, or if no store could lead.
+   */
   setRule(rule: PlacementRule): Promise<void> {
     return this.#cluster.setRule(rule);
   }

@@ -1,6 +1,7 @@
 /** The scheduler's decisions, as functions of what it knows. They change nothing. */
 import type { Catalog, RegionView, StoreView } from "./_catalog.ts";
 import type { Rule } from "./_protocol.ts";
+import { mayHold, mayLead } from "./violations.ts";
 
 const MOVES_PER_STORE = 2;
 /** Stores whose weights differ by less than this share count as even. */
@@ -18,21 +19,16 @@ export interface Move {
 
 function isUsable(store: StoreView, rule: Rule): boolean {
   return store.liveness !== "dead" && !store.isLeaving && !store.isFull &&
-    (rule.regions?.includes(store.place.region) ?? true);
+    mayHold(store.place, rule);
 }
 
 function isOpen(store: StoreView, rule: Rule): boolean {
   return store.liveness === "up" && isUsable(store, rule);
 }
 
-function mayLead({ place }: StoreView, { leaderRegion, leaderZone }: Rule): boolean {
-  return (leaderRegion ?? place.region) === place.region &&
-    (leaderZone ?? place.zone) === place.zone;
-}
-
 /** How badly a set of stores fits a rule: no home for the leader, then shared regions, then zones. */
 function costOf(stores: readonly StoreView[], rule: Rule): number {
-  let cost = stores.some((store) => mayLead(store, rule)) ? 0 : 1e6;
+  let cost = stores.some((store) => mayLead(store.place, rule)) ? 0 : 1e6;
   for (const [i, { place }] of stores.entries()) {
     for (let j = 0; j < i; j++) {
       const other = stores[j]!.place;
@@ -108,7 +104,7 @@ export class Planner {
     const able = region.voters.filter((id) => id !== leader && inSync.includes(id));
     return least(this.#stores(able), (store) => [
       isOpen(store, rule) ? 0 : 1,
-      mayLead(store, rule) ? 0 : 1,
+      mayLead(store.place, rule) ? 0 : 1,
       store.leaders + store.comingLeaders,
     ]);
   }
@@ -124,7 +120,7 @@ export class Planner {
     const leader = this.#catalog.stores.get(region.report.leader)!;
     const heir = this.successor(region, rule);
     const isMisplaced = heir && (!isUsable(leader, rule) ||
-      !mayLead(leader, rule) && mayLead(heir, rule));
+      !mayLead(leader.place, rule) && mayLead(heir.place, rule));
     if (isMisplaced && isOpen(heir, rule)) return { region, leader: heir.place.id };
     const [learner] = this.#stores(region.learners);
     if (learner !== undefined) {
@@ -212,7 +208,9 @@ export class Planner {
         const rule = this.ruleFor(region);
         const to = this.successor(region, rule);
         if (to === undefined || leadersOf(to) > most || !isOpen(to, rule)) continue;
-        if (mayLead(to, rule) || !mayLead(from, rule)) return { region, leader: to.place.id };
+        if (mayLead(to.place, rule) || !mayLead(from.place, rule)) {
+          return { region, leader: to.place.id };
+        }
       }
     }
     return undefined;

@@ -32,6 +32,7 @@ import {
 import { keyBytes } from "./_span_map.ts";
 import type { ClusterStatus, RegionStatus, StoreStatus } from "./contract.ts";
 import type { StoreSettings } from "./settings.ts";
+import { mayHold, mayLead, shortageOf } from "./violations.ts";
 
 /** Stores send a heartbeat, and the scheduler looks around, once in so many ticks. */
 export const HEARTBEAT_TICKS = 10;
@@ -161,7 +162,8 @@ export class Scheduler {
   async #propose(change: ClusterChange): Promise<unknown> {
     this.#checkLead();
     const result = await this.#options.group.propose(jsonBytes(change));
-    this.#checkLead();
+    // `not_leader` would tell the caller that nothing was done.
+    if (!this.#leads) throw new CallError("outcome_unknown", "The scheduler has moved meanwhile");
     this.#load();
     return result;
   }
@@ -401,14 +403,28 @@ export class Scheduler {
   }
 
   /** A label that no store has is more likely a typing error than a plan. */
-  #checkRule({ regions = [], leaderRegion, leaderZone }: Rule): void {
+  #checkRule(rule: Rule): void {
+    const { regions = [], leaderRegion, leaderZone } = rule;
     const places = this.#staying().map(({ place }) => place);
     for (const name of leaderRegion === undefined ? regions : [...regions, leaderRegion]) {
       if (places.some(({ region }) => region === name)) continue;
       throw invalid(`Cannot set the rule: no store is in the region "${name}"`);
     }
-    if (leaderZone === undefined || places.some(({ zone }) => zone === leaderZone)) return;
-    throw invalid(`Cannot set the rule: no store is in the zone "${leaderZone}"`);
+    if (leaderZone !== undefined && !places.some(({ zone }) => zone === leaderZone)) {
+      throw invalid(`Cannot set the rule: no store is in the zone "${leaderZone}"`);
+    }
+    if (!places.some((place) => mayHold(place, rule) && mayLead(place, rule))) {
+      throw invalid("Cannot set the rule: no store that may hold its keys may also lead them");
+    }
+
+    const shortage = shortageOf(rule, places);
+    if (shortage === undefined) return;
+    // A replica leaves a forbidden store only when another store takes it.
+    if (places.some((place) => !mayHold(place, rule))) {
+      throw invalid(`Cannot set the rule: ${shortage}. Add stores, or ask for fewer replicas`);
+    }
+    const details = { prefix: rule.prefix };
+    this.#options.log?.(logEntry("warn", `A rule waits for more stores: ${shortage}`, details));
   }
 
   async #heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {

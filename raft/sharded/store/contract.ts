@@ -173,6 +173,8 @@ export interface RegionStatus extends Span {
   readonly sizeBytes: number;
   /** The step that is under way, such as "add a replica on store 4". */
   readonly move: string | undefined;
+  /** How it breaks its placement rule, such as "store 3 may not hold it". Absent if it does not. */
+  readonly violations?: readonly string[];
 }
 
 /** The state of a cluster. */

@@ -44,7 +44,8 @@ import type {
   Route,
   Timestamp,
 } from "./contract.ts";
-import { ShardedError, type ShardedErrorCode } from "./sharded_error.ts";
+import { inDoubt, ShardedError, type ShardedErrorCode } from "./sharded_error.ts";
+import { violationsOf } from "./violations.ts";
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 /** What may be repeated is sent elsewhere after this long. */
@@ -59,6 +60,7 @@ const NO_EFFECT = new Set([
   ...FINAL_CODES,
   "unsent",
   "not_leader",
+  "not_scheduler",
   "no_leader",
   "busy",
   "proposal_dropped",
@@ -217,7 +219,9 @@ export class Router implements Regions, Administration, AsyncDisposable {
     method: number,
     request: Uint8Array,
     attempts: Attempts,
+    isWrite = false,
   ): Promise<Uint8Array> {
+    let lateCode: ShardedErrorCode = "unavailable";
     for (let redirects = 0;;) {
       const target = this.#scheduler ??= this.#nextStore();
       try {
@@ -230,7 +234,8 @@ export class Router implements Regions, Administration, AsyncDisposable {
           this.#scheduler = isHint ? JSON.parse(error.message) ?? undefined : undefined;
         }
         if (error.code === "not_scheduler") error.message = "The scheduler has no leader";
-        await this.#retry(attempts, error, "unavailable");
+        if (isWrite && !NO_EFFECT.has(error.code)) lateCode = "unknown_outcome";
+        await this.#retry(attempts, error, lateCode);
       }
     }
   }
@@ -412,22 +417,33 @@ export class Router implements Regions, Administration, AsyncDisposable {
 
   async status(options?: CallOptions): Promise<ClusterStatus> {
     const reply = await this.ask<StatusReply>({ kind: "status" }, options);
-    return {
-      ...reply,
-      regions: reply.regions.map((region) => (
-        { ...region, move: region.move, start: keyBytes(region.start), end: keyBytes(region.end) }
-      )),
-      rules: reply.rules.map((rule) => ({ ...rule, prefix: keyBytes(rule.prefix) })),
-    };
+    const rules = reply.rules.map((rule) => ({ ...rule, prefix: keyBytes(rule.prefix) }));
+    const regions = reply.regions.map(({ start, end, move, ...rest }) => {
+      const region = { ...rest, move, start: keyBytes(start), end: keyBytes(end) };
+      const violations = violationsOf(region, rules, reply.stores);
+      return violations.length === 0 ? region : { ...region, violations };
+    });
+    return { ...reply, regions, rules };
+  }
+
+  /** Sends an operator's change to the scheduler. */
+  async #change(request: SchedulerRequest): Promise<void> {
+    await this.#askScheduler(ASK, jsonBytes(request), this.#begin(undefined), true);
   }
 
   async drain(store: number): Promise<void> {
     checkValue("drain()", "store", store, integer(1));
-    await this.ask({ kind: "drain", store });
+    await this.#change({ kind: "drain", store });
   }
 
   async split(key: Uint8Array): Promise<void> {
-    await this.ask({ kind: "split", key: boundaryText(key) });
+    await this.#change({ kind: "split", key: boundaryText(key) });
+    await this.#untilSplit(key).catch((error) => {
+      throw inDoubt("The split has been ordered, and may still happen", error);
+    });
+  }
+
+  async #untilSplit(key: Uint8Array): Promise<void> {
     const attempts = this.#begin(undefined);
     for (;;) {
       const route = await this.locate(key);
@@ -450,11 +466,11 @@ export class Router implements Regions, Administration, AsyncDisposable {
     if (regions !== undefined && !regions.includes(leaderRegion ?? regions[0] ?? "\0")) {
       throw new ShardedError("invalid_argument", "The rule's regions leave no place for a leader");
     }
-    await this.ask({ kind: "setRule", rule: { ...rule, prefix: boundaryText(prefix) } });
+    await this.#change({ kind: "setRule", rule: { ...rule, prefix: boundaryText(prefix) } });
   }
 
   async deleteRule(prefix: Uint8Array): Promise<void> {
-    await this.ask({ kind: "deleteRule", prefix: boundaryText(prefix) });
+    await this.#change({ kind: "deleteRule", prefix: boundaryText(prefix) });
   }
 
   /** Closes the connections. Writes that are under way end with `unknown_outcome`. */

@@ -235,3 +235,23 @@ Deno.test("Router checks rules and boundaries before it sends them, and waits fo
   assertEquals(await run(router.split(bytes("m"))), "ok");
   assertEquals((await router.locate(bytes("m"))).id, 3);
 });
+
+Deno.test("Router reports a change that may have happened as `unknown_outcome`", async () => {
+  const changes = [
+    (router: Router) => router.drain(1),
+    (router: Router) => router.split(bytes("m")),
+    (router: Router) => router.setRule({ prefix: bytes("p"), replicas: 3 }),
+    (router: Router) => router.deleteRule(bytes("p")),
+  ];
+  const codeAfter = async (answers: string, change: typeof changes[0]) => {
+    const { router, cluster, run } = await located({ timeoutMs: 200 });
+    cluster.schedulerScript = answers.split(" ");
+    return String(await run(change(router))).split(":")[0];
+  };
+
+  for (const change of changes) {
+    assertEquals(await codeAfter("unanswered unsent…", change), "unknown_outcome");
+    assertEquals(await codeAfter("unsent…", change), "unavailable");
+  }
+  assertEquals(await codeAfter("ok", changes[1]!), "unknown_outcome", "a split that takes long");
+});

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { statusText } from "../_status_text.ts";
 import { bytes, read, write } from "./_test_lists.ts";
 import { inWorld, placeOn, until, valuesOn } from "./_test_world.ts";
 import { ShardedError } from "./sharded_error.ts";
@@ -256,4 +257,30 @@ Deno.test("a hold keeps the safe point back until it expires", () =>
     const now = await admin.timestamp();
     assertEquals(await admin.advanceSafePoint(now), now);
     assertEquals(await admin.holdSafePoint("backup", held, 5_000), false);
+  }));
+
+Deno.test("a rule that cannot be met is refused, or else marked in the status", () =>
+  inWorld([["eu-west", "a"], ["eu-north", "b"], ["us-east", "c"]], {}, async (world) => {
+    const regions = ["eu-west", "eu-north"];
+    const set = (rule) => world.admin.setRule({ prefix: bytes("eu/"), ...rule });
+    const marks = async () =>
+      (await world.admin.status()).regions.flatMap(({ violations = [] }) => violations);
+
+    const shortage = "3 replicas need 3 stores in eu-west or eu-north, and the cluster has 2";
+    await assertRejects(() => set({ replicas: 3, regions }), ShardedError, shortage);
+    for (const rule of [{ regions }, { leaderRegion: "eu-west" }]) {
+      const homeless = () => set({ replicas: 2, leaderZone: "c", ...rule });
+      await assertRejects(homeless, ShardedError, "may also lead");
+    }
+    assertEquals(await marks(), []);
+
+    await set({ replicas: 2, regions });
+    assertEquals(await marks(), ["store 3 may not hold it", "3 of 2 replicas"]);
+    await world.sleep(10_000);
+    assertEquals(await marks(), []);
+
+    await set({ replicas: 5 });
+    await world.sleep(10_000);
+    assertEquals(await marks(), ["3 of 5 replicas"]);
+    assertMatch(statusText(await world.admin.status()), /BREAKS ITS RULE[^]*"eu\/".*3 of 5/);
   }));

@@ -30,6 +30,12 @@ export class ShardedError extends CodedError {
   }
 }
 
+/** Returns the error for an operation that has failed after its first write. */
+export function inDoubt(progress: string, cause: unknown): unknown {
+  if (!(cause instanceof ShardedError)) return cause;
+  return new ShardedError("unknown_outcome", `${progress}. ${cause.message}`, { cause });
+}
+
 /** Returns the error for a store's folder that has lost data, with the way to repair it. */
 export function damagedStore(path: string, reason: string, cause?: unknown): ShardedError {
   const message =
