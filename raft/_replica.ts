@@ -2,11 +2,12 @@
  * A member at work: the core, its log on disk and its state machine, wired together. Like the core it
  * has no clock and no network, and what takes time calls back, so that the simulator runs this code.
  */
+import { captureContext } from "../_internal/async_context.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { decodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
 import { type CoreOptions, type CoreStatus, RaftCore } from "./core.ts";
 import { checkSnapshot } from "./_snapshot_stream.ts";
-import { RaftError } from "./errors.ts";
+import { inDoubt, RaftError } from "./errors.ts";
 import {
   DurableLogStore,
   type LogStore,
@@ -98,6 +99,8 @@ export class Replica<Result> {
   readonly #store: LogStore;
   readonly #machine: StateMachine<Result> | DurableStateMachine<Result>;
   #stopped = false;
+  /** The state machine works for all callers, and so runs in the context of none of them. */
+  readonly #context = captureContext();
   /** Why the member had to stop. */
   #failure: unknown;
   /** The term that was told to `changed`. */
@@ -336,7 +339,7 @@ export class Replica<Result> {
 
   /** Calls back with the result of the entry at a position, once it is applied here. */
   await({ index, term }: Position, settled: Settled<Outcome<Result>>): void {
-    if (this.#stopped) return settled(this.#stoppedError());
+    if (this.#stopped) return settled(inDoubt(this.#stoppedError()));
     if (index <= this.#applied.index) {
       const recent = this.#recent.get(index);
       if (recent === undefined) {
@@ -401,8 +404,10 @@ export class Replica<Result> {
   #guard(run: () => void): void {
     if (this.#stopped) return;
     try {
-      run();
-      this.#work();
+      this.#context.run(() => {
+        run();
+        this.#work();
+      });
     } catch (error) {
       this.#fail(error as Error);
     }
@@ -432,8 +437,9 @@ export class Replica<Result> {
     this.#failure = reason.cause;
     this.#store.close();
     for (const { placed } of this.#proposals) placed(reason);
+    const unknown = inDoubt(reason);
     for (const waiting of this.#waiting.values()) {
-      for (const { settled } of waiting) settled(reason);
+      for (const { settled } of waiting) settled(unknown);
     }
     const confirmed = this.#confirmedReads.map(({ settled }) => settled);
     for (const settled of [...this.#nextReads, ...this.#askedReads, ...confirmed]) settled(reason);

@@ -2,10 +2,11 @@ import { CodedError } from "../_internal/coded_error.ts";
 
 /**
  * - `proposal_dropped`: the proposal is certainly not in the log, so it may be tried again.
- * - `outcome_unknown`: it was appended, and what became of it is not known here.
+ * - `outcome_unknown`: it may be in the log, and what became of it is not known here.
  * - `no_leader`: no leader was found in time.
  * - `timeout`: the time given was not enough.
  * - `closed`: the node is closed, or was closed meanwhile. If it had to stop, `cause` says why.
+ *   A proposal with this code is certainly not in the log.
  * - `invalid_argument`: an option or argument that can't be meant.
  * - `invalid_change`: a change of membership that the configuration does not allow.
  * - `unknown_peer`: a response from somebody who is not a member.
@@ -70,4 +71,11 @@ export class RaftError extends CodedError {
     super(message, options);
     this.code = code;
   }
+}
+
+/** Returns the error for a write that had already left when its member or client stopped. */
+export function inDoubt(reason: RaftError): RaftError {
+  if (reason.code === "outcome_unknown") return reason;
+  const message = `${reason.message}; the write may or may not take effect`;
+  return new RaftError("outcome_unknown", message, { cause: reason.cause ?? reason });
 }

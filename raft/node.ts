@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { captureContext } from "../_internal/async_context.ts";
 import { callSafely } from "../_internal/call_safely.ts";
 import { logEntry } from "../_internal/log.ts";
 import { INVENTORY_FILE } from "../_internal/disk/inventory.ts";
@@ -19,7 +20,7 @@ import { CONF_CHANGE_TYPES } from "./_conf_change_types.ts";
 import { withAdvice } from "./_damage.ts";
 import { Deadline, type LateCode, type OperationOptions } from "./_deadline.ts";
 import { type Disk, RealDisk } from "./disk.ts";
-import { RaftError } from "./errors.ts";
+import { inDoubt, RaftError } from "./errors.ts";
 import {
   decodeFrame,
   encodeError,
@@ -134,6 +135,7 @@ const MAX_HANDOVER_MS = 5000;
 
 interface Request {
   to: MemberId;
+  purpose: Purpose;
   /** Whether it is meant for the leader, and so is in vain once there is another. */
   isForLeader: boolean;
   /** Until when a former leader may still answer. */
@@ -202,6 +204,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly finished: Promise<void>;
   readonly #options: RaftNodeOptions<Result>;
   readonly #clock: Clock;
+  /** That of `start()`, for the functions in the options. */
+  readonly #context = outsideTrace(captureContext);
   readonly #transport: Transport;
   readonly #finish: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #outbox = new Outbox((message) => {
@@ -591,7 +595,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Calls a function of the options, whose failure only gets into the log. */
   #call(name: string, run: () => unknown): void {
-    callSafely(run, (error) => this.#log("error", `${name}() has failed: ${error}`));
+    const report = (error: unknown) => this.#log("error", `${name}() has failed: ${error}`);
+    callSafely(() => this.#context.run(run), report);
   }
 
   #changed(): void {
@@ -681,8 +686,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Appends data to the replicated log. Resolves when a majority has it on disk and this member's state
    * machine has applied it. The data are copied, so the caller may reuse the array at once.
    *
-   * Rejects with a `RaftError`: `outcome_unknown` where it may or may not be committed later,
-   * `no_leader` or `timeout` where it certainly is not in the log, `too_large`, `closed`, `removed`.
+   * Rejects with a `RaftError`: `outcome_unknown` where it may or may not be committed later. After
+   * `no_leader`, `timeout`, `too_large`, `closed` and `removed` it certainly is not in the log.
    *
    * @example
    * ```ts
@@ -780,7 +785,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     while (!this.#isMembershipSettled()) {
       if (this.#identity.isRemoved) this.#greetAll();
       await this.#pause(deadline, "outcome_unknown");
-      this.#assertOpen();
+      if (this.#closed) throw inDoubt(this.#closedError());
     }
     return { index, term };
   }
@@ -973,7 +978,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const waiting = deadline.wait<Uint8Array>((settled) => {
       const frame = encodeRequest(number, purpose, data);
       const isForLeader = to === this.leader;
-      this.#requests.set(number, { to, isForLeader, lastTick: Infinity, frame, settled });
+      this.#requests.set(number, { to, purpose, isForLeader, lastTick: Infinity, frame, settled });
       this.#transport.send(to, frame);
     }, lateCode);
     return waiting.finally(() => this.#requests.delete(number));
@@ -1084,7 +1089,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   async #answer(data: Uint8Array, from: MemberId): Promise<Uint8Array> {
     const { onRequest } = this.#options;
     if (onRequest === undefined) throw new RaftError("protocol", "This member takes no requests");
-    const answer = await onRequest(data, from);
+    const answer = await this.#context.run(() => onRequest(data, from));
     return checkValue("onRequest()", "result", answer, "bytes", POLICY);
   }
 
@@ -1172,7 +1177,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /**
    * Stops the member. A leader first hands over to another voter, and waits for that for at most twice
-   * `electionMs`, or five seconds. Operations that are pending then reject with the code `closed`.
+   * `electionMs`, or five seconds. Pending proposals that may be in a log then reject with
+   * `outcome_unknown`, and other operations with `closed`.
    *
    * @example
    * ```ts
@@ -1204,7 +1210,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#closed = true;
     this.#timer?.cancel();
     const reason = this.#closedError();
-    for (const number of this.#requests.keys()) this.#settleRequest(number, reason);
+    for (const [number, { purpose }] of this.#requests) {
+      this.#settleRequest(number, purpose === "propose" ? inDoubt(reason) : reason);
+    }
     for (const wake of this.#leaderWaiters) wake();
     this.#closing.abort(reason);
     // There is none after a start that failed.

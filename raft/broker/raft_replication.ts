@@ -1,6 +1,7 @@
 import { statfsSync } from "node:fs";
 import { concat } from "@std/bytes";
 import { resolve } from "@std/path";
+import { bindContext } from "../../_internal/async_context.ts";
 import { type FileSystem, RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
@@ -431,8 +432,9 @@ export class RaftReplication implements Replication, AsyncDisposable {
 
   /** Calls `listener` when a group's leader has changed. */
   onLeader(listener: (group: string) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    const bound = bindContext(listener);
+    this.#listeners.add(bound);
+    return () => void this.#listeners.delete(bound);
   }
 
   /** Answers the calls to a service. */

@@ -5,6 +5,7 @@ import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 import { heapGuard } from "../../_internal/memory.ts";
 import { type Clock, sleep, systemClock } from "../../_internal/time.ts";
 import { absolutePath } from "../../_internal/platform.ts";
+import { GrpcError } from "../../rpc/grpc/mod.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
 import { type ProposeOptions, RaftError, type RaftNode } from "../internal.ts";
 import { etcdError } from "./_errors.ts";
@@ -198,7 +199,7 @@ export class Backend {
     if (takesSpace(kind, body) && heapGuard.excessBytes(data.length) > 0) {
       throw etcdError("mvcc: database space exceeded");
     }
-    const { result } = await node.propose(data, { copy: false, ...options }).catch(throwEtcdError);
+    const { result } = await node.propose(data, { copy: false, ...options }).catch(throwWriteError);
     if (result.error !== undefined) throw result.error;
     result.response.header = this.header(result.revision);
     return result.response;
@@ -221,4 +222,15 @@ export class Backend {
 /** Rethrows an error of the node as the one that etcd's clients know. */
 export function throwEtcdError(error: unknown): never {
   throw toEtcdError(error);
+}
+
+/**
+ * Likewise for a write. A call's signal aborts with "no leader" even if its proposal has left, and
+ * clients would send that write again.
+ */
+export function throwWriteError(error: unknown): never {
+  if (error instanceof GrpcError && error.details === etcdError("no leader").details) {
+    throw etcdError("request timed out, possibly due to previous leader failure");
+  }
+  throwEtcdError(error);
 }

@@ -4,7 +4,7 @@ import {
   type Context,
   randomId,
   type ServiceMethods,
-  throwEtcdError,
+  throwWriteError,
 } from "./_backend.ts";
 import { type ClusterMember, encodeMember } from "./_cluster_member.ts";
 import { etcdError } from "./_errors.ts";
@@ -116,7 +116,7 @@ class Membership {
   ): Promise<AnyMessage> {
     const context = type === "ConfChangeRemoveNode" ? NO_BYTES : encodeMember(member);
     await this.#backend.node.changeMembership([{ type, nodeId: member.ID }], { context, signal })
-      .catch(throwEtcdError);
+      .catch(throwWriteError);
     return this.list();
   }
 }

@@ -50,6 +50,12 @@ export function isLost(error: unknown): boolean {
   return error instanceof GrpcError && codes.includes(error.code);
 }
 
+/** Whether a call ended without the server's verdict, as when a proxy resets its stream. */
+function wasCutShort({ code, details }: GrpcError): boolean {
+  if (code === status.UNKNOWN) return /^context (?:canceled|deadline exceeded)$/.test(details);
+  return code === status.INTERNAL && !details.startsWith("etcdserver: ");
+}
+
 const CONNECT_TIMEOUT_MS = 2000;
 
 interface Server {
@@ -262,7 +268,7 @@ export class Endpoints {
           this.#leave(server.target);
           if (full.size < this.#targets.length && systemClock.monotonic() < end) continue;
         }
-        if (!isLost(cause)) throw cause;
+        if (!isLost(cause) && (isRead || !wasCutShort(cause))) throw cause;
         this.#leave(server.target);
         const code = cause.details === NO_LEADER
           ? "no_leader"

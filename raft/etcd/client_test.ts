@@ -43,6 +43,7 @@ async function scripted(options: EtcdClientOptions = {}) {
     };
     const unary = (method: string) => (call: AnyMessage) => {
       const answer = next(method, call.request, call);
+      if (answer instanceof GrpcError) throw answer;
       if (typeof answer === "string") throw errorOf(answer);
       return withBytes({ header: { revision: 9n }, token: `t${calls.length}`, ...answer });
     };
@@ -110,6 +111,9 @@ ifAllowed.test("EtcdClient repeats a read elsewhere, and a write only if it had 
     ["range", ["permission denied"], "a", "permission denied"],
     ["put", ["no leader"], "a b"],
     ["put", ["lost"], "a", "outcome_unknown"],
+    ["put", ["server stopped"], "a", "outcome_unknown"],
+    ["put", [new GrpcError(status.INTERNAL, "The stream was reset")], "a", "outcome_unknown"],
+    ["put", [new GrpcError(status.UNKNOWN, "context deadline exceeded")], "a", "outcome_unknown"],
     ["put", [NO_SPACE], "a b"],
     ["put", [NO_SPACE, NO_SPACE], "a b", NO_SPACE],
     ["put", [STALE], "a a.authenticate a"],

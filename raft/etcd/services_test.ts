@@ -10,6 +10,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { RaftError } from "../internal.ts";
 import { INTERNAL, throwEtcdError } from "./_backend.ts";
+import { etcdError } from "./_errors.ts";
 import type { Caller } from "./_dispatcher.ts";
 import { Gateway } from "./_gateway.ts";
 import { Housekeeper } from "./_housekeeper.ts";
@@ -104,6 +105,16 @@ Deno.test("the node's errors become those that etcd's clients know", async () =>
     const failure = Promise.reject(new RaftError(code as "timeout", "as it is"));
     assertEquals(await outcomeOf(failure.catch(throwEtcdError)), text);
   }
+});
+
+Deno.test("a write that loses its leader gets no error that clients retry", async () => {
+  const { call, node } = testBackend();
+  const abort = () => Promise.reject(etcdError("no leader"));
+  Object.assign(node, { propose: abort, changeMembership: abort });
+
+  const unknown = "request timed out, possibly due to previous leader failure";
+  assertEquals(await passed(call("KV.put", { key: "k" })), unknown);
+  assertEquals(await passed(call("Cluster.memberAdd", { peerURLs: ["http://b:2"] })), unknown);
 });
 
 Deno.test("over the quota or on a full disk, only what takes no space is written", async () => {

@@ -195,7 +195,7 @@ export class AmqpHost {
    * For one that an exchange holds back, it is the number that are bound now.
    *
    * @throws {AmqpError} `not_found` for an unknown queue or exchange; `resource_error` if the disk
-   * is full or a queue refuses it, in which case others may have it.
+   * is full, or if a queue refuses it or loses its leader. It may still be delivered then.
    */
   async publish(
     target: PublishTarget,
@@ -241,7 +241,9 @@ export class AmqpHost {
     if (core.alarm.isOn) throw new AmqpError("resource_error", "Cannot publish: the disk is full");
     const outcome = await new Promise<Outcome>((done) => core.send(to, message, headers, done));
     if (outcome === "stored") return;
-    const reason = outcome === "rejected" ? "a queue has refused it" : "it could not be stored";
+    const reason = outcome === "rejected"
+      ? `a queue has refused it${to.size > 1 ? ", though others may have it" : ""}`
+      : "it could not be stored for certain, and may still be delivered";
     throw new AmqpError("resource_error", `Cannot publish the message: ${reason}`);
   }
 

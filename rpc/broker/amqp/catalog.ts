@@ -166,7 +166,7 @@ export class Catalog {
       if (await this.#changes.call(leader, change, PATIENCE_MS / 3) > this.#offset) {
         await this.#refresh();
       }
-    }, hint);
+    }, `${hint}; the change may still take effect`);
   }
 
   async #patiently(attempt: () => Promise<void>, hint = ""): Promise<void> {

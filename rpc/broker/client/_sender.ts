@@ -1,6 +1,7 @@
 import { check } from "../kafka/protocol/kafka_error.ts";
 import type { Compression } from "../log/compression.ts";
 import { encodeBatch, type NewRecord } from "../log/record_batch.ts";
+import { inDoubt, leavesDoubt } from "./_outcome.ts";
 import { byTopic, checkPartitions, type Cluster, isTransient } from "./cluster.ts";
 import type { TopicOffset, TopicPartition } from "./records.ts";
 
@@ -18,6 +19,10 @@ interface Send extends PromiseWithResolvers<TopicOffset[]> {
   topic: string;
   records: Outgoing[];
   results: TopicOffset[];
+  /** Whether a batch with some of its records may have been stored. */
+  mayBeStored?: boolean;
+  /** The first error of any of its batches. */
+  failure?: unknown;
 }
 
 interface Batch extends TopicPartition {
@@ -112,7 +117,15 @@ export class Sender {
 
   #fail(sends: Iterable<Send>, error: unknown): void {
     this.failure ??= error;
-    for (const send of sends) send.reject(error);
+    for (const send of sends) send.failure ??= error;
+  }
+
+  /** Comes after all batches of a send, since one may be stored after another was refused. */
+  #settle({ failure, mayBeStored, results, resolve, reject }: Send): void {
+    // A transaction with a failed send is aborted.
+    const isInDoubt = mayBeStored && this.#options.transactionalId === undefined;
+    if (failure === undefined) resolve(results);
+    else reject(isInDoubt ? inDoubt(failure) : failure);
   }
 
   async #drain(): Promise<void> {
@@ -130,11 +143,11 @@ export class Sender {
           else await this.#enlist(wave);
           await this.#deliver(wave);
         }
-        for (const { resolve, results } of sends) resolve(results);
       } catch (error) {
         this.reset();
         this.#fail(sends, error);
       }
+      for (const send of sends) this.#settle(send);
     }
     this.#draining = undefined;
   }
@@ -216,9 +229,11 @@ export class Sender {
             check(`send to ${topic}`, part);
             left.delete(placeOf(batch));
             entries.forEach(({ send, index }, i) => {
+              send.mayBeStored = true;
               send.results[index] = { topic, partition, offset: part.offset + i };
             });
           } catch (error) {
+            for (const { send } of batch.entries) send.mayBeStored ||= leavesDoubt(error);
             refuse(batch, error);
           }
         }

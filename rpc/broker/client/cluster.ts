@@ -4,6 +4,7 @@ import type { BrokerAddress } from "../kafka/options.ts";
 import { type ApiName, APIS, type NewRequest, type Response } from "../kafka/protocol/apis.ts";
 import { decodeResponse, encodeRequest } from "../kafka/protocol/frames.ts";
 import { check, ERRORS, hasCode, KafkaError, refusal } from "../kafka/protocol/kafka_error.ts";
+import { inDoubt, leavesDoubt } from "./_outcome.ts";
 
 /** A connection that carries one request at a time. */
 export interface Link {
@@ -191,6 +192,23 @@ export class Cluster {
       }
       await sleep(backoffMs(attempt, RETRY), { signal: signal ?? this.signal });
       (signal ?? this.signal).throwIfAborted();
+    }
+  }
+
+  /** Retries a write. Any attempt that leaves doubt marks the final error. */
+  async retryWrite(run: () => Promise<void>): Promise<void> {
+    this.signal.throwIfAborted();
+    let isInDoubt = false;
+    const attempt = () =>
+      run().catch((error) => {
+        isInDoubt ||= leavesDoubt(error);
+        throw error;
+      });
+
+    try {
+      await this.retry(attempt);
+    } catch (error) {
+      throw isInDoubt ? inDoubt(error) : error;
     }
   }
 

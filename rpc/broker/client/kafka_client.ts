@@ -177,7 +177,7 @@ export class KafkaClient implements AsyncDisposable {
     send: (cluster: Cluster, controller: number | "any") => Promise<{ error: number }[]>,
   ): Promise<void> {
     const cluster = this.#cluster;
-    return cluster.retry(async () => {
+    return cluster.retryWrite(async () => {
       checkValue("a KafkaClient", "topic", name, "string");
       const { controller } = await cluster.metadata([]);
       const [result] = await send(cluster, controller < 0 ? "any" : controller);
@@ -255,7 +255,7 @@ export class KafkaClient implements AsyncDisposable {
       topics: [{ name: before.topic, partitions: [before] }],
       timeoutMs: cluster.timeoutMs,
     };
-    await cluster.retry(async () => {
+    await cluster.retryWrite(async () => {
       const leader = await cluster.leader(before.topic, before.partition);
       checkPartitions("delete records of", await cluster.send(leader, "DeleteRecords", request));
     });
@@ -327,7 +327,7 @@ export class KafkaClient implements AsyncDisposable {
 
   /** Deletes a group that has no members, with its offsets. */
   deleteGroup(groupId: string): Promise<void> {
-    return this.#cluster.retry(async () => {
+    return this.#cluster.retryWrite(async () => {
       const request = { groups: [groupId] };
       const { groups } = await this.#cluster.coordinate({ groupId }, "DeleteGroups", request);
       check(`delete the group ${groupId}`, groups[0]!);

@@ -85,7 +85,7 @@ export class KafkaProducer<Key = string | Uint8Array, Value = string | Uint8Arra
   /**
    * Sends records, and returns their places once they are durable. Concurrent calls are batched.
    *
-   * @throws {KafkaError} Some of the records may have been written then, except in a transaction.
+   * @throws {KafkaError} With `outcomeUnknown`, some of the records may have been written.
    */
   async send(
     topic: string,
@@ -125,8 +125,9 @@ export class KafkaProducer<Key = string | Uint8Array, Value = string | Uint8Arra
   /**
    * Runs a function, and commits all that it sends, or nothing if it throws or a send fails.
    *
-   * @throws {KafkaError} `producer_fenced` once a newer producer has the id. After an error from the
-   * commit itself the outcome is unknown, and a rewound consumer goes on at the right place either way.
+   * @throws {KafkaError} `producer_fenced` once a newer producer has the id. With
+   * `outcomeUnknown`, the commit may have happened. A rewound consumer goes on at the right place
+   * either way.
    */
   async transaction<Result>(
     run: () => Result | Promise<Result>,
@@ -151,7 +152,7 @@ export class KafkaProducer<Key = string | Uint8Array, Value = string | Uint8Arra
       const owner = { transactionalId, ...sender.identity };
       const hasOffsets = consumer !== undefined && await this.#addOffsets(owner, consumer);
       if (!hasOffsets && sender.enlisted.size === 0) return result;
-      await cluster.retry(async () => {
+      await cluster.retryWrite(async () => {
         check("commit", await cluster.coordinate(owner, "EndTxn", { isCommit: true }));
       });
       return result;

@@ -110,7 +110,7 @@ export function commitOffsets(
   member: { groupId: string; generation?: number; memberId?: string; instanceId?: string | null },
   offsets: readonly TopicOffset[],
 ): Promise<void> {
-  return cluster.retry(async () => {
+  return cluster.retryWrite(async () => {
     const topics = byTopic(
       offsets,
       ({ partition, offset }) => ({ partition, offset, metadata: "" }),

@@ -83,11 +83,18 @@ export class KafkaError extends Error {
    * A broker that is down is `network_exception`, and a client that was closed is `closed`.
    */
   readonly code: string;
+  /** Whether a write may have taken effect, wholly or in part. If false, it certainly has not. */
+  readonly outcomeUnknown: boolean;
 
   /** Makes an error with a code. */
-  constructor(code: string, message: string, options?: ErrorOptions) {
+  constructor(
+    code: string,
+    message: string,
+    options?: ErrorOptions & { outcomeUnknown?: boolean },
+  ) {
     super(message, options);
     this.code = code;
+    this.outcomeUnknown = options?.outcomeUnknown ?? false;
   }
 }
 
