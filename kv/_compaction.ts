@@ -101,6 +101,12 @@ export function widen(version: Version, level: number, picked: readonly Table[])
   return { level, target: level + 1, inputs: [...tables, ...next], upper: tables.length, move };
 }
 
+/** The rewrite of a table within its level, which drops what is deleted or has expired. */
+export function inPlace(version: Version, level: number, table: Table): Picked {
+  const inputs = withOverlapping(version, level, [table]);
+  return { level, target: level, inputs, upper: inputs.length, move: false };
+}
+
 /** Adds the tables that share keys with these. Also above level 0: LevelDB may have cut a key's versions over two. */
 function withOverlapping(
   version: Version,

@@ -4,7 +4,7 @@
  * the event loop is idle it goes on by itself. In a worker it runs beside the writers, who wait
  * when it falls behind.
  */
-import { systemClock } from "../_internal/time.ts";
+import { type Clock, systemClock } from "../_internal/time.ts";
 import { turn } from "../_internal/event_loop.ts";
 import {
   CompactionJob,
@@ -15,6 +15,7 @@ import {
   type Picked,
 } from "./_compaction.ts";
 import { CompactionWorker, WorkerUnavailable } from "./_compaction_client.ts";
+import { DeadTables } from "./_dead_tables.ts";
 import type { DatabaseFiles } from "./_files.ts";
 import type { Compression } from "./_table_builder.ts";
 import type { Edit, Table, Version } from "./_version.ts";
@@ -30,6 +31,10 @@ const REMOTE_BYTES = 2 ** 20;
 const SLICE_BYTES = 65536;
 const REST_MS = 1000;
 const IDLE_SLICE_BYTES = 4 * SLICE_BYTES;
+/** How often writes look for tables that have expired since the last flush. */
+const EXPIRY_CHECK_MS = 10_000;
+/** Closing compacts dead tables up to about this size, since a short run may do so nowhere else. */
+const CLOSING_BYTES = 8 * 2 ** 20;
 
 /** The work done by compaction since the database was opened. */
 export interface CompactionCounters {
@@ -46,7 +51,9 @@ export interface CompactorHost {
     readonly compression: Compression;
     readonly blockBytes: number;
     readonly worker: boolean;
+    readonly clock: Clock;
   };
+  readonly ttl: boolean;
   readonly version: Version;
   readonly closed: boolean;
   readonly isUnderLoad: boolean;
@@ -72,6 +79,10 @@ function inputBytesOf({ inputs }: Picked): number {
 /** Compaction of one database. */
 export class Compactor {
   readonly #host: CompactorHost;
+  readonly #deadTables: DeadTables;
+  #expiryCheckMs = 0;
+  /** The latest compaction that was picked for a dead table. */
+  #reclaiming: Picked | undefined;
   #pointers: (Uint8Array | undefined)[] = [];
   #seek: Table | undefined;
   #picked: Picked | undefined;
@@ -92,6 +103,7 @@ export class Compactor {
 
   constructor(host: CompactorHost) {
     this.#host = host;
+    this.#deadTables = new DeadTables(host);
   }
 
   /** Whether a job is under way, here or in the worker. */
@@ -151,12 +163,22 @@ export class Compactor {
     this.wake();
   }
 
+  #wakeForExpiry(): void {
+    const nowMs = this.#host.options.clock.now();
+    if (Math.abs(nowMs - this.#expiryCheckMs) < EXPIRY_CHECK_MS) return;
+    this.#expiryCheckMs = nowMs;
+    this.wake();
+  }
+
   /** A write of this many bytes does its share. */
   pace(bytes: number): void {
+    if (this.#host.ttl) this.#wakeForExpiry();
     if (this.#job === undefined) return;
     const { level0 } = this;
     if (level0 < LEVEL_0_TABLES && this.#picked!.level === 0) return;
-    this.#debt += bytes * (level0 < SLOW_TABLES ? 2 : 12);
+    // Dead entries are only read, which costs far less than merging them.
+    const isHurried = level0 >= SLOW_TABLES || this.#picked === this.#reclaiming;
+    this.#debt += bytes * (isHurried ? 12 : 2);
     while (this.#job !== undefined && (this.#debt >= SLICE_BYTES || this.level0 >= STOP_TABLES)) {
       this.#debt = Math.max(0, this.#debt - SLICE_BYTES);
       try {
@@ -183,8 +205,8 @@ export class Compactor {
   /** Picks what is due next and starts it; tables that only change their level do so here. */
   #begin(): void {
     const host = this.#host;
-    for (;;) {
-      const picked = pick(host.version, this.#pointers, this.#seek);
+    while (!this.stopped) {
+      const picked = pick(host.version, this.#pointers, this.#seek) ?? this.#pickDead();
       this.#seek = undefined;
       if (picked === undefined) return;
       this.start(picked);
@@ -192,10 +214,15 @@ export class Compactor {
     }
   }
 
+  #pickDead(): Picked | undefined {
+    this.#reclaiming = this.#deadTables.pick();
+    return this.#reclaiming;
+  }
+
   /** Starts a compaction; nothing else may be running. */
   start(picked: Picked): void {
     const host = this.#host;
-    this.#pointers[picked.level] = picked.inputs[0]!.largest;
+    if (picked !== this.#reclaiming) this.#pointers[picked.level] = picked.inputs[0]!.largest;
     if (picked.move) {
       const table = picked.inputs[0]!;
       const { level } = picked;
@@ -365,6 +392,23 @@ export class Compactor {
     if (this.#remote !== undefined) await this.#remote;
     this.#worker?.stop();
     this.#worker = undefined;
+  }
+
+  /** Compacts a few dead tables at once, in place of the job that `pause()` has left. */
+  reclaimBeforeClose(): void {
+    try {
+      for (let doneBytes = 0; doneBytes < CLOSING_BYTES;) {
+        const picked = this.#pickDead();
+        if (picked === undefined) return;
+
+        this.#drop();
+        this.#startHere(picked);
+        this.#run(Infinity);
+        doneBytes += inputBytesOf(picked);
+      }
+    } catch {
+      // All data is durable, as on a full disk, and the next run tries again.
+    }
   }
 
   /** Drops the job; its tables are removed by the next open. */

@@ -27,7 +27,8 @@ import { LookUp } from "./_look_up.ts";
 import { BATCH_HEADER, CHUNK_BYTES, LogWriter } from "./_log.ts";
 import { logName, manifestName } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
-import { prepare, readableValue, sizeOfBatch } from "./_operations.ts";
+import { copyOperation, prepare, readableValue, sizeOfBatch } from "./_operations.ts";
+import { MANIFEST_BYTES, readManifest, writeManifest } from "./_recovery.ts";
 import { RowCache } from "./_row_cache.ts";
 import { boundsOf } from "./_range.ts";
 import { Scan, Slab } from "./_scan.ts";
@@ -60,6 +61,7 @@ export interface EngineOptions {
   readonly flushWorker: boolean;
   /** Whether workers take on both jobs under load. */
   readonly adaptsToLoad: boolean;
+  readonly pooledReads?: boolean | undefined;
   readonly clock: Clock;
 }
 
@@ -157,7 +159,9 @@ export class Engine {
   replayedBatches = 0;
   readonly counters = { gets: 0, batches: 0, operations: 0, writtenBytes: 0, flushes: 0, syncs: 0 };
   readonly #lock: StorageLock;
-  readonly #slab = new Slab();
+  readonly #slab: Slab;
+  /** The size from which the manifest is written anew. */
+  #manifestLimitBytes = MANIFEST_BYTES;
   readonly #lookUp: LookUp;
   readonly #commits: GroupCommit;
   #frozen: Frozen | undefined;
@@ -184,6 +188,7 @@ export class Engine {
     comparator: string,
   ) {
     this.#lock = lock;
+    this.#slab = new Slab(options.pooledReads);
     this.options = options;
     this.comparator = comparator;
     this.ttl = comparator === TTL_COMPARATOR;
@@ -262,7 +267,7 @@ export class Engine {
     if (found === undefined) return undefined;
     const { bytes, start, length } = found;
     const { rowCache } = this;
-    return bytes === rowCache.ring && (start & 3) === 0
+    return bytes === rowCache.ring && (start & 3) === 0 && this.#slab.isPooled
       ? this.#slab.copyWords(rowCache.words, start, length)
       : this.#slab.copy(bytes, start, length);
   }
@@ -386,6 +391,39 @@ export class Engine {
     const old = this.version;
     this.version = old.apply(edit);
     this.unref(old);
+    if (manifest.sizeBytes > this.#manifestLimitBytes) this.#renewManifest(full.logNumber!);
+  }
+
+  /** Replaces the manifest's history by its result. The edit before it stands, so it never throws. */
+  #renewManifest(logNumber: number): void {
+    const { files, comparator, version, sequence: lastSequence } = this;
+    const old = this.manifest!;
+    const oldName = manifestName(this.manifestNumber);
+    const number = files.next++;
+    const state = { comparator, logNumber, nextFile: files.next, lastSequence, version };
+
+    try {
+      files.assertPresent();
+      this.manifest = writeManifest(files.fs, files.path, number, state);
+      this.manifestNumber = number;
+      old.file.close();
+      files.inventory!.synced(manifestName(number), this.manifest.sizeBytes);
+      files.inventory!.release(oldName);
+      files.remove(`${files.path}/${oldName}`);
+    } catch (error) {
+      if (this.#isCurrent(oldName)) files.remove(`${files.path}/${manifestName(number)}`);
+      else this.poison ??= error;
+    }
+    this.#manifestLimitBytes = Math.max(MANIFEST_BYTES, 2 * this.manifest!.sizeBytes);
+  }
+
+  /** Whether `CURRENT` is known to name this manifest. */
+  #isCurrent(name: string): boolean {
+    try {
+      return readManifest(this.files.fs, this.files.path).name === name;
+    } catch {
+      return false;
+    }
   }
 
   /** Creates the next log, which starts with a durable mark. */
@@ -565,14 +603,16 @@ export class Engine {
   /**
    * Runs a step that writes and undoes itself when it fails. Damage ends writing for good, as does
    * what the step has put into `poison`.
+   *
+   * @param storesWrite Whether the step stores a caller's write, which may then last.
    */
-  guard<T>(what: string, step: () => T): T {
+  guard<T>(what: string, step: () => T, storesWrite = false): T {
     try {
       return step();
     } catch (error) {
       if (error instanceof CorruptionError) this.poison ??= error;
       this.checkFolder();
-      if (this.poison !== undefined) throw new ReadOnlyError(what, this.poison);
+      if (this.poison !== undefined) throw new ReadOnlyError(what, this.poison, storesWrite);
       throw error instanceof WriteError ? error : new WriteError(what, error);
     }
   }
@@ -581,6 +621,7 @@ export class Engine {
   settle(): void {
     this.#settledBytes = this.log!.sizeBytes;
     this.#settledSequence = this.sequence;
+    this.#commits.settle();
   }
 
   /** Hands batches to the log's file, or undoes those that have not got there. */
@@ -707,7 +748,7 @@ export class Engine {
           this.#undo(error);
           throw error;
         }
-      });
+      }, true);
     }
     this.sequence = sequence;
     const { counters } = this;
@@ -716,7 +757,7 @@ export class Engine {
     counters.writtenBytes += size;
     if (this.recorder !== undefined) this.recorder(operations, first, undefined);
     if (this.listeners.size > 0) this.#announce(operations, first);
-    if (log.chunkLength >= CHUNK_BYTES) this.guard("a write", () => this.drainLog());
+    if (log.chunkLength >= CHUNK_BYTES) this.guard("a write", () => this.drainLog(), true);
     else if (log.chunkLength === 0) this.settle();
   }
 
@@ -734,7 +775,9 @@ export class Engine {
   notify(batch: CommittedBatch): void {
     for (const listener of this.listeners) {
       try {
-        listener(batch);
+        // A listener may change its bytes.
+        const isShared = this.listeners.size > 1;
+        listener(isShared ? { ...batch, operations: batch.operations.map(copyOperation) } : batch);
       } catch (error) {
         reportError(error);
       }
@@ -780,7 +823,9 @@ export class Engine {
       this.checkFolder();
       if (this.closed || this.readOnly || this.poison !== undefined) return;
       if (this.durable !== this.sequence || this.#commits.syncing) await this.#commits.syncSoon();
-      if (!this.closed) this.#paceFlush(Infinity);
+      if (this.closed) return;
+      this.#paceFlush(Infinity);
+      if (this.poison === undefined) this.compactor.reclaimBeforeClose();
     } finally {
       if (!this.closed) this.closeFiles();
       resolve();

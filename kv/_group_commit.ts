@@ -17,6 +17,11 @@ interface Group {
   readonly reject: (error: unknown) => void;
 }
 
+interface Turn {
+  isSettled: boolean;
+  failure: unknown;
+}
+
 /** The destination of batches. */
 export interface CommitHost {
   readonly log: LogWriter | undefined;
@@ -31,7 +36,7 @@ export interface CommitHost {
   /** Throws when it is closed. */
   usable(): void;
   /** Runs a step that undoes itself when it fails. */
-  guard<T>(what: string, step: () => T): T;
+  guard<T>(what: string, step: () => T, storesWrite: boolean): T;
   /** Hands what was written to the operating system. */
   drainLog(): void;
   /** Tells the inventory what the operating system has of the log. */
@@ -44,10 +49,13 @@ export interface CommitHost {
 export class GroupCommit {
   readonly #host: CommitHost;
   #drained: Promise<void> | undefined;
-  /** Those who wait for `drained`, and the failure that has met them. */
-  #turn: { failure: unknown } = { failure: undefined };
+  /** What has become of the batches that wait for `drained`. */
+  #turn: Turn | undefined;
   #syncing = false;
+  /** Those who wait for the next sync, and whose batches can still be undone. */
   #nextGroup: Group | undefined;
+  /** The others who wait for it: the operating system has their batches. */
+  #settledGroups: Group[] = [];
   /** How long a sync took lately. */
   #syncMs = 0;
   /** The log for which `syncAhead()` was called last. */
@@ -61,42 +69,56 @@ export class GroupCommit {
   drainSoon(): Promise<void> {
     if (this.#host.log!.chunkLength === 0) return DONE;
     if (this.#drained === undefined) {
-      const turn = this.#turn = { failure: undefined };
+      const turn = this.#turn = { isSettled: false, failure: undefined };
       this.#drained = DONE.then(() => this.#drain(turn));
     }
     return this.#drained;
   }
 
-  #drain(turn: { readonly failure: unknown }): void {
+  #drain(turn: Turn): void {
     if (turn.failure !== undefined) throw turn.failure;
+    if (!turn.isSettled) this.#drainLog();
+    if (this.#host.poison === undefined) this.#host.recordWritten();
+  }
+
+  #drainLog(): void {
     const host = this.#host;
-    this.#drained = undefined;
-    if (host.poison !== undefined) throw new ReadOnlyError("a write", host.poison);
-    host.guard("a write", () => host.drainLog());
-    host.recordWritten();
+    if (host.poison !== undefined) throw new ReadOnlyError("a write", host.poison, true);
+    host.guard("a write", () => host.drainLog(), true);
+  }
+
+  /** Notes that the operating system has all batches so far. A later failure does not undo them. */
+  settle(): void {
+    if (this.#turn !== undefined) this.#turn.isSettled = true;
+    this.#turn = this.#drained = undefined;
+    if (this.#nextGroup !== undefined) this.#settledGroups.push(this.#nextGroup);
+    this.#nextGroup = undefined;
   }
 
   /** Rejects the promises of batches that were undone; later ones have nothing to do with it. */
   fail(error: unknown): void {
-    this.#turn.failure = error;
-    this.#drained = undefined;
+    if (this.#turn !== undefined) this.#turn.failure = error;
+    this.#turn = this.#drained = undefined;
     const group = this.#nextGroup;
     this.#nextGroup = undefined;
     group?.reject(error);
   }
 
   /** Resolves once what was written so far is durable; all who wait at one time share one sync. */
-  syncSoon(): Promise<void> {
+  syncSoon(waiters = 1): Promise<void> {
     if (this.#nextGroup === undefined) {
       const { promise, resolve, reject } = Promise.withResolvers<void>();
       this.#nextGroup = { waiters: 0, promise, resolve, reject };
       if (!this.#syncing) {
         this.#syncing = true;
-        microtask(() => this.#syncGroup());
+        microtask(() => this.#syncGroups());
       }
     }
-    this.#nextGroup.waiters++;
-    return this.#nextGroup.promise;
+
+    const group = this.#nextGroup;
+    group.waiters += waiters;
+    if (this.#host.log!.chunkLength === 0) this.settle();
+    return group.promise;
   }
 
   /** Whether a sync is under way. */
@@ -108,41 +130,56 @@ export class GroupCommit {
   syncAhead(): void {
     if (this.#aheadOf === this.#host.logNumber) return;
     this.#aheadOf = this.#host.logNumber;
-    this.syncSoon().catch(() => {});
-    this.#nextGroup!.waiters--;
+    this.syncSoon(0).catch(() => {});
   }
 
-  async #syncGroup(): Promise<void> {
+  async #syncGroups(): Promise<void> {
     const host = this.#host;
-    for (let group; (group = this.#nextGroup) !== undefined;) {
-      this.#nextGroup = undefined;
+    for (let groups; (groups = this.#takeGroups()).length > 0;) {
       try {
-        if (host.poison !== undefined) throw new ReadOnlyError("a write", host.poison);
+        if (host.poison !== undefined) throw new ReadOnlyError("a write", host.poison, true);
         host.usable();
-        host.guard("a write", () => host.drainLog());
         const { sequence, logNumber } = host;
         host.counters.syncs++;
         const { file, sizeBytes } = host.log!;
         const started = systemClock.monotonic();
         try {
           // Handing a sync to another thread and back costs more than a short one takes.
-          if (group.waiters === 1 && this.#syncMs < SHORT_SYNC_MS) file.sync();
+          const isAlone = groups.length === 1 && groups[0]!.waiters === 1;
+          if (isAlone && this.#syncMs < SHORT_SYNC_MS) file.sync();
           else await file.syncLater();
           this.#syncMs += (systemClock.monotonic() - started - this.#syncMs) / 4;
         } catch (error) {
           host.poison ??= error;
-          throw new ReadOnlyError("an fsync", error);
+          throw new ReadOnlyError("an fsync", error, true);
         }
+
         // A log that was left meanwhile needs no mark: it was synced then.
         if (logNumber === host.logNumber) {
           host.durable = Math.max(host.durable, sequence);
           host.recordSynced(sizeBytes);
         }
-        group.resolve();
+        for (const group of groups) group.resolve();
       } catch (error) {
-        group.reject(error);
+        for (const group of groups) group.reject(error);
       }
     }
     this.#syncing = false;
+  }
+
+  /** Drains the log, and returns the groups that the next sync serves. */
+  #takeGroups(): Group[] {
+    const group = this.#nextGroup;
+    if (group === undefined && this.#settledGroups.length === 0) return [];
+
+    this.#nextGroup = undefined;
+    try {
+      this.#host.usable();
+      this.#drainLog();
+      if (group !== undefined) this.#settledGroups.push(group);
+    } catch (error) {
+      group?.reject(error);
+    }
+    return this.#settledGroups.splice(0);
   }
 }

@@ -140,6 +140,6 @@ function install(engine: Engine, tables: Table[], sequence: number): void {
     const batch = { sequence, operations: [], ingested: { first, last } };
     engine.recorder?.([], sequence, batch.ingested);
     engine.notify(batch);
-  });
+  }, true);
   engine.compactor.wake();
 }

@@ -145,6 +145,8 @@ export class LogWriter {
     if (!this.file.truncate) throw new Error("the file system can't cut a file back");
     this.chunkLength = 0;
     this.file.truncate(sizeBytes);
+    // Otherwise a power cut could bring back a write that was reported as undone.
+    this.file.sync();
     this.sizeBytes = sizeBytes;
   }
 }

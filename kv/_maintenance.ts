@@ -1,7 +1,7 @@
 /** Work on a whole open database: compaction of a range, sizes, checks, copies. */
 import { systemClock } from "../_internal/time.ts";
 import { turn } from "../_internal/event_loop.ts";
-import { type Picked, scoreOf, widen } from "./_compaction.ts";
+import { inPlace, type Picked, scoreOf, widen } from "./_compaction.ts";
 import type { Engine } from "./_engine.ts";
 import { TRAILER_BYTES } from "./_internal_key.ts";
 import { writeEmptyLog } from "./_log.ts";
@@ -67,10 +67,7 @@ export async function compactRange(
       move: false,
     }));
   }
-  await compactTables(engine, last, old, signal, (left) => {
-    const { upper, inputs } = widen(engine.version, last, [left[0]!]);
-    return { level: last, target: last, inputs: inputs.slice(0, upper), upper, move: false };
-  });
+  await compactTables(engine, last, old, signal, (left) => inPlace(engine.version, last, left[0]!));
 }
 
 /** Compacts tables of a level until none of them is left, some at a time so that others may write. */

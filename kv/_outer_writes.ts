@@ -3,6 +3,7 @@
  * that it was given. Such a write is not rolled back, and is repeated whenever the function runs again.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import { bindContext } from "../_internal/async_context.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import { textOf } from "./_bytes.ts";
 import { DatabaseOptionsError, TransactionConflictError } from "./errors.ts";
@@ -47,7 +48,7 @@ export class Attempt {
 
 /** Watches the transactions of one database. */
 export class OuterWrites {
-  readonly #current = new AsyncLocalStorage<Attempt>();
+  readonly #current = new AsyncLocalStorage<Attempt | undefined>();
   readonly #isStrict: boolean;
   readonly #warn = warnOnce("GROUNDWORK_OUTER_WRITE");
 
@@ -58,6 +59,12 @@ export class OuterWrites {
   /** Runs a transaction's function. */
   within<T>(attempt: Attempt, run: () => T): T {
     return this.#current.run(attempt, run);
+  }
+
+  /** Binds a listener to its caller's async context, apart from the running transaction. */
+  bind<Argument>(listener: (argument: Argument) => void): (argument: Argument) => void {
+    if (this.#current.getStore() === undefined) return bindContext(listener);
+    return this.#current.run(undefined, () => bindContext(listener));
   }
 
   /** Is called before each write through the database, and throws to refuse it. */

@@ -21,8 +21,8 @@ import {
 import { CorruptionError } from "./errors.ts";
 import type { FileSystem } from "../_internal/disk/file_system.ts";
 
-/** A manifest larger than this is written anew at the next open. */
-const MANIFEST_BYTES = 2 ** 20;
+/** A manifest larger than this is written anew. */
+export const MANIFEST_BYTES: number = 2 ** 20;
 
 /** The state that a manifest records. */
 export interface ManifestState {
@@ -294,6 +294,11 @@ class Replay {
 function openManifest(engine: RecoveryTarget, state: ManifestState): void {
   const file = engine.files.fs.openToAppend(`${engine.files.path}/${state.name}`);
   engine.manifest = new LogWriter(file, state.reusable!);
+
+  // A killed process may have left its last edit or `CURRENT` unsynced. Files are about to be
+  // removed on their word.
+  file.sync();
+  engine.files.fs.syncDirectory(engine.files.path);
 }
 
 /** Puts what was replayed into tables and begins a log, and a manifest where it must. */

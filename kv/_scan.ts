@@ -20,6 +20,9 @@ export class Slab {
   /** A multiple of four. */
   used = 0;
 
+  /** Unless `isPooled`, `copy()` gives every result its own memory. */
+  constructor(readonly isPooled = true) {}
+
   renew(): void {
     this.bytes = new Uint8Array(SLAB_BYTES);
     this.words = new Int32Array(this.bytes.buffer);
@@ -28,7 +31,7 @@ export class Slab {
 
   /** A copy that nobody else writes to. */
   copy(source: Uint8Array, start: number, length: number): Uint8Array<ArrayBuffer> {
-    if (length > LARGE) {
+    if (length > LARGE || !this.isPooled) {
       const own = new Uint8Array(length);
       own.set(source.subarray(start, start + length));
       return own;

@@ -1,10 +1,11 @@
 /** Who watches which keys, so that a write only costs the watchers of its keys. */
 import { textOf } from "./_bytes.ts";
+import { copyOperation } from "./_operations.ts";
 import { type Bounds, isWithin } from "./_range.ts";
 import type { CommittedBatch, CommittedOperation } from "./operation.ts";
 
-/** Told of an operation on a watched key and its sequence number. */
-export type Watcher = (operation: CommittedOperation, sequence: number) => void;
+/** Told of an operation on a watched key, its sequence number, and that of its batch. */
+export type Watcher = (operation: CommittedOperation, sequence: number, batch: number) => void;
 
 interface Entry {
   readonly bounds: Bounds;
@@ -57,12 +58,15 @@ export class Watchers {
     let { sequence } = batch;
     for (const operation of batch.operations) {
       const key = textOf(operation.key);
+      let isTaken = false;
       for (const length of this.#lengths.keys()) {
         if (length > key.length) continue;
         const group = this.#entries.get(key.slice(0, length));
         if (group === undefined) continue;
         for (const { bounds, watcher } of group) {
-          if (isWithin(operation.key, bounds)) watcher(operation, sequence);
+          if (!isWithin(operation.key, bounds)) continue;
+          watcher(isTaken ? copyOperation(operation) : operation, sequence, batch.sequence);
+          isTaken = true;
         }
       }
       sequence++;

@@ -232,7 +232,7 @@ export class MergedSource implements IteratorSource<Entry> {
       else this.#writes!.next();
       if (own.value === undefined) continue;
       if (observed) observed.last = own.text;
-      return [copyOf(own.key), copyOf(own.value)];
+      return [own.key.slice(), own.value.slice()];
     }
   }
 

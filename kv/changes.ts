@@ -187,7 +187,7 @@ export function changesOf(
 
 /**
  * Operations on the keys of a range, from the call on. A reader that falls behind by more than
- * 16 MiB of them gets a `LimitError`: read the range again.
+ * one batch and 16 MiB gets a `LimitError`: read the range again.
  */
 export function watchOf(
   source: ChangeSource,
@@ -201,10 +201,16 @@ export function watchOf(
   let queue: WatchEvent[] = [];
   let queued = 0;
   let ended = false;
-  const commits = source.onOperation(bounds, (operation, sequence) => {
+  let firstBatch = 0;
+  const commits = source.onOperation(bounds, (operation, sequence, batch) => {
     if (queued > WATCH_BYTES) return;
-    queued += OPERATION_OVERHEAD + operation.key.length;
-    if (operation.type === "put") queued += operation.value.length;
+
+    // No reader can keep up within a batch, so the first does not count.
+    if (queue.length === 0) firstBatch = batch;
+    if (batch !== firstBatch) {
+      queued += OPERATION_OVERHEAD + operation.key.length;
+      if (operation.type === "put") queued += operation.value.length;
+    }
     queue.push({ ...operation, sequence });
     wake.notify();
   });

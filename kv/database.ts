@@ -21,6 +21,7 @@ import {
   type VerifyReport,
 } from "./_maintenance.ts";
 import { OuterWrites } from "./_outer_writes.ts";
+import { addOwner, checkOwner } from "./_owners.ts";
 import { openToRead } from "./_read_only.ts";
 import { type ManifestState, readManifest, recover, refuseOrphans } from "./_recovery.ts";
 import { destroy, repair, type RepairReport } from "./_repair.ts";
@@ -135,6 +136,11 @@ export interface DatabaseOptions {
    * first one causes a warning.
    */
   readonly strictTransactions?: boolean;
+  /**
+   * Whether keys and values of up to 2 KiB are returned as views of a shared buffer, like Node.js'
+   * small `Buffer`s. Default `true`. With `false`, a result's `.buffer` holds no other entry.
+   */
+  readonly pooledReads?: boolean;
   /** The file system. Default: the machine's. */
   readonly fileSystem?: FileSystem;
   /** The clock by which entries expire. Default: `Date.now()`, also where fake timers replace it. */
@@ -169,6 +175,7 @@ const OPEN_RULES: OptionRules<DatabaseOptions> = {
   retainLogBytes: integer(0),
   compaction: oneOf("thread", "worker"),
   strictTransactions: "boolean",
+  pooledReads: "boolean",
   fileSystem: "object",
   clock: "clock",
   log: "log",
@@ -200,6 +207,7 @@ function engineOptions(options: DatabaseOptions): EngineOptions {
     flushWorker: options.compaction === "worker",
     // A worker would exceed a budget of memory, and would keep a simulation from replaying.
     adaptsToLoad: (options.compaction ?? memoryBytes ?? options.fileSystem) === undefined,
+    pooledReads: options.pooledReads,
     clock: options.clock ?? callerClock,
   };
 }
@@ -331,6 +339,7 @@ export class Database implements AsyncDisposable {
   private constructor(engine: Engine, isStrict = false) {
     const { clock } = engine.options;
     this.#engine = engine;
+    addOwner(this, engine.files.path);
     this.#outerWrites = new OuterWrites(isStrict);
     this.#transactions = new TransactionManager(this, clock, this.#outerWrites, (recorder) => {
       engine.recorder = recorder;
@@ -562,7 +571,7 @@ export class Database implements AsyncDisposable {
   onCommit(listener: (batch: CommittedBatch) => void): Disposable {
     const engine = this.#engine;
     engine.usable();
-    const own = (batch: CommittedBatch) => listener(batch);
+    const own = this.#outerWrites.bind(listener);
     engine.listeners.add(own);
     return { [Symbol.dispose]: () => void engine.listeners.delete(own) };
   }
@@ -570,6 +579,7 @@ export class Database implements AsyncDisposable {
   #write(operations: readonly Operation[], options: WriteOptions | undefined): Promise<void> {
     try {
       this.#outerWrites.check(operations);
+      if (Array.isArray(operations)) operations.forEach((item) => checkOwner(this, item));
     } catch (error) {
       return Promise.reject(error);
     }

@@ -229,16 +229,23 @@ export class ReadOnlyError extends KvError {
   readonly code = "KV_READ_ONLY";
   /** The name of this class. */
   override readonly name = "ReadOnlyError";
+  /**
+   * Whether the failure met this write on its way to the disk, so that it may be there after
+   * reopening. Otherwise it was refused, and nothing of it was written.
+   */
+  readonly isOutcomeUnknown: boolean;
 
   /** Makes the error; `cause` is the failure that ended writing, undefined where it was not to be written from the start. */
-  constructor(what: string, cause: unknown) {
+  constructor(what: string, cause: unknown, isOutcomeUnknown = false) {
     const reason = messageOf(cause);
+    const outcome = isOutcomeUnknown ? ". This write may or may not have been stored" : "";
     super(
       cause === undefined
         ? `Cannot do ${what}: the database was opened with \`readOnly: true\``
-        : `The database is read-only since ${what} failed: ${reason}. Close and reopen it`,
+        : `The database is read-only since ${what} failed: ${reason}. Close and reopen it${outcome}`,
       { cause },
     );
+    this.isOutcomeUnknown = isOutcomeUnknown;
   }
 }
 

@@ -21,6 +21,7 @@ import { type Bounds, boundsOf, endOf, isBounded } from "./_range.ts";
 import { type Codec, codecOf, type CodecTypes, encodeBehind } from "./codec.ts";
 import type { WatchEvent, WatchOptions } from "./changes.ts";
 import { putOperation } from "./_operations.ts";
+import { checkOwner, shareOwner } from "./_owners.ts";
 import { DatabaseOptionsError, EncodingError, LimitError } from "./errors.ts";
 import {
   DatabaseIterator,
@@ -252,6 +253,7 @@ export class Namespace<K, V> {
 
   /** This namespace as a transaction, or another way to the same database, reads and writes it. */
   within(target: NamespaceTarget): Namespace<K, V> {
+    checkOwner(target, this.#target);
     return new Namespace(target, this.path, this.#root, this.#key, this.#value, this.#mark);
   }
 
@@ -392,7 +394,7 @@ export class Namespace<K, V> {
    * ```
    */
   async put(key: K, value: V, options?: NamespacePutOptions): Promise<void> {
-    const operation = this.putOperation(key, value, options);
+    const operation = putOperation(this.encodeKey(key), this.#value.encode(value), options);
     await this.#target.write([operation], options && { sync: options.sync });
   }
 
@@ -516,7 +518,8 @@ export class Namespace<K, V> {
    * ```
    */
   putOperation(key: K, value: V, options?: PutOptions): PutOperation {
-    return putOperation(this.encodeKey(key), this.#value.encode(value), options);
+    const operation = putOperation(this.encodeKey(key), this.#value.encode(value), options);
+    return shareOwner(this.#target, operation);
   }
 
   /**
@@ -535,7 +538,7 @@ export class Namespace<K, V> {
    * ```
    */
   deleteOperation(key: K): DeleteOperation {
-    return { type: "delete", key: this.encodeKey(key) };
+    return shareOwner(this.#target, { type: "delete", key: this.encodeKey(key) });
   }
 
   /** What {@linkcode Namespace.deleteRange} does, for a batch; without a range, for all keys. */
@@ -547,7 +550,7 @@ export class Namespace<K, V> {
         "Every bound of the range to delete is undefined; for all keys there is `deleteRange({})`",
       );
     }
-    return { type: "deleteRange", ...this.#boundsOf(range ?? {}) };
+    return shareOwner(this.#target, { type: "deleteRange", ...this.#boundsOf(range ?? {}) });
   }
 
   #source<S, T>(

@@ -14,6 +14,7 @@ import { checkOptions } from "../_internal/options.ts";
 import { callerClock, type Clock } from "../_internal/time.ts";
 import { checkBytes, checkOperations, ITERATOR_RULES, POLICY } from "./_arguments.ts";
 import { putOperation, rangeOperation } from "./_operations.ts";
+import { checkOwner, shareOwner } from "./_owners.ts";
 import { textOf } from "./_bytes.ts";
 import { DatabaseClosedError, LimitError } from "./errors.ts";
 import type { Database } from "./database.ts";
@@ -148,7 +149,7 @@ export class Transaction {
     if (this.#tracks || !this.#writes.isEmpty) {
       const text = textOf(key);
       const own = writes.get(text);
-      if (own) return own.value && copyOf(own.value);
+      if (own) return own.value?.slice();
       if (ranges.length > 0 && holding(ranges, text)) return undefined;
       if (this.#tracks) this.#track(text);
     }
@@ -251,6 +252,7 @@ export class Transaction {
     this.#writable();
     checkOperations(operations);
     for (const operation of operations) {
+      checkOwner(this.#db, operation);
       if (operation.type === "put") {
         const { key, value, ttl = operation.ttlMs, expires } = operation;
         this.put(
@@ -326,7 +328,7 @@ export class Transaction {
    */
   namespace<K, V>(namespace: Namespace<K, V>): Namespace<K, V> {
     this.#usable();
-    return namespace.within(this);
+    return namespace.within(shareOwner(this.#db, this));
   }
 
   static {

@@ -132,5 +132,13 @@ lifeContract({
   backup: (db, path) => db.checkpoint(path),
   steady: {
     "overwrites": (db, life) => fill(db, life, (index) => index),
+    async "ascending keys that expire"(db, life, round) {
+      await fill(db, life, (index) => 100 * round + index, TTL_MS);
+      await life.clock.advance(TTL_MS / 4);
+    },
+    async "a queue"(db, life, round) {
+      await fill(db, life, (index) => 100 * round + index);
+      await db.deleteRange({ lt: bytes(`${1e6 + 100 * (round - 4)}`) });
+    },
   },
 });

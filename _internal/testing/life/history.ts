@@ -10,14 +10,12 @@ import type { Ending, LifeSubject, Listing } from "./subject.ts";
 const MAX_OPERATIONS_TO_FAULT = 25;
 const SHOWN_DIFFERENCES = 6;
 
-const ANY_OPERATION: FileOperation[] = ["create", "write", "sync", "rename", "remove"];
-/** Writes and syncs far outnumber the steps of background work, so most faults skip them. */
-const TARGETS: FileOperation[][] = [
-  ANY_OPERATION,
-  ["create", "rename", "remove"],
-  ["rename"],
-  ["remove"],
-];
+const ANY_OPERATION = "";
+
+/** An operation and its file, without the parts of the name that count or are random. */
+function stepOf(operation: FileOperation, name: string): string {
+  return `${operation} ${name.replace(/[a-z]*\d[a-z\d]*/gi, "#")};`;
+}
 
 function differingKeys(expected: Listing, found: Listing): string[] {
   return [...new Set([...expected.keys(), ...found.keys()])]
@@ -44,6 +42,8 @@ export class History<Store, Model> implements AsyncDisposable {
   #fault: ((operation: FileOperation, name: string) => void) | undefined;
   /** The models besides `life.model` that a fault may have left, the newest first. */
   #earlier: Model[] = [];
+  /** The steps that the store has taken. A rare one is aimed at as often as a common one. */
+  readonly #steps = new Set<string>();
 
   constructor(subject: LifeSubject<Store, Model>, life: Life<Store, Model>, disk: ObservedDisk) {
     this.#subject = subject;
@@ -57,6 +57,7 @@ export class History<Store, Model> implements AsyncDisposable {
       for (const [kind, pattern] of Object.entries(subject.work)) {
         if (pattern !== "counted" && pattern.test(`${operation} ${name}`)) life.count(kind);
       }
+      this.#steps.add(stepOf(operation, name));
       this.#fault?.(operation, name);
     };
   }
@@ -95,7 +96,7 @@ export class History<Store, Model> implements AsyncDisposable {
       "crash": () => this.#crash(),
       "power cut": async () => this.#cutPower(await this.#runToCrash()),
       "crash, then power cut": async () => {
-        this.#disk.restore(await this.#runToCrash());
+        this.#disk.restore(await this.#runToCrash("sync"));
         this.#cutPower(await this.#openToCrash());
       },
       "failed removal": () => this.#failRemoval(),
@@ -162,12 +163,12 @@ export class History<Store, Model> implements AsyncDisposable {
     if (!this.#subject.sync) this.#earlier = [];
   }
 
-  /** Calls `strike` before the nth operation of some kinds, or `delay` operations after that. */
-  #arm(targets: FileOperation[], delay: number, strike: () => void): void {
+  /** Calls `strike` before the nth step that begins with `target`, or `delay` steps after that. */
+  #arm(target: string, delay: number, strike: () => void): void {
     const random = this.#faultRandom;
-    let skipped = random.below(targets.length * random.pick([2, 6]));
+    let skipped = random.below(target === ANY_OPERATION ? 40 : random.pick([1, 2, 6]));
     this.#fault = (operation, name) => {
-      if (targets.includes(operation)) skipped--;
+      if (stepOf(operation, name).startsWith(target)) skipped--;
       if (skipped >= 0 || delay-- > 0) return;
 
       this.#fault = undefined;
@@ -177,9 +178,13 @@ export class History<Store, Model> implements AsyncDisposable {
   }
 
   /** Returns the image of a crash during `run`, or else at its end. The store itself goes on. */
-  async #captureDuring(run: () => Promise<void>): Promise<Image> {
+  async #captureDuring(kind: string, run: () => Promise<void>): Promise<Image> {
+    const random = this.#faultRandom;
+    const step = random.pick([...this.#steps].filter((step) => step.startsWith(kind)));
+    const target = step !== undefined && random.chance(0.75) ? step : kind;
+
     let image: Image | undefined;
-    this.#arm(this.#faultRandom.pick(TARGETS), this.#faultRandom.below(4), () => {
+    this.#arm(target, kind === ANY_OPERATION ? random.below(3) : 0, () => {
       image = this.#disk.capture();
       this.#life.count("interrupted file operation");
     });
@@ -189,9 +194,9 @@ export class History<Store, Model> implements AsyncDisposable {
     return image ?? this.#disk.capture();
   }
 
-  async #runToCrash(): Promise<Image> {
+  async #runToCrash(kind = ANY_OPERATION): Promise<Image> {
     await this.#subject.sync?.(this.#store!, this.#life);
-    const image = await this.#captureDuring(async () => {
+    const image = await this.#captureDuring(kind, async () => {
       const count = 1 + this.#faultRandom.below(MAX_OPERATIONS_TO_FAULT);
       for (let index = 0; index < count && this.#fault; index++) {
         await this.#uncertainStep();
@@ -205,7 +210,7 @@ export class History<Store, Model> implements AsyncDisposable {
   }
 
   async #openToCrash(): Promise<Image> {
-    const image = await this.#captureDuring(() => this.#open());
+    const image = await this.#captureDuring(ANY_OPERATION, () => this.#open());
     await this.#close();
     return image;
   }
@@ -222,7 +227,7 @@ export class History<Store, Model> implements AsyncDisposable {
   /** The store may go on after the failure, or refuse to. Either way the next start is sound. */
   async #failRemoval(): Promise<void> {
     await this.#subject.sync?.(this.#store!, this.#life);
-    this.#arm(["remove"], 0, () => {
+    this.#arm("remove", 0, () => {
       this.#life.count("refused removal");
       throw Object.assign(new Error("EIO: i/o error, unlink"), { code: "EIO" });
     });
