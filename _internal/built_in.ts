@@ -7,6 +7,7 @@ interface BuiltIns {
   "node:child_process": typeof import("node:child_process");
   "node:crypto": typeof import("node:crypto");
   "node:dns/promises": typeof import("node:dns/promises");
+  "node:events": typeof import("node:events");
   "node:fs": typeof import("node:fs");
   "node:os": typeof import("node:os");
   "node:stream": typeof import("node:stream");

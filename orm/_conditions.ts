@@ -64,3 +64,15 @@ export function refuseExtra(name: string, given: IArguments, count: number): voi
     );
   }
 }
+
+/** Refuses a condition or a key that is passed to a method which takes only a deadline. */
+export function refuseAllButOptions(name: string, given: IArguments): void {
+  const [options] = given;
+  if (options === undefined || (options?.constructor?.name === "Object" && given.length === 1)) {
+    return;
+  }
+  throw new DatabaseError(
+    "bad_query",
+    `${name}() takes no arguments but { signal, timeoutMs }: give conditions to where()`,
+  );
+}

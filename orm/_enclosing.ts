@@ -1,24 +1,43 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { asCallerError } from "../_internal/caller_error.ts";
 import { DatabaseError } from "./errors.ts";
 
 /** The transactions that the code now running is within, innermost first. */
-export interface Enclosing {
+interface Enclosing {
   /** The session whose handle the code has left behind. */
   readonly session: object;
   /** What encloses that. */
   readonly outer: Enclosing | undefined;
+  /** Whether the transaction is over. Work that it started may still be running. */
+  hasEnded: boolean;
 }
 
 /** Where the code now running is. */
-export const enclosing: AsyncLocalStorage<Enclosing> = new AsyncLocalStorage<Enclosing>();
+const enclosing: AsyncLocalStorage<Enclosing> = new AsyncLocalStorage<Enclosing>();
+
+/** Runs a transaction, during which its code may not use `session`. */
+export async function runEnclosed<T>(session: object, run: () => T | Promise<T>): Promise<T> {
+  // A job that schedules its next run from a transaction must not build an endless chain.
+  let outer = enclosing.getStore();
+  while (outer?.hasEnded) outer = outer.outer;
+
+  const context = { session, outer, hasEnded: false };
+  try {
+    return await enclosing.run(context, run);
+  } finally {
+    context.hasEnded = true;
+  }
+}
 
 /** Refuses what would leave the transaction that the caller is in. */
 export function refuseWithin(session: object): void {
   for (let at = enclosing.getStore(); at !== undefined; at = at.outer) {
-    if (at.session === session) {
-      throw new DatabaseError(
-        "bad_query",
-        "Refused to leave the transaction: use the handle that its function is given",
+    if (at.session === session && !at.hasEnded) {
+      throw asCallerError(
+        new DatabaseError(
+          "bad_query",
+          "Refused to leave the transaction: use the handle that its function is given",
+        ),
       );
     }
   }

@@ -1,3 +1,5 @@
+import { systemClock } from "../_internal/time.ts";
+import { abortedError, checkDeadline, type DeadlineOptions, timeoutReason } from "./_deadline.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
@@ -49,26 +51,53 @@ export interface Executor {
     query: CompiledQuery,
     wide: boolean,
     replica?: boolean,
+    deadline?: DeadlineOptions,
   ): DriverResult | Promise<DriverResult>;
   /** Reads rows in batches. */
   stream(
     query: CompiledQuery,
     wide: boolean,
-    options: { batchRows: number; signal?: AbortSignal; replica?: boolean },
+    options: { batchRows: number; signal?: AbortSignal; timeoutMs?: number; replica?: boolean },
   ): AsyncIterableIterator<DriverValue[][]>;
   /** Runs a function whose statements happen all or not at all. */
-  atomic<T>(run: (executor: Executor) => Promise<T>): Promise<T>;
+  atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T>;
   /**
    * Finds those of the compared columns that hold values in another form than their own, and have to
    * be compared by what they mean; a promise only where it has to look.
    */
-  findForeign?(columns: readonly StoredColumn[]): StoredColumn[] | Promise<StoredColumn[]>;
+  findForeign?(
+    columns: readonly StoredColumn[],
+    deadline?: DeadlineOptions,
+  ): StoredColumn[] | Promise<StoredColumn[]>;
   /** The hooks on a table, `undefined` where there are none. */
   hooks(
     moment: HookMoment,
     operation: HookEvent["operation"],
     table: TableInfo,
   ): readonly Hook[] | undefined;
+}
+
+/** Returns an executor whose statements share one deadline, which starts now. */
+export function bounded(executor: Executor, options: DeadlineOptions | undefined): Executor {
+  const { signal, timeoutMs } = checkDeadline("a query", options) ?? {};
+  if (signal === undefined && timeoutMs === undefined) return executor;
+
+  const startMs = systemClock.monotonic();
+  const remaining = (): DeadlineOptions => {
+    if (!timeoutMs) return { signal, timeoutMs };
+    const leftMs = startMs + timeoutMs - systemClock.monotonic();
+    if (leftMs <= 0) throw abortedError("The query", timeoutReason());
+    return { signal, timeoutMs: leftMs };
+  };
+
+  return {
+    dialect: executor.dialect,
+    execute: (query, wide, replica) => executor.execute(query, wide, replica, remaining()),
+    stream: (query, wide, how) => executor.stream(query, wide, how),
+    atomic: (run) => executor.atomic(run, remaining()),
+    findForeign: (columns) => executor.findForeign?.(columns, remaining()) ?? [],
+    hooks: (moment, operation, table) => executor.hooks(moment, operation, table),
+  };
 }
 
 /** Creates the event for a hook that runs before the statement. */

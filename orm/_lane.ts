@@ -1,4 +1,5 @@
 import { systemClock, type Timer } from "../_internal/time.ts";
+import { abortedError } from "./_deadline.ts";
 import { DatabaseError } from "./errors.ts";
 
 /** The most callers that may wait for one session. */
@@ -109,7 +110,5 @@ export class Lane {
 
 /** Creates the error for a wait that a signal aborted. */
 export function abortError(signal: AbortSignal): DatabaseError {
-  return new DatabaseError("aborted", "The wait for the database was aborted", {
-    cause: signal.reason,
-  });
+  return abortedError("The wait for the database", signal.reason);
 }

@@ -25,11 +25,15 @@ export const GUARDS_READ_ONLY: OptionPolicy = guarding("readOnly");
 /** A count, size or duration that may also be given as a decimal string. */
 export const AMOUNT: CustomRule = numeric("nonNegative");
 
+/** The rules of the options that end a call early. */
+export const DEADLINE_RULES = { signal: "signal", timeoutMs: "nonNegative" } as const;
+
 /** The rules of the options that a database has whatever its driver. */
 export const DATABASE_RULES = {
   log: "log",
   slowMs: AMOUNT,
   checkStoredValues: truthy,
+  timeoutMs: "nonNegative",
   waitTimeoutMs: integer(0),
 } as const;
 
@@ -64,20 +68,20 @@ export const TRANSACTION_RULES = {
   isolation: oneOf("read committed", "repeatable read", "serializable"),
   readOnly: truthy,
   retries: AMOUNT,
-  signal: "signal",
+  ...DEADLINE_RULES,
 } as const;
 
 /** The policy of a transaction's options. */
 export const GUARDS_TRANSACTION: OptionPolicy = guarding("isolation", "readOnly");
 
-const STREAM_RULES = { batchRows: integer(1), signal: "signal" } as const;
+const STREAM_RULES = { batchRows: integer(1), ...DEADLINE_RULES } as const;
 /** How many rows a stream reads at a time. */
 const STREAM_BATCH_ROWS = 256;
 
 /** Checks the options of a stream, and fills in the size of a batch. */
 export function withBatchRows(
-  options: { batchRows?: number; signal?: AbortSignal },
-): { batchRows: number; signal?: AbortSignal } {
+  options: { batchRows?: number; signal?: AbortSignal; timeoutMs?: number },
+): { batchRows: number; signal?: AbortSignal; timeoutMs?: number } {
   const checked = checkOptions("stream()", options, STREAM_RULES, BAD_QUERY);
   return { ...checked, batchRows: checked.batchRows ?? STREAM_BATCH_ROWS };
 }

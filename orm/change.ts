@@ -3,7 +3,8 @@ import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import { addOnUpdate, assignments, computed, nextVersion } from "./_assignments.ts";
 import { conditionOf, holdsByNothing } from "./_conditions.ts";
-import { event, type Executor } from "./_executor.ts";
+import type { DeadlineOptions } from "./_deadline.ts";
+import { bounded, event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
 import { MISSING_IN_CHANGE } from "./_missing_members.ts";
@@ -47,13 +48,14 @@ export class PreparedChange<Row> {
     this.#selection = selection;
   }
 
-  async #run(values: Readonly<Record<string, unknown>>) {
+  async #run(values: Readonly<Record<string, unknown>>, options: DeadlineOptions | undefined) {
+    const executor = bounded(this.#executor, options);
     const statements: CompiledQuery[] = [];
     for (const one of this.#templates) {
       const template = one instanceof CheckedTemplate ? one.current() : one;
       statements.push((template instanceof Promise ? await template : template).bind(values));
     }
-    const result = await runAll(this.#executor, statements, this.#selection?.wide ?? false);
+    const result = await runAll(executor, statements, this.#selection?.wide ?? false);
     this.#verify?.(result.changes);
     return result;
   }
@@ -75,13 +77,19 @@ export class PreparedChange<Row> {
    * assertEquals(await remove.run({ id: 1 }), 1);
    * ```
    */
-  async run(values: Readonly<Record<string, unknown>> = {}): Promise<number> {
-    return (await this.#run(values)).changes;
+  async run(
+    values: Readonly<Record<string, unknown>> = {},
+    options?: DeadlineOptions,
+  ): Promise<number> {
+    return (await this.#run(values, options)).changes;
   }
 
   /** Runs it; returns the rows that `returning()` asked for. */
-  async find(values: Readonly<Record<string, unknown>> = {}): Promise<Row[]> {
-    const { rows } = await this.#run(values);
+  async find(
+    values: Readonly<Record<string, unknown>> = {},
+    options?: DeadlineOptions,
+  ): Promise<Row[]> {
+    const { rows } = await this.#run(values, options);
     return (this.#selection?.mapper(this.#executor.dialect)(rows) ?? []) as Row[];
   }
 }
@@ -144,23 +152,23 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   #outcome: Promise<Outcome<Row>> | undefined;
 
   /** Runs it. */
-  protected abstract execute(): Promise<ChangeResult>;
+  protected abstract execute(options?: DeadlineOptions): Promise<ChangeResult>;
   /** Whether `returning()` was called. */
   protected abstract returnsRows(): boolean;
 
   /** Runs it; returns how many rows were inserted, updated or deleted. */
-  async run(): Promise<number> {
+  async run(options?: DeadlineOptions): Promise<number> {
     if (this.returnsRows()) {
       warnOfDroppedRows(
         "run() returns a count, even after returning(): write find() or first() to get the rows",
       );
     }
-    return (await this.execute()).changes;
+    return (await this.execute(options)).changes;
   }
 
   /** Runs it; returns the rows that `returning()` asked for. */
-  async find(): Promise<Row[]> {
-    return (await this.execute()).rows as Row[];
+  async find(options?: DeadlineOptions): Promise<Row[]> {
+    return (await this.execute(options)).rows as Row[];
   }
 
   /**
@@ -180,8 +188,8 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
    * assertEquals(await change.returning().first(), { id: 1, name: "Grace" });
    * ```
    */
-  async first(): Promise<Row | undefined> {
-    return (await this.execute()).rows[0] as Row | undefined;
+  async first(options?: DeadlineOptions): Promise<Row | undefined> {
+    return (await this.execute(options)).rows[0] as Row | undefined;
   }
 
   /**
@@ -376,9 +384,10 @@ export abstract class RowChange<Row> extends Change<Row> {
   }
 
   /** Runs it. */
-  protected override async execute(): Promise<ChangeResult> {
+  protected override async execute(options?: DeadlineOptions): Promise<ChangeResult> {
     this.#refuseAll();
-    const [executor, info, operation] = [this.#executor, this.#info, this.#operation];
+    const executor = bounded(this.#executor, options);
+    const [info, operation] = [this.#info, this.#operation];
     const { dialect } = executor;
     const values = { ...this.#state.set };
     for (const hook of executor.hooks("before", operation, info) ?? []) {

@@ -1,7 +1,13 @@
 import { backoffMs } from "../_internal/backoff.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
-import { enclosing, refuseWithin } from "./_enclosing.ts";
+import {
+  checkDeadline,
+  type DeadlineOptions,
+  streamWithDeadline,
+  withDeadline,
+} from "./_deadline.ts";
+import { refuseWithin, runEnclosed } from "./_enclosing.ts";
 import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { Driver, DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";
@@ -30,12 +36,18 @@ const RETRY_BACKOFF = { baseMs: 1, maxMs: 1_000 };
  */
 export class Database extends Session implements AsyncDisposable {
   readonly #driver: Driver;
+  readonly #timeoutMs: number | undefined;
   #transactions = 0;
 
   /** Opens a session over a driver; programs call {@linkcode sqlite} or {@linkcode memory}. */
   constructor(driver: Driver, options: DatabaseOptions = {}) {
     super(driver.dialect, checkOptions("Database", options, DATABASE_RULES, BAD_QUERY), new Map());
     this.#driver = driver;
+    this.#timeoutMs = this.inherited().options.timeoutMs;
+  }
+
+  #withDefault({ signal, timeoutMs = this.#timeoutMs }: DeadlineOptions = {}): DeadlineOptions {
+    return { signal, timeoutMs };
   }
 
   /** Refuses what would leave the transaction that the caller is in. */
@@ -48,18 +60,27 @@ export class Database extends Session implements AsyncDisposable {
     query: CompiledQuery,
     wide: boolean,
     replica = false,
+    deadline?: DeadlineOptions,
   ): DriverResult | Promise<DriverResult> {
-    return this.#driver.execute(query, { wide, replica });
+    if (!deadline && !this.#timeoutMs) return this.#driver.execute(query, { wide, replica });
+    return withDeadline(
+      this.#withDefault(deadline),
+      (signal) => this.#driver.execute(query, { wide, replica, signal }),
+    );
   }
 
   /** Reads rows in batches. */
   override stream(
     query: CompiledQuery,
     wide: boolean,
-    options: Omit<StreamQueryOptions, "wide">,
+    options: Omit<StreamQueryOptions, "wide"> & DeadlineOptions,
   ): AsyncIterableIterator<DriverValue[][]> {
     this.checkStream(query);
-    return this.tracedBatches(query, this.#driver.stream(query, { wide, ...options }));
+    const batches = streamWithDeadline(
+      this.#withDefault(options),
+      (signal) => this.#driver.stream(query, { wide, ...options, ...signal && { signal } }),
+    );
+    return this.tracedBatches(query, batches);
   }
 
   /**
@@ -75,15 +96,17 @@ export class Database extends Session implements AsyncDisposable {
    * assertEquals(await db.query(sql`SELECT n FROM a`), [{ n: 1 }]);
    * ```
    */
-  async script(text: string): Promise<void> {
+  async script(text: string, options?: DeadlineOptions): Promise<void> {
     this.check();
-    const connection = await this.#driver.acquire();
-    this.forgetValues();
-    try {
-      await connection.script(text);
-    } finally {
-      connection.release();
-    }
+    await withDeadline(this.#withDefault(checkDeadline("script()", options)), async (signal) => {
+      const connection = await this.#driver.acquire(signal);
+      this.forgetValues();
+      try {
+        await connection.script(text, signal);
+      } finally {
+        connection.release();
+      }
+    });
   }
 
   /**
@@ -93,11 +116,11 @@ export class Database extends Session implements AsyncDisposable {
   async exclusive<T>(run: (connection: DriverConnection) => Promise<T>): Promise<T> {
     this.check();
     const connection = await this.#driver.acquire();
+    connection.useForMaintenance?.();
     this.#transactions++;
     this.forgetValues();
     try {
-      const context = { session: this, outer: enclosing.getStore() };
-      return await enclosing.run(context, () => run(connection));
+      return await runEnclosed(this, () => run(connection));
     } finally {
       this.#transactions--;
       connection.release();
@@ -139,6 +162,16 @@ export class Database extends Session implements AsyncDisposable {
   ): Promise<T> {
     this.check();
     options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);
+    return await withDeadline(
+      this.#withDefault(options),
+      (signal) => this.#retry(run, { ...options, signal }),
+    );
+  }
+
+  async #retry<T>(
+    run: (transaction: Transaction) => Promise<T>,
+    options: TransactionOptions,
+  ): Promise<T> {
     const retries = Math.min(options.retries ?? 0, MAX_RETRIES);
     for (let attempt = 0;; attempt++) {
       try {
@@ -147,7 +180,7 @@ export class Database extends Session implements AsyncDisposable {
         const again = error instanceof DatabaseError &&
           (error.code === "serialization" || error.code === "busy");
         if (!again || attempt >= retries) throw error;
-        await sleep(backoffMs(attempt, RETRY_BACKOFF));
+        await sleep(backoffMs(attempt, RETRY_BACKOFF), { signal: options.signal });
       }
     }
   }
@@ -156,11 +189,12 @@ export class Database extends Session implements AsyncDisposable {
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions,
   ): Promise<T> {
-    const connection = await this.#driver.acquire(options.signal);
+    const { signal } = options;
+    const connection = await this.#driver.acquire(signal);
     this.#transactions++;
     try {
-      await connection.script(this.dialect.begin(options));
-      const inner = new Transaction(connection, this.inherited(), this.dialect);
+      await connection.script(this.dialect.begin(options), signal);
+      const inner = new Transaction(connection, this.inherited(), this.dialect, 0, signal);
       return await inner.runWithin(this, run, "COMMIT", "ROLLBACK");
     } finally {
       this.#transactions--;

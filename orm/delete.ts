@@ -1,4 +1,5 @@
-import { refuseExtra } from "./_conditions.ts";
+import { refuseAllButOptions, refuseExtra } from "./_conditions.ts";
+import type { DeadlineOptions } from "./_deadline.ts";
 import type { Executor } from "./_executor.ts";
 import { fieldsOf, type SelectionFields } from "./_mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
@@ -116,9 +117,9 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(await db.delete(users).all().run(), 2);
    * ```
    */
-  override async run(): Promise<number> {
-    refuseExtra("run", arguments, 0);
-    return await super.run();
+  override async run(options?: DeadlineOptions): Promise<number> {
+    refuseAllButOptions("run", arguments);
+    return await super.run(options);
   }
 
   /**
@@ -138,9 +139,9 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(await change.returning().find(), [{ id: 1, name: "Ada" }]);
    * ```
    */
-  override async find(): Promise<Row[]> {
-    refuseExtra("find", arguments, 0);
-    return await super.find();
+  override async find(options?: DeadlineOptions): Promise<Row[]> {
+    refuseAllButOptions("find", arguments);
+    return await super.find(options);
   }
 
   /**

@@ -25,6 +25,8 @@ export interface DriverQueryOptions {
   wide: boolean;
   /** Whether a read replica may serve it; `false` by default. */
   replica?: boolean;
+  /** Ends the wait for a session, and cancels the statement where the database can. */
+  signal?: AbortSignal | undefined;
 }
 
 /**
@@ -54,14 +56,23 @@ export interface DriverConnection {
    */
   execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
   /** Runs several statements that have no parameters. */
-  script(text: string): void | Promise<void>;
+  script(text: string, signal?: AbortSignal): void | Promise<void>;
   /** Like {@linkcode Driver.stream}, in this session and so within its transaction. */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
   /** Starts `COPY … FROM STDIN`, where the database has it. */
   copyIn?(text: string): { writable: WritableStream<string>; rowCount: Promise<number> };
   /** Whether a pooler may hand the server's session to others between two transactions. */
   readonly isShared?: boolean;
-  /** Gives the session back. */
+  /** The process ID that the server gave at login. A pooler makes one up. */
+  readonly processId?: number;
+  /**
+   * Opens another session with the same server, outside the pool's limit and without prepared
+   * statements. Its `release()` closes it.
+   */
+  openAnother?(): Promise<DriverConnection>;
+  /** Until the release, prepares no statements, and ignores the driver's default timeout. */
+  useForMaintenance?(): void;
+  /** Gives the session back, and rolls back a transaction that is still open. */
   release(): void;
 }
 

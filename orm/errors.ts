@@ -12,8 +12,8 @@ import { CodedError } from "../_internal/coded_error.ts";
  * - `stale`: the row no longer has the expected version;
  * - `closed`: the database or the transaction has ended;
  * - `connection`: the server cannot be reached, or was lost before the statement was sent;
- * - `unknown_outcome`: the connection was lost while a commit was in progress: it may have happened;
- * - `aborted`: the caller's signal ended the wait;
+ * - `unknown_outcome`: a write or a commit was interrupted, and may have happened;
+ * - `aborted`: the call's signal or `timeoutMs` ended it;
  * - `other`: anything else the database reports; see `sqlState`.
  *
  * @category Database

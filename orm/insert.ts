@@ -9,9 +9,10 @@ import {
   isSet,
   nextVersion,
 } from "./_assignments.ts";
+import type { DeadlineOptions } from "./_deadline.ts";
 import { FRACTION_QUERIES, showsDigits } from "./_integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
-import { event, type Executor } from "./_executor.ts";
+import { bounded, event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
@@ -248,8 +249,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    * assertEquals(await db.insert(users).values({ name: "Ada" }).run(), 1);
    * ```
    */
-  override run(): Promise<number> {
-    return super.run();
+  override run(options?: DeadlineOptions): Promise<number> {
+    return super.run(options);
   }
 
   /**
@@ -268,8 +269,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    * assertEquals(result, [{ id: 1, name: "Ada" }]);
    * ```
    */
-  override find(): Promise<Row[]> {
-    return super.find();
+  override find(options?: DeadlineOptions): Promise<Row[]> {
+    return super.find(options);
   }
 
   /**
@@ -288,8 +289,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    * assertEquals(result, { id: 1, name: "Ada" });
    * ```
    */
-  override first(): Promise<Row | undefined> {
-    return super.first();
+  override first(options?: DeadlineOptions): Promise<Row | undefined> {
+    return super.first(options);
   }
 
   /**
@@ -511,7 +512,11 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   /** Runs it. */
-  protected override execute(): Promise<ChangeResult> {
+  protected override execute(options?: DeadlineOptions): Promise<ChangeResult> {
+    if (options !== undefined) {
+      return new Insert(bounded(this.#executor, options), this.#info, this.#state).execute();
+    }
+
     const { conflict } = this.#state;
     return conflict?.set === undefined ? this.#insert() : this.#upsert(conflict);
   }

@@ -28,6 +28,7 @@
  *
  * @module
  */
+export type { DeadlineOptions } from "./_deadline.ts";
 export * from "./values/arithmetic.ts";
 export {
   Change,

@@ -1,8 +1,9 @@
+import type { DeadlineOptions } from "./_deadline.ts";
 import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "./_integer_sums.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
-import { conditionOf, refuseExtra } from "./_conditions.ts";
+import { conditionOf, refuseAllButOptions, refuseExtra } from "./_conditions.ts";
 import {
   combinedRows,
   distinctRows,
@@ -13,7 +14,7 @@ import {
   hasSeveralSpellings,
   leadingField,
 } from "./values/equal_rows.ts";
-import { DETACHED, type Executor } from "./_executor.ts";
+import { bounded, DETACHED, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { isKeyed } from "./values/keys.ts";
 import { difference, inFormatOf, inTypeOf, withPlainList } from "./values/kinds.ts";
@@ -206,8 +207,10 @@ interface Compiled {
 export interface StreamOptions {
   /** How many rows are read at a time; 256 by default. */
   batchRows?: number;
-  /** Ends the stream. */
+  /** Ends the stream and frees its connection, even while nobody reads. */
   signal?: AbortSignal;
+  /** Does the same this many milliseconds after the first read; 0 for no limit. */
+  timeoutMs?: number;
 }
 
 /**
@@ -258,8 +261,8 @@ export class PreparedQuery<Row> {
    * assertEquals(await byId.find({ id: 1 }), [{ id: 1, name: "Ada" }]);
    * ```
    */
-  find(values: Readonly<Record<string, unknown>> = {}): Promise<Row[]> {
-    return read(this.#executor, this.#compiled, values) as Promise<Row[]>;
+  find(values: Readonly<Record<string, unknown>> = {}, options?: DeadlineOptions): Promise<Row[]> {
+    return read(bounded(this.#executor, options), this.#compiled, values) as Promise<Row[]>;
   }
 
   /**
@@ -279,8 +282,13 @@ export class PreparedQuery<Row> {
    * assertEquals(await byId.first({ id: 1 }), { id: 1, name: "Ada" });
    * ```
    */
-  async first(values: Readonly<Record<string, unknown>> = {}): Promise<Row | undefined> {
-    return (await read(this.#executor, this.#compiled, values, 1))[0] as Row | undefined;
+  async first(
+    values: Readonly<Record<string, unknown>> = {},
+    options?: DeadlineOptions,
+  ): Promise<Row | undefined> {
+    return (await read(bounded(this.#executor, options), this.#compiled, values, 1))[0] as
+      | Row
+      | undefined;
   }
 
   /** The rows, read in batches. */
@@ -1229,6 +1237,10 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     }`;
   }
 
+  #bounded(options: DeadlineOptions): Select<F, S, J> {
+    return new Select(bounded(this.#executor, options), {}, this.#state);
+  }
+
   #compile(): Compiled {
     if (this.#compiled !== undefined) return this.#compiled;
     const { dialect } = this.#executor;
@@ -1279,8 +1291,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * assertEquals(result, [{ id: 1 }, { id: 2 }]);
    * ```
    */
-  async find(): Promise<ResultOf<F, S, J>[]> {
-    refuseExtra("find", arguments, 0);
+  async find(options?: DeadlineOptions): Promise<ResultOf<F, S, J>[]> {
+    refuseAllButOptions("find", arguments);
+    if (options !== undefined) return await this.#bounded(options).find();
     return await read(this.#executor, this.#compile(), {}) as ResultOf<F, S, J>[];
   }
 
@@ -1301,9 +1314,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * assertEquals(result, { id: 1, name: "Ada" });
    * ```
    */
-  async first(): Promise<ResultOf<F, S, J> | undefined> {
-    refuseExtra("first", arguments, 0);
-    return (await this.limit(this.#state.limit === 0 ? 0 : 1).find())[0];
+  async first(options?: DeadlineOptions): Promise<ResultOf<F, S, J> | undefined> {
+    refuseAllButOptions("first", arguments);
+    return (await this.limit(this.#state.limit === 0 ? 0 : 1).find(options))[0];
   }
 
   /**
@@ -1348,8 +1361,10 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       // The order decides which rows `distinctOn()` keeps.
       orderBy: state.distinctOn.length > 0 ? state.orderBy : [],
     });
-    const rows = await read(this.#executor, {
-      template: new CheckedTemplate(this.#executor, paging.statement(all.toSql())),
+    const { signal, timeoutMs } = options;
+    const executor = bounded(this.#executor, { signal, timeoutMs });
+    const rows = await read(executor, {
+      template: new CheckedTemplate(executor, paging.statement(all.toSql())),
       selection: { ...selection, wide: true },
       shape: state,
       replica: !state.primary,
@@ -1374,8 +1389,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * assertEquals(await db.select().from(users).count(), 2);
    * ```
    */
-  async count(): Promise<number> {
-    refuseExtra("count", arguments, 0);
+  async count(options?: DeadlineOptions): Promise<number> {
+    refuseAllButOptions("count", arguments);
+    if (options !== undefined) return await this.#bounded(options).count();
     if (hasSelectHooks(this.#executor, this.#state)) {
       await runBeforeSelect(this.#executor, this.#state);
     }
@@ -1434,11 +1450,11 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * assertStringIncludes(step!, "SCAN");
    * ```
    */
-  async explain(): Promise<string[]> {
+  async explain(options?: DeadlineOptions): Promise<string[]> {
     const { text, parameters } = this.compile();
     const { dialect } = this.#executor;
     const query = { text: `${dialect.explain} ${text}`, parameters };
-    return dialect.readPlan((await this.#executor.execute(query, false)).rows);
+    return dialect.readPlan((await bounded(this.#executor, options).execute(query, false)).rows);
   }
 
   /**

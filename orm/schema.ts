@@ -1,8 +1,9 @@
-import { checkOptions } from "../_internal/options.ts";
+import { checkOptions, pickOptions } from "../_internal/options.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
-import { DETACHED, type Executor } from "./_executor.ts";
+import type { DeadlineOptions } from "./_deadline.ts";
+import { bounded, DETACHED, type Executor } from "./_executor.ts";
 import { fieldsOf } from "./_mapper.ts";
-import { BAD_QUERY } from "./_options.ts";
+import { BAD_QUERY, DEADLINE_RULES } from "./_options.ts";
 import { type RelatedRows, RelationLink } from "./_relation_link.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
@@ -26,6 +27,8 @@ const FIND_RULES = {
   computed: "object",
   withDeleted: "boolean",
 } as const;
+/** One deadline covers a query and all of its relations. */
+const ROOT_RULES = { ...FIND_RULES, ...DEADLINE_RULES };
 
 /**
  * The property that links two tables, or the properties of a composite key in order.
@@ -558,12 +561,17 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    * assertEquals(rows.map(({ staff }) => staff.length), [1, 0]);
    * ```
    */
-  async find<K extends keyof T & string, const O extends FindOptions<T, R, K>>(
+  async find<K extends keyof T & string, const O extends FindOptions<T, R, K> & DeadlineOptions>(
     session: Executor,
     name: K,
-    options?: Spelt<O, FindOptions<T, R, K>>,
+    options?: Spelt<O, FindOptions<T, R, K> & DeadlineOptions>,
   ): Promise<Loaded<T, R, K, O>[]> {
-    const wanted = (options === undefined ? {} : options) as AnyOptions;
+    const given = (options === undefined ? {} : options) as AnyOptions & DeadlineOptions;
+    checkOptions(`a query of ${name}`, given, ROOT_RULES, BAD_QUERY);
+    const { signal, timeoutMs } = given;
+    const wanted = pickOptions(given, FIND_RULES);
+    session = bounded(session, { signal, timeoutMs });
+
     let query = this.#select(session, name, wanted);
     if (wanted.limit !== undefined) query = query.limit(wanted.limit);
     if (wanted.offset !== undefined) query = query.offset(wanted.offset);
@@ -601,7 +609,9 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     name: K,
     options: Spelt<O, FindPageOptions<T, R, K>>,
   ): Promise<Page<Loaded<T, R, K, O>>> {
-    const { limit, after, before, key, ...wanted } = { ...options } as AnyOptions & PageOptions;
+    const given = { ...options } as AnyOptions & PageOptions;
+    const { limit, after, before, key, signal, timeoutMs, ...wanted } = given;
+    session = bounded(session, { signal, timeoutMs });
     if (wanted.offset !== undefined) {
       throw new DatabaseError("bad_query", "A page takes a cursor, not an offset");
     }
@@ -640,10 +650,10 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    * assertEquals(boss?.staff, [{ id: 2, bossId: 1 }]);
    * ```
    */
-  async first<K extends keyof T & string, const O extends FindOptions<T, R, K>>(
+  async first<K extends keyof T & string, const O extends FindOptions<T, R, K> & DeadlineOptions>(
     session: Executor,
     name: K,
-    options?: Spelt<O, FindOptions<T, R, K>>,
+    options?: Spelt<O, FindOptions<T, R, K> & DeadlineOptions>,
   ): Promise<Loaded<T, R, K, O> | undefined> {
     return (await this.find<K, O>(session, name, { ...options, limit: 1 } as O))[0];
   }
@@ -673,15 +683,17 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     name: K,
     rows: readonly InferSelect<T[K]>[],
     include: Spelt<W, Include<T, R, K> & Closed>,
+    deadline?: DeadlineOptions,
   ): Promise<Loaded<T, R, K, { with: W }>[]> {
     const list = rows as unknown as AnyRow[];
-    await this.#include(session, name, list, { with: include }, 1);
+    await this.#include(bounded(session, deadline), name, list, { with: include }, 1);
     return list as unknown as Loaded<T, R, K, { with: W }>[];
   }
 
   /**
    * Reads one relation of one row, lazily: calls for the same relation that are made before the
-   * caller next waits are read together, by one statement. The row stays as it is.
+   * caller next waits are read together, by one statement. The row stays as it is. A call with a
+   * `deadline` is read by itself.
    */
   async related<
     K extends keyof T & string,
@@ -693,10 +705,12 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     row: InferSelect<T[K]>,
     relation: P,
     options?: Spelt<O, true | FindOptions<T, R, TargetOf<R, K, P>>>,
+    deadline?: DeadlineOptions,
   ): Promise<LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P]> {
     const { from } = this.#relation(name, relation).link;
     // Only what the relation needs: the caller's row must not get a property more.
     const parent: AnyRow = Object.fromEntries(from.map(({ key }) => [key, (row as AnyRow)[key]]));
+    session = bounded(session, deadline);
     await this.#join(session, name, relation, parent, options === undefined ? true : options);
     return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
   }

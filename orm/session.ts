@@ -4,6 +4,7 @@ import { refuseMembers } from "../_internal/refuse_members.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { refuseExtra } from "./_conditions.ts";
+import { checkDeadline, type DeadlineOptions } from "./_deadline.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
 import { layOutTable, type SelectionFields } from "./_mapper.ts";
 import { MISSING_IN_SESSION } from "./_missing_members.ts";
@@ -72,6 +73,11 @@ export interface DatabaseOptions {
    * with code `busy`, in milliseconds; 10,000 by default, and 0 for no limit.
    */
   waitTimeoutMs?: number;
+  /**
+   * The `timeoutMs` of each query, stream and transaction that does not give its own; no limit by
+   * default. It does not apply to the sessions of `exclusive()` and `reserve()`.
+   */
+  timeoutMs?: number;
 }
 
 /**
@@ -91,8 +97,10 @@ export interface TransactionOptions {
    * function must then bear to run several times.
    */
   retries?: number;
-  /** Ends the wait for a session. */
-  signal?: AbortSignal;
+  /** Cancels the running statement and rolls back, without waiting for the function to return. */
+  signal?: AbortSignal | undefined;
+  /** Does the same after this many milliseconds, which include all retries; 0 for no limit. */
+  timeoutMs?: number | undefined;
 }
 
 const SQLITE = { "db.system.name": "sqlite" };
@@ -142,10 +150,14 @@ export abstract class Session implements Executor {
    *
    * @internal
    */
-  findForeign(columns: readonly StoredColumn[]): StoredColumn[] | Promise<StoredColumn[]> {
+  findForeign(
+    columns: readonly StoredColumn[],
+    deadline?: DeadlineOptions,
+  ): StoredColumn[] | Promise<StoredColumn[]> {
     if (!this.#foreign || this.#options.checkStoredValues === false) return [];
     this.check();
-    const read = async (text: string) => (await this.send({ text, parameters: [] }, true)).rows[0];
+    const read = async (text: string) =>
+      (await this.send({ text, parameters: [] }, true, false, deadline)).rows[0];
     return this.#foreign.find(this.dialect, columns, read);
   }
 
@@ -154,6 +166,7 @@ export abstract class Session implements Executor {
     query: CompiledQuery,
     wide: boolean,
     replica?: boolean,
+    deadline?: DeadlineOptions,
   ): DriverResult | Promise<DriverResult>;
 
   /** Refuses what would leave the transaction that the caller is in, or come too late. */
@@ -163,7 +176,7 @@ export abstract class Session implements Executor {
   abstract stream(
     query: CompiledQuery,
     wide: boolean,
-    options: Omit<StreamQueryOptions, "wide">,
+    options: Omit<StreamQueryOptions, "wide"> & DeadlineOptions,
   ): AsyncIterableIterator<DriverValue[][]>;
 
   /**
@@ -189,20 +202,23 @@ export abstract class Session implements Executor {
     query: CompiledQuery,
     wide: boolean,
     replica = false,
+    deadline?: DeadlineOptions,
   ): DriverResult | Promise<DriverResult> {
     if (query instanceof Sql) {
       throw new DatabaseError("bad_query", "Cannot execute() sql`…`: call query() or run()");
     }
     this.check();
     if (!replica && this.#foreign) this.#foreign.ownWrites++;
-    if (this.#isSqlite && activeSpan() !== undefined) return this.#traced(query, wide, replica);
+    if (this.#isSqlite && activeSpan() !== undefined) {
+      return inStatementSpan(
+        SQLITE,
+        query.text,
+        () => this.#logged(query, wide, replica, deadline),
+      );
+    }
     return this.#options.log === undefined
-      ? this.send(query, wide, replica)
-      : this.#logged(query, wide, replica);
-  }
-
-  #traced(query: CompiledQuery, wide: boolean, replica: boolean): Promise<DriverResult> {
-    return inStatementSpan(SQLITE, query.text, () => this.#logged(query, wide, replica));
+      ? this.send(query, wide, replica, deadline)
+      : this.#logged(query, wide, replica, deadline);
   }
 
   /** Refuses a stream that would leave the caller's transaction, or whose statement is not compiled. */
@@ -222,7 +238,12 @@ export abstract class Session implements Executor {
     return withStatementSpan(SQLITE, query.text, batches);
   }
 
-  async #logged(query: CompiledQuery, wide: boolean, replica: boolean): Promise<DriverResult> {
+  async #logged(
+    query: CompiledQuery,
+    wide: boolean,
+    replica: boolean,
+    deadline: DeadlineOptions | undefined,
+  ): Promise<DriverResult> {
     const { log, slowMs = 100 } = this.#options;
     const startMs = systemClock.monotonic();
     const entry = (failure?: { error: unknown }): LogEntry => {
@@ -232,7 +253,7 @@ export abstract class Session implements Executor {
       return logEntry(level, "statement", { ...query, durationMs, slow, ...failure });
     };
     try {
-      const result = await this.send(query, wide, replica);
+      const result = await this.send(query, wide, replica, deadline);
       log?.(entry());
       return result;
     } catch (error) {
@@ -246,8 +267,8 @@ export abstract class Session implements Executor {
    *
    * @internal
    */
-  atomic<T>(run: (executor: Executor) => Promise<T>): Promise<T> {
-    return this.transaction(run);
+  atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T> {
+    return this.transaction(run, deadline);
   }
 
   /**
@@ -434,8 +455,11 @@ export abstract class Session implements Executor {
    * assertEquals(result, [{ id: 1 }]);
    * ```
    */
-  async query<Row = Record<string, unknown>>(statement: Sql): Promise<Row[]> {
-    return rowsByName(await this.run(statement), this.dialect) as Row[];
+  async query<Row = Record<string, unknown>>(
+    statement: Sql,
+    options?: DeadlineOptions,
+  ): Promise<Row[]> {
+    return rowsByName(await this.run(statement, options), this.dialect) as Row[];
   }
 
   /**
@@ -457,10 +481,14 @@ export abstract class Session implements Executor {
    * assertEquals(await db.queryAs(events, sql`SELECT * FROM events`), [{ at: new Date(0) }]);
    * ```
    */
-  async queryAs<T extends TableBase>(table: T, statement: Sql): Promise<InferSelect<T>[]> {
+  async queryAs<T extends TableBase>(
+    table: T,
+    statement: Sql,
+    options?: DeadlineOptions,
+  ): Promise<InferSelect<T>[]> {
     const info = infoOf(table);
     const { wide, mapper } = layOutTable(info);
-    const { columns, rows } = await this.execute(this.#compileByHand(statement), wide);
+    const { columns, rows } = await this.#runByHand(statement, wide, options);
     if (rows.length === 0) return [];
 
     const places = Array.from(info.columns.values(), ({ name }) => {
@@ -528,8 +556,17 @@ export abstract class Session implements Executor {
    * assertEquals((await db.run(sql`DELETE FROM users WHERE id = ${1}`)).changes, 1);
    * ```
    */
-  async run(statement: Sql): Promise<DriverResult> {
-    return await this.execute(this.#compileByHand(statement), true);
+  async run(statement: Sql, options?: DeadlineOptions): Promise<DriverResult> {
+    return await this.#runByHand(statement, true, options);
+  }
+
+  #runByHand(
+    statement: Sql,
+    wide: boolean,
+    options: DeadlineOptions | undefined,
+  ): DriverResult | Promise<DriverResult> {
+    const query = this.#compileByHand(statement);
+    return this.execute(query, wide, false, checkDeadline("a query", options));
   }
 
   #compileByHand(statement: Sql): CompiledQuery {
@@ -657,8 +694,8 @@ export abstract class Session implements Executor {
    * await db.ping(); // rejects if the database is unreachable
    * ```
    */
-  async ping(): Promise<void> {
-    await this.run(sql`SELECT 1`);
+  async ping(options?: DeadlineOptions): Promise<void> {
+    await this.run(sql`SELECT 1`, options);
   }
 }
 

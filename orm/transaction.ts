@@ -1,10 +1,22 @@
 import { checkOptions } from "../_internal/options.ts";
-import { enclosing, refuseWithin } from "./_enclosing.ts";
+import {
+  abortedError,
+  type DeadlineOptions,
+  streamWithDeadline,
+  untilAborted,
+  withDeadline,
+} from "./_deadline.ts";
+import { refuseWithin, runEnclosed } from "./_enclosing.ts";
 import type { Hook } from "./_executor.ts";
 import { Lane } from "./_lane.ts";
 import { GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
-import type { DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";
+import type {
+  DriverConnection,
+  DriverQueryOptions,
+  DriverResult,
+  StreamQueryOptions,
+} from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
@@ -36,6 +48,7 @@ export class Transaction extends Session {
   readonly #connection: DriverConnection;
   readonly #depth: number;
   readonly #lane: Lane;
+  readonly #signal: AbortSignal | undefined;
   #ended = false;
 
   /** Programs call {@linkcode Session.transaction}. */
@@ -44,15 +57,18 @@ export class Transaction extends Session {
     inherited: { hooks: Map<string, Hook[]>; options: DatabaseOptions },
     dialect: Dialect,
     depth = 0,
+    signal?: AbortSignal,
   ) {
     super(dialect, inherited.options, inherited.hooks);
     this.#connection = connection;
     this.#depth = depth;
+    this.#signal = signal;
     this.#lane = new Lane(inherited.options.waitTimeoutMs);
   }
 
   /** Refuses what comes after the end, and what a savepoint's function sends past its handle. */
   protected override check(): void {
+    if (this.#signal?.aborted) throw abortedError("The transaction", this.#signal.reason);
     if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
     if (this.#lane.held) refuseWithin(this);
   }
@@ -61,16 +77,21 @@ export class Transaction extends Session {
   protected override send(
     query: CompiledQuery,
     wide: boolean,
+    _replica?: boolean,
+    deadline?: DeadlineOptions,
   ): DriverResult | Promise<DriverResult> {
-    if (!this.#lane.held) return this.#connection.execute(query, { wide });
-    return this.#sendLater(query, wide);
+    const send = (signal: AbortSignal | undefined) =>
+      this.#lane.held
+        ? this.#sendLater(query, { wide, signal })
+        : this.#connection.execute(query, { wide, signal });
+    return deadline ? withDeadline(deadline, send, this.#signal) : send(this.#signal);
   }
 
-  async #sendLater(query: CompiledQuery, wide: boolean): Promise<DriverResult> {
-    await this.#lane.acquire();
+  async #sendLater(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
+    await this.#lane.acquire(options.signal);
     try {
       this.check();
-      return await this.#connection.execute(query, { wide });
+      return await this.#connection.execute(query, options);
     } finally {
       this.#lane.release();
     }
@@ -80,10 +101,14 @@ export class Transaction extends Session {
   override async *stream(
     query: CompiledQuery,
     wide: boolean,
-    options: Omit<StreamQueryOptions, "wide">,
+    options: Omit<StreamQueryOptions, "wide"> & DeadlineOptions,
   ): AsyncIterableIterator<DriverValue[][]> {
     this.checkStream(query);
-    const batches = this.#connection.stream(query, { wide, ...options });
+    const batches = streamWithDeadline(
+      options,
+      (signal) => this.#connection.stream(query, { wide, ...options, ...signal && { signal } }),
+      this.#signal,
+    );
     for await (const batch of this.tracedBatches(query, batches)) {
       yield batch;
       if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
@@ -117,19 +142,27 @@ export class Transaction extends Session {
     options: TransactionOptions = {},
   ): Promise<T> {
     this.check();
-    const { signal } = checkOptions(
-      "transaction()",
-      options,
-      TRANSACTION_RULES,
-      GUARDS_TRANSACTION,
-    );
+    options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);
+    return await withDeadline(options, (signal) => this.#savepoint(run, signal), this.#signal);
+  }
+
+  async #savepoint<T>(
+    run: (transaction: Transaction) => Promise<T>,
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
     await this.#lane.acquire(signal);
     const depth = this.#depth + 1;
     const name = this.dialect.identifier(`savepoint_${depth}`);
     try {
       if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
-      await this.#connection.script(`SAVEPOINT ${name}`);
-      const inner = new Transaction(this.#connection, this.inherited(), this.dialect, depth);
+      await this.#connection.script(`SAVEPOINT ${name}`, signal);
+      const inner = new Transaction(
+        this.#connection,
+        this.inherited(),
+        this.dialect,
+        depth,
+        signal,
+      );
       const release = `RELEASE SAVEPOINT ${name}`;
       return await inner.runWithin(this, run, release, `ROLLBACK TO SAVEPOINT ${name}; ${release}`);
     } finally {
@@ -145,8 +178,9 @@ export class Transaction extends Session {
   }
 
   async #commit(statement: string): Promise<void> {
+    if (this.#signal?.aborted) throw abortedError("The transaction", this.#signal.reason);
     try {
-      await this.#connection.script(statement);
+      await this.#connection.script(statement, this.#signal);
     } catch (error) {
       const isLost = error instanceof DatabaseError && error.code === "connection";
       if (!isLost || this.#depth > 0 || ("sent" in error && !error.sent)) throw error;
@@ -169,16 +203,18 @@ export class Transaction extends Session {
     commit: string,
     rollback: string,
   ): Promise<T> {
-    const context = { session: outer, outer: enclosing.getStore() };
     let result: T;
     try {
-      result = await enclosing.run(context, () => run(this));
+      result = await runEnclosed(outer, () => untilAborted(run(this), this.#signal));
       await this.#end();
       await this.#commit(commit);
     } catch (error) {
       await this.#end();
       try {
-        await this.#connection.script(rollback);
+        // An aborted transaction is rolled back when its session is released. An aborted savepoint
+        // must be undone here, ahead of the next statement of the transaction that goes on.
+        const signal = #signal in outer ? outer.#signal : this.#signal;
+        await untilAborted(this.#connection.script(rollback, signal), this.#signal);
       } catch {
         // The database has rolled back by itself; the first error says why.
       }

@@ -1,5 +1,6 @@
 import { columnOf } from "./_assignments.ts";
-import { refuseExtra } from "./_conditions.ts";
+import { refuseAllButOptions, refuseExtra } from "./_conditions.ts";
+import type { DeadlineOptions } from "./_deadline.ts";
 import type { Executor } from "./_executor.ts";
 import { fieldsOf, type SelectionFields } from "./_mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
@@ -205,15 +206,15 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(await db.update(users).set({ name: "Grace" }).all().run(), 2);
    * ```
    */
-  override async run(): Promise<number> {
-    refuseExtra("run", arguments, 0);
-    return await super.run();
+  override async run(options?: DeadlineOptions): Promise<number> {
+    refuseAllButOptions("run", arguments);
+    return await super.run(options);
   }
 
   /** Runs the update; returns the updated rows that `returning()` asked for. */
-  override async find(): Promise<Row[]> {
-    refuseExtra("find", arguments, 0);
-    return await super.find();
+  override async find(options?: DeadlineOptions): Promise<Row[]> {
+    refuseAllButOptions("find", arguments);
+    return await super.find(options);
   }
 
   /**

@@ -1,9 +1,10 @@
 /** Cursor pagination: the statement that reads one page, and the cursors at its ends. */
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
+import type { DeadlineOptions } from "../_deadline.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
 import { narrow, type Selection } from "../_mapper.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY, DEADLINE_RULES } from "../_options.ts";
 import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
@@ -16,7 +17,7 @@ import { after, type PagedShape, reversed, type SortKey, sortKeysOf, termOf } fr
  *
  * @category Queries
  */
-export interface PageOptions {
+export interface PageOptions extends DeadlineOptions {
   /** The most rows. */
   limit: number;
   /** The `next` of an earlier page. */
@@ -42,7 +43,13 @@ export interface Page<Row> {
 }
 
 const CURSOR = either("string", "null");
-const RULES = { limit: integer(1), after: CURSOR, before: CURSOR, key: "array" } as const;
+const RULES = {
+  limit: integer(1),
+  after: CURSOR,
+  before: CURSOR,
+  key: "array",
+  ...DEADLINE_RULES,
+} as const;
 const ALIAS = "paged";
 
 /** The reading of one page. */

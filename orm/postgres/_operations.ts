@@ -681,6 +681,7 @@ export class QueryOperation extends Operation {
     }
     const mark = channel.writer.length;
     try {
+      if (this.aborted !== undefined) throw this.aborted;
       this.#bind(channel, statement);
     } catch (error) {
       channel.writer.length = mark;

@@ -5,7 +5,8 @@ import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts
 import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { abortedError, startDeadline, streamWithDeadline } from "../_deadline.ts";
+import { BAD_QUERY, DEADLINE_RULES } from "../_options.ts";
 import { inStatementSpan, withStatementSpan } from "../_spans.ts";
 import { DatabaseError } from "../errors.ts";
 import { callListener } from "./_call_listener.ts";
@@ -65,9 +66,11 @@ export interface QueryOptions {
   /**
    * Ends the query: one that waits is dropped, one that runs is cancelled on the server. Nothing is
    * sent behind a query with a signal until it has ended, so that no other is hit. If the server does
-   * not respond within `connectTimeoutMs` after that, the connection counts as lost.
+   * not respond within `cancelTimeoutMs` after that, the connection counts as lost.
    */
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
+  /** Ends the query as `signal` does, after this many milliseconds; 0 for no limit. */
+  timeoutMs?: number | undefined;
 }
 
 /**
@@ -89,6 +92,8 @@ const FIRST_BUFFER_BYTES = 64 * 1024;
 const MAX_KEPT_BUFFER_BYTES = 512 * 1024;
 /** From this many bytes on, what was written is sent before more is. */
 const MAX_BATCH_BYTES = 256 * 1024;
+/** The pause before a cancellation is repeated. */
+const CANCEL_AGAIN_MS = 200;
 
 const noop = (): void => {};
 
@@ -124,7 +129,7 @@ export const QUERY_RULES = {
   format: oneOf("auto", "text", "binary", "raw"),
   parameterTypes: "array",
   prepare: truthy,
-  signal: "signal",
+  ...DEADLINE_RULES,
 } as const;
 /**
  * Options of a cursor.
@@ -138,7 +143,8 @@ export interface CursorOptions extends QueryOptions {
   onColumns?: (names: readonly string[]) => void;
 }
 
-const CURSOR_RULES = {
+/** The rules of {@linkcode CursorOptions}. */
+export const CURSOR_RULES = {
   ...QUERY_RULES,
   batchRows: integer(1, 0x7fffffff),
   onColumns: "function",
@@ -176,6 +182,7 @@ export class BasicConnection implements AsyncDisposable {
   #writing = false;
   readonly #waitingToWrite: (() => void)[] = [];
   #gate: Promise<void> | undefined;
+  readonly #namePrefix = `s${crypto.getRandomValues(new Uint8Array(9)).toHex()}_`;
   #statementNumber = 0;
   #uses = 0;
   /** Statements that the server still has and that are dropped with the next that is parsed. */
@@ -309,6 +316,11 @@ export class BasicConnection implements AsyncDisposable {
     return this.#session.parameters;
   }
 
+  /** The server's process ID, or the number that a pooler has made up. */
+  get processId(): number {
+    return this.#session.processId;
+  }
+
   /** The transaction's state after the last query: none, in one, or in one that has failed. */
   get transactionStatus(): "idle" | "open" | "failed" {
     return this.#status === "I" ? "idle" : this.#status === "T" ? "open" : "failed";
@@ -354,7 +366,7 @@ export class BasicConnection implements AsyncDisposable {
         keep,
         new Settle(resolve, reject),
       );
-      this.enqueue(operation, options?.signal, reject);
+      this.enqueueWithDeadline(operation, options, reject);
     });
     return this.traced(text, result) as Promise<QueryResult<Row>>;
   }
@@ -391,7 +403,7 @@ export class BasicConnection implements AsyncDisposable {
       options = checkOptions("script()", options, QUERY_RULES, BAD_QUERY);
       const settings = this.settingsOf(options);
       const operation = new ScriptOperation(text, settings, new Settle(resolve, reject));
-      this.enqueue(operation, options.signal, reject);
+      this.enqueueWithDeadline(operation, options, reject);
     });
     return this.traced(text, results) as Promise<QueryResult[]>;
   }
@@ -434,6 +446,17 @@ export class BasicConnection implements AsyncDisposable {
     options: CursorOptions,
   ): AsyncGenerator<Row[], void, void> {
     options = checkOptions("cursor()", options, CURSOR_RULES, BAD_QUERY);
+    yield* streamWithDeadline(
+      options,
+      (signal) => this.#readCursor<Row>(text, parameters, { ...options, signal }),
+    );
+  }
+
+  async *#readCursor<Row>(
+    text: string,
+    parameters: readonly unknown[],
+    options: CursorOptions,
+  ): AsyncGenerator<Row[], void, void> {
     const { batchRows = 100, signal } = options;
     const settings = this.settingsOf(options);
     const statement = await this.describeStatement(text, options);
@@ -478,6 +501,20 @@ export class BasicConnection implements AsyncDisposable {
     return !this.closed;
   }
 
+  /** @internal */
+  get cancelTimeoutMs(): number {
+    return this.#options.cancelTimeoutMs ?? this.#patienceMs;
+  }
+
+  /**
+   * Settles when the cancellation in progress, if any, can no longer hit a later statement.
+   *
+   * @internal
+   */
+  get cancelling(): Promise<void> | undefined {
+    return this.#cancelling;
+  }
+
   get #patienceMs(): number {
     return this.#options.connectTimeoutMs || 10_000;
   }
@@ -494,7 +531,7 @@ export class BasicConnection implements AsyncDisposable {
   };
 
   #nextName(): string {
-    return `s${++this.#statementNumber}`;
+    return `${this.#namePrefix}${++this.#statementNumber}`;
   }
 
   /** @internal */
@@ -508,6 +545,20 @@ export class BasicConnection implements AsyncDisposable {
       columnName: this.#settings.columnName,
       ...(parameterTypes === undefined ? {} : { parameterTypes }),
     };
+  }
+
+  /** @internal */
+  enqueueWithDeadline(
+    operation: Operation,
+    options: QueryOptions | undefined,
+    reject: (error: unknown) => void,
+  ): void {
+    const timeoutMs = options?.timeoutMs ?? this.#options.queryTimeoutMs;
+    if (!timeoutMs) return this.enqueue(operation, options?.signal, reject);
+
+    const { signal, stop } = startDeadline({ signal: options?.signal, timeoutMs });
+    operation.whenSettled(stop);
+    this.enqueue(operation, signal, (error) => operation.fail(error));
   }
 
   /** @internal */
@@ -547,31 +598,32 @@ export class BasicConnection implements AsyncDisposable {
     signal: AbortSignal,
     reject: (error: unknown) => void,
   ): boolean {
-    const aborted = () =>
-      new DatabaseError("aborted", "The query was aborted", {
-        cause: signal.reason,
-        query: operation.text,
-      });
+    const aborted = () => abortedError("The query", signal.reason, operation.text);
     if (signal.aborted) {
       reject(aborted());
       return false;
     }
     operation.cancellable = true;
-    let timer: Timer | undefined;
+    const timers: Timer[] = [];
     const abort = () => {
       operation.aborted = aborted();
-      if (operation.sent) {
-        this.#cancelHead(operation);
-        // On a connection that the network has dropped, the cancellation gets no response either.
-        timer = systemClock.after(this.#patienceMs, () => this.#lose(operation.aborted));
-      } else if (this.#queue.removeFirst((queued) => queued === operation)) {
+      if (this.#queue.removeFirst((queued) => queued === operation)) {
         reject(operation.aborted);
         this.#schedule();
+        return;
       }
+
+      this.#cancelHead(operation);
+      timers.push(
+        // The server ignores a request that overtakes the statement, as in a pooler's queue.
+        systemClock.every(CANCEL_AGAIN_MS, () => this.#cancelHead(operation)),
+        // On a connection that the network has dropped, the cancellation gets no response either.
+        systemClock.after(this.cancelTimeoutMs, () => this.#lose(operation.aborted)),
+      );
     };
     signal.addEventListener("abort", abort);
     operation.whenSettled(() => {
-      timer?.cancel();
+      for (const timer of timers) timer.cancel();
       signal.removeEventListener("abort", abort);
     });
     return true;
@@ -826,6 +878,8 @@ export class BasicConnection implements AsyncDisposable {
     const inCommit = COMMITS.test(text);
     const maybeCommitted = sent && mayHaveRun &&
       (inCommit || (status === "I" && !READS.test(text)));
+    if (operation.aborted !== undefined && !maybeCommitted) return operation.aborted;
+
     const cause = this.#lost;
     const outcome = !sent
       ? "the statement was not sent"
@@ -844,11 +898,16 @@ export class BasicConnection implements AsyncDisposable {
   #cancelHead(operation: Operation): void {
     if (this.#cancelling !== undefined || this.#underWay.peekFront() !== operation) return;
     // The next query waits until the server has passed the request on: it must not hit that one.
-    const cancelling = this.cancel().catch(noop).then(() => {
+    // A request that is not confirmed may arrive at any time, so the connection is given up.
+    const timer = systemClock.after(
+      Math.min(this.cancelTimeoutMs, this.#patienceMs),
+      () => this.#lose(operation.aborted),
+    );
+    this.#cancelling = this.cancel().catch(noop).then(() => {
+      timer.cancel();
       this.#cancelling = undefined;
       if (this.#lost === undefined) this.#pump();
     });
-    this.#cancelling = cancelling;
   }
 
   /**

@@ -1,6 +1,7 @@
 import { dial } from "../../_internal/net/dial.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { activeSpan } from "../../_internal/trace/active_trace.ts";
+import { checkDeadline, type DeadlineOptions } from "../_deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Operation, type QueryResult, Settle } from "./_operations.ts";
@@ -84,8 +85,8 @@ export class PostgresConnection extends BasicConnection {
   }
 
   /** The server process' number. */
-  get processId(): number {
-    return this.#login.session.processId;
+  override get processId(): number {
+    return super.processId;
   }
 
   /** Whether the bytes are encrypted. */
@@ -114,7 +115,7 @@ export class PostgresConnection extends BasicConnection {
       const settle = new Settle(resolve, reject);
       for (const { text, parameters } of queries) checkQuery(text, parameters);
       const operation = new BatchOperation(queries, this.settingsOf(options), settle);
-      this.enqueue(operation, options.signal, reject);
+      this.enqueueWithDeadline(operation, options, reject);
     }) as Promise<QueryResult[]>;
     if (activeSpan() === undefined) return results;
     return this.traced(queries.map((query) => query?.text).join("; "), results);
@@ -134,21 +135,22 @@ export class PostgresConnection extends BasicConnection {
    * Starts `COPY … FROM STDIN`: write the data to `writable` in the format that the statement says,
    * and close it, or abort it to copy nothing. Other queries wait until then.
    */
-  copyIn(text: string): CopyIn {
-    return startCopyIn(this, text);
+  copyIn(text: string, options?: DeadlineOptions): CopyIn {
+    return startCopyIn(this, text, checkDeadline("copyIn()", options));
   }
 
   /**
    * Runs `COPY … TO STDOUT` and reads the data, as fast as the caller does, in chunks that end
    * anywhere. Other queries wait until the end; cancelling the stream cancels the statement.
    */
-  copyOut(text: string): ReadableStream<Uint8Array<ArrayBuffer>> {
+  copyOut(text: string, options?: DeadlineOptions): ReadableStream<Uint8Array<ArrayBuffer>> {
+    const deadline = { timeoutMs: 0, ...checkDeadline("copyOut()", options) };
     let operation!: CopyOutOperation;
     const copied = new Promise<number>((resolve, reject) => {
       const cancel = (ended: Operation) => this.withdraw(ended);
       operation = new CopyOutOperation(text, cancel, new Settle(resolve, reject));
       operation.cancellable = true;
-      this.enqueue(operation, undefined, (error) => operation.fail(error));
+      this.enqueueWithDeadline(operation, deadline, (error) => operation.fail(error));
     });
     this.traced(text, copied).catch(() => {});
     return operation.readable;

@@ -2,6 +2,7 @@ import { Deque } from "@std/data-structures/deque";
 import { integer, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
+import { abortedError } from "../_deadline.ts";
 import { AMOUNT } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { callListener } from "./_call_listener.ts";
@@ -186,6 +187,18 @@ export class ConnectionPool<Connection extends BasicConnection> {
     return { connection: slot.connection, release: () => outsideTrace(() => this.#clean(slot)) };
   }
 
+  /** Opens a connection that does not count towards `max`, and that its release closes. */
+  async openExtra(): Promise<Lease<Connection>> {
+    const connection = await this.#connect(this.connectionOptions);
+    try {
+      await this.#setUp(connection);
+    } catch (error) {
+      connection.destroy();
+      throw error;
+    }
+    return { connection, release: () => connection.close() };
+  }
+
   /** Refuses further callers, waits for the present ones, and closes. */
   close(timeoutMs = Infinity): Promise<void> {
     return this.#closing ??= this.#close(timeoutMs);
@@ -222,7 +235,9 @@ export class ConnectionPool<Connection extends BasicConnection> {
     const alone = Array.isArray(queries)
       ? queries.some(({ text }) => isPrivate(text))
       : isPrivate(queries as string);
-    return this.#wait(!alone, signal).then((other) => this.#runOn(other, run));
+    return this.#wait(!alone && signal === undefined, signal).then((other) =>
+      this.#runOn(other, run)
+    );
   }
 
   #runOn<T>(slot: Slot<Connection>, run: (connection: Connection) => Promise<T>): Promise<T> {
@@ -249,10 +264,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   #wait(shares: boolean, signal: AbortSignal | undefined): Promise<Slot<Connection>> {
     return new Promise((resolve, reject) => {
       if (this.#closing !== undefined) return reject(closedError());
-      const aborted = () =>
-        new DatabaseError("aborted", "The wait for a connection was aborted", {
-          cause: signal?.reason,
-        });
+      const aborted = () => abortedError("The wait for a connection", signal?.reason);
       if (signal?.aborted) return reject(aborted());
       const { maxWaiting = 100_000, acquireTimeoutMs = 30_000 } = this.#options;
       const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
@@ -262,6 +274,8 @@ export class ConnectionPool<Connection extends BasicConnection> {
       }
       const abort = () => {
         if (this.#waiting.removeFirst((queued) => queued === waiter)) reject(aborted());
+        this.#disarm();
+        this.#onChange();
       };
       const waiter: Waiter<Connection> = {
         shares,
@@ -420,7 +434,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
       return;
     }
     const { reset = "auto" } = this.#options;
-    if (connection.transactionStatus !== "idle" || (reset !== "never" && connection.touched)) {
+    if (
+      connection.cancelling || connection.transactionStatus !== "idle" ||
+      (reset !== "never" && connection.touched)
+    ) {
       // A statement of a caller who shares it opened a transaction, or left something behind.
       slot.users = 1;
       outsideTrace(() => this.#clean(slot));
@@ -446,24 +463,33 @@ export class ConnectionPool<Connection extends BasicConnection> {
   async #clean(slot: Slot<Connection>): Promise<void> {
     const { connection } = slot;
     const { reset = "auto" } = this.#options;
+    const limitWait = () =>
+      systemClock.after(connection.cancelTimeoutMs, () => connection.destroy());
+    let timer = connection.cancelling && limitWait();
     try {
       connection.endCursor();
-      if (connection.pending > 0) {
+      if (connection.pending > 0 || connection.cancelling) {
         // The caller released it without waiting for all of its queries.
-        await connection.script("SELECT 1").catch(noop);
+        await connection.script("SELECT 1", { timeoutMs: 0 }).catch(noop);
       }
+
       if (!connection.closed && connection.transactionStatus !== "idle") {
+        timer ??= limitWait();
         await connection.script("ROLLBACK");
       }
       const touched = connection.takeTouched();
       if (!connection.closed && (reset === "always" || (reset === "auto" && touched))) {
+        timer ??= limitWait();
         // Not as one script: DISCARD must not run in the transaction that a script is.
         await Promise.all(RESET.split("; ").map((text) => connection.script(text)));
+        timer.cancel();
         await this.#setUp(connection);
       }
     } catch {
       connection.destroy();
     }
+
+    timer?.cancel();
     this.#leave(slot);
   }
 }

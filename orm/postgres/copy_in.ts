@@ -1,4 +1,5 @@
 /** `COPY … FROM STDIN`, apart from the connection so that a program without it does not bundle it. */
+import type { DeadlineOptions } from "../_deadline.ts";
 import type { DriverConnection } from "../driver.ts";
 import { Settle } from "./_operations.ts";
 import { CopyInOperation } from "./_streams.ts";
@@ -18,11 +19,16 @@ export interface CopyIn {
 }
 
 /** Starts a COPY into a table. */
-export function startCopyIn(connection: BasicConnection, text: string): CopyIn {
+export function startCopyIn(
+  connection: BasicConnection,
+  text: string,
+  options?: DeadlineOptions,
+): CopyIn {
+  const deadline = { timeoutMs: 0, ...options };
   let operation!: CopyInOperation;
   const copied = new Promise<number>((resolve, reject) => {
     operation = new CopyInOperation(text, connection.drained, new Settle(resolve, reject));
-    connection.enqueue(operation, undefined, (error) => operation.fail(error));
+    connection.enqueueWithDeadline(operation, deadline, (error) => operation.fail(error));
   });
   const rowCount = connection.traced(text, copied);
   // Whoever writes hears of the error too.

@@ -52,8 +52,9 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
   return poolDriver({
     prepares: merged.prepare !== false,
     query: (text, values, how) =>
-      pool.share(text, (connection) => connection.query(text, values, how)),
+      pool.share(text, (connection) => connection.query(text, values, how), how?.signal),
     acquire: (signal) => pool.acquire(signal),
+    openExtra: () => pool.openExtra(),
     close: () => pool.close(),
   }, queryDialect);
 }

@@ -150,6 +150,13 @@ export interface ConnectionOptions {
   settings?: Record<string, string>;
   /** How long connecting to one server may take, in milliseconds; 10,000 by default, 0 for no limit. */
   connectTimeoutMs?: number;
+  /** The `timeoutMs` of each query, script and batch that gives none; no limit by default. */
+  queryTimeoutMs?: number;
+  /**
+   * How long the server may take to cancel a statement, or to clean a pool's session, before the
+   * connection is closed, in milliseconds. By default 1,000 for the ORM, else `connectTimeoutMs`.
+   */
+  cancelTimeoutMs?: number;
   /** Whether the system looks after a connection on which nothing comes (TCP keep-alive); `true` by default. */
   keepAlive?: boolean;
   /** The longest message that is accepted, in bytes; 1 GiB, PostgreSQL's own limit, by default. */
@@ -541,6 +548,8 @@ export const CONNECTION_RULES: OptionRules<ConnectionOptions> = {
   allowCleartextPassword: "boolean",
   settings: "object",
   connectTimeoutMs: AMOUNT,
+  queryTimeoutMs: "nonNegative",
+  cancelTimeoutMs: "positive",
   keepAlive: truthy,
   maxMessageBytes: AMOUNT,
   maxStatements: AMOUNT,

@@ -1,5 +1,7 @@
 import { checkOptions } from "../../_internal/options.ts";
+import { streamWithDeadline, withDeadline } from "../_deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
+import { CURSOR_RULES, QUERY_RULES } from "./basic_connection.ts";
 import {
   type BatchQuery,
   type CursorOptions,
@@ -21,6 +23,7 @@ import { TypeRegistry } from "./types.ts";
 import {
   closedError,
   ConnectionPool,
+  type Lease,
   type PoolOptions,
   poolOptionsOf,
   type PoolStatistics,
@@ -95,26 +98,41 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     parameters?: readonly unknown[],
     options?: QueryOptions,
   ): Promise<QueryResult<Row>> {
-    return this.#pool.share(
-      text,
-      (connection) => connection.query<Row>(text, parameters, options),
-      options?.signal,
-    );
+    return this.#timed(options, (how) => {
+      const run = (connection: PostgresConnection) => connection.query<Row>(text, parameters, how);
+      return this.#pool.share(text, run, how?.signal);
+    });
+  }
+
+  /** Replaces a timeout with a signal, so that it covers the wait for a connection too. */
+  #timed<T>(
+    options: QueryOptions | undefined,
+    run: (options?: QueryOptions) => Promise<T>,
+  ): Promise<T> {
+    const timeoutMs = options?.timeoutMs ?? this.#pool.connectionOptions.queryTimeoutMs;
+    if (!timeoutMs) return run(options);
+
+    return withDeadline({ signal: options?.signal, timeoutMs }, (signal) => {
+      const checked = checkOptions("a query", options, QUERY_RULES, BAD_QUERY);
+      return run({ ...checked, signal, timeoutMs: 0 });
+    });
   }
 
   /** Runs several statements without parameters; see {@linkcode PostgresConnection.script}. */
-  async script(text: string, options: QueryOptions = {}): Promise<QueryResult[]> {
-    // A script may leave a transaction or settings behind.
-    await using lease = await this.acquire(options.signal);
-    return await lease.script(text, options);
+  script(text: string, options: QueryOptions = {}): Promise<QueryResult[]> {
+    return this.#timed(options, async (how) => {
+      // A script may leave a transaction or settings behind.
+      await using lease = await this.acquire(how?.signal);
+      return await lease.script(text, how);
+    });
   }
 
   /** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
   batch(queries: readonly BatchQuery[], options: QueryOptions = {}): Promise<QueryResult[]> {
-    return this.#pool.share(
-      queries,
-      (connection) => connection.batch(queries, options),
-      options.signal,
+    return this.#timed(
+      options,
+      (how) =>
+        this.#pool.share(queries, (connection) => connection.batch(queries, how), how?.signal),
     );
   }
 
@@ -123,6 +141,18 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     text: string,
     parameters: readonly unknown[] = [],
     options: CursorOptions = {},
+  ): AsyncGenerator<Row[], void, void> {
+    options = checkOptions("cursor()", options, CURSOR_RULES, BAD_QUERY);
+    yield* streamWithDeadline(
+      options,
+      (signal) => this.#cursor<Row>(text, parameters, { ...options, signal, timeoutMs: 0 }),
+    );
+  }
+
+  async *#cursor<Row>(
+    text: string,
+    parameters: readonly unknown[],
+    options: CursorOptions,
   ): AsyncGenerator<Row[], void, void> {
     await using lease = await this.acquire(options.signal);
     yield* lease.cursor<Row>(text, parameters, options);
@@ -185,8 +215,10 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     options: TransactionOptions = {},
   ): Promise<T> {
     options = checkTransactionOptions(options);
-    await using lease = await this.acquire(options.signal);
-    return await runTransaction(lease.connection, run, options);
+    return await withDeadline(options, async (signal) => {
+      await using lease = await this.acquire(signal);
+      return await runTransaction(lease.connection, run, { ...options, signal });
+    });
   }
 
   /** Listens on a channel, over a connection that all listening shares; see {@linkcode PostgresListener}. */
@@ -230,6 +262,11 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   /** Whether statements are kept prepared; they are not behind a pooler in transaction mode. */
   get prepares(): boolean {
     return this.#pool.connectionOptions.prepare !== false;
+  }
+
+  /** @internal */
+  openExtra(): Promise<Lease<PostgresConnection>> {
+    return this.#pool.openExtra();
   }
 
   /** Sends a message to those who listen on a channel. */

@@ -15,6 +15,9 @@ import type { Lease, PoolOptions } from "./connection_pool.ts";
 /** The session settings in which the dialect reads times. */
 export const ORM_SETTINGS = { TimeZone: "UTC", IntervalStyle: "iso_8601" } as const;
 
+/** How long past its deadline a call waits to learn whether its statement took effect. */
+const CANCEL_TIMEOUT_MS = 1_000;
+
 /** The options of a database that concern its pools. */
 interface PoolChoices<Connection> {
   maxConnections?: number | undefined;
@@ -28,6 +31,7 @@ export function toPoolOptions<Connection>(
   { maxConnections, prepare, readOnly, postgres }: PoolChoices<Connection>,
 ): PoolOptions<Connection> {
   return {
+    cancelTimeoutMs: CANCEL_TIMEOUT_MS,
     ...postgres,
     ...(prepare !== undefined && { prepare }),
     ...(maxConnections !== undefined && { max: maxConnections }),
@@ -40,10 +44,16 @@ export function toPoolOptions<Connection>(
 interface Pool extends Pick<BasicConnection, "query" | "close"> {
   readonly prepares: boolean;
   acquire(signal?: AbortSignal): Promise<Lease<BasicConnection>>;
+  openExtra(): Promise<Lease<BasicConnection>>;
 }
 
 const WIDE: QueryOptions = { asArray: true, integers: "bigint" };
 const NARROW: QueryOptions = { asArray: true, integers: "number" };
+
+function queryOptions({ wide, signal }: DriverQueryOptions): QueryOptions {
+  const options = wide ? WIDE : NARROW;
+  return signal === undefined ? options : { ...options, signal };
+}
 
 function resultOf(result: QueryResult<DriverValue[]>): DriverResult {
   return {
@@ -56,12 +66,12 @@ function resultOf(result: QueryResult<DriverValue[]>): DriverResult {
 /** Makes the ORM's driver on a pool whose values are plain. */
 export function poolDriver(pool: Pool, dialect: Dialect): Driver {
   const acquire = async (signal?: AbortSignal) =>
-    new LeasedConnection(await pool.acquire(signal), !pool.prepares);
+    new LeasedConnection(await pool.acquire(signal), pool);
   return {
     dialect,
     acquire,
-    async execute({ text, parameters }, { wide }) {
-      return resultOf(await pool.query<DriverValue[]>(text, parameters, wide ? WIDE : NARROW));
+    async execute({ text, parameters }, options) {
+      return resultOf(await pool.query<DriverValue[]>(text, parameters, queryOptions(options)));
     },
     async *stream({ text, parameters }, options) {
       const lease = await pool.acquire(options.signal);
@@ -88,12 +98,27 @@ function cursorOptions(options: StreamQueryOptions): CursorOptions {
 /** A pool's connection as a session of the ORM. */
 export class LeasedConnection implements DriverConnection {
   readonly isShared: boolean;
+  readonly processId: number;
+  readonly #pool: Pool;
   readonly #lease: Lease<BasicConnection>;
+  #overrides: QueryOptions | undefined;
   #released = false;
 
-  constructor(lease: Lease<BasicConnection>, isShared: boolean) {
+  constructor(lease: Lease<BasicConnection>, pool: Pool) {
     this.#lease = lease;
-    this.isShared = isShared;
+    this.#pool = pool;
+    this.isShared = !pool.prepares;
+    this.processId = lease.connection.processId;
+  }
+
+  async openAnother(): Promise<DriverConnection> {
+    const other = new LeasedConnection(await this.#pool.openExtra(), this.#pool);
+    other.useForMaintenance();
+    return other;
+  }
+
+  useForMaintenance(): void {
+    this.#overrides = { prepare: false, timeoutMs: 0 };
   }
 
   get connection(): BasicConnection {
@@ -104,7 +129,7 @@ export class LeasedConnection implements DriverConnection {
   }
 
   async execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    const how = options.wide ? WIDE : NARROW;
+    const how = { ...queryOptions(options), ...this.#overrides };
     const result = await this.connection.query<DriverValue[]>(query.text, query.parameters, how);
     // The server's answer to a COMMIT of a transaction in which a statement failed.
     if (result.command === "ROLLBACK" && COMMIT.test(query.text)) rolledBack(query.text);
@@ -122,8 +147,8 @@ export class LeasedConnection implements DriverConnection {
     );
   }
 
-  async script(text: string): Promise<void> {
-    const results = await this.connection.script(text);
+  async script(text: string, signal?: AbortSignal): Promise<void> {
+    const results = await this.connection.script(text, { signal, ...this.#overrides });
     if (COMMIT.test(text) && results.at(-1)?.command === "ROLLBACK") rolledBack(text);
   }
 

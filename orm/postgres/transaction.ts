@@ -1,6 +1,7 @@
 import { checkOptions, oneOf, truthy } from "../../_internal/options.ts";
-import { enclosing, refuseWithin } from "../_enclosing.ts";
-import { GUARDS_TRANSACTION } from "../_options.ts";
+import { abortedError, streamWithDeadline, untilAborted, withDeadline } from "../_deadline.ts";
+import { refuseWithin, runEnclosed } from "../_enclosing.ts";
+import { DEADLINE_RULES, GUARDS_TRANSACTION } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import type {
   BatchQuery,
@@ -20,15 +21,17 @@ export interface TransactionOptions {
   readOnly?: boolean;
   /** Whether a serializable one that only reads waits until nothing can make it fail. */
   deferrable?: boolean;
-  /** Ends the wait for a connection. */
-  signal?: AbortSignal;
+  /** Cancels the running statement and rolls back, without waiting for the function to return. */
+  signal?: AbortSignal | undefined;
+  /** Does the same after this many milliseconds, the wait for a connection included. */
+  timeoutMs?: number | undefined;
 }
 
 const RULES = {
   isolation: oneOf("read uncommitted", "read committed", "repeatable read", "serializable"),
   readOnly: truthy,
   deferrable: truthy,
-  signal: "signal",
+  ...DEADLINE_RULES,
 } as const;
 
 const noop = (): void => {};
@@ -52,8 +55,9 @@ export async function runTransaction<T>(
   run: (transaction: PostgresTransaction) => Promise<T> | T,
   options: TransactionOptions = {},
 ): Promise<T> {
-  await connection.script(beginText(options));
-  return await runWithin(connection, run, "COMMIT", "ROLLBACK", 0);
+  const { signal } = options;
+  await connection.script(beginText(options), { signal });
+  return await runWithin(connection, run, "COMMIT", "ROLLBACK", 0, signal);
 }
 
 async function runWithin<T>(
@@ -62,19 +66,20 @@ async function runWithin<T>(
   commit: string,
   rollback: string,
   depth: number,
+  signal: AbortSignal | undefined,
 ): Promise<T> {
-  const transaction = new PostgresTransaction(connection, depth);
+  const transaction = new PostgresTransaction(connection, depth, signal);
   let value: T;
   try {
-    value = await run(transaction);
+    value = await untilAborted(run(transaction), signal);
     await transaction.end();
   } catch (error) {
     await transaction.end();
-    // Without a connection there is nothing left to roll back.
-    if (!connection.closed) await connection.script(rollback).catch(noop);
+    // Without a connection there is nothing left to roll back. After an abort, the pool does it.
+    if (!connection.closed) await connection.script(rollback, { signal }).catch(noop);
     throw error;
   }
-  const [result] = await connection.script(commit);
+  const [result] = await connection.script(commit, { signal });
   if (result?.command === "ROLLBACK") {
     // A statement failed, and the function swallowed the error: the server says so only here.
     throw new PostgresError({
@@ -96,18 +101,34 @@ async function runWithin<T>(
 export class PostgresTransaction implements Queryable {
   readonly #connection: PostgresConnection;
   readonly #depth: number;
+  readonly #signal: AbortSignal | undefined;
   #ended = false;
   /** The savepoints that are open, one after the other. */
   #inner: Promise<unknown> = Promise.resolve();
   #savepoints = 0;
 
   /** Programs call {@linkcode PostgresPool.begin}. */
-  constructor(connection: PostgresConnection, depth: number) {
+  constructor(connection: PostgresConnection, depth: number, signal?: AbortSignal) {
     this.#connection = connection;
     this.#depth = depth;
+    this.#signal = signal;
+  }
+
+  /** Adds the transaction's signal to the options of a statement. */
+  #signalled<T>(
+    options: QueryOptions | undefined,
+    run: (options?: QueryOptions) => Promise<T>,
+  ): Promise<T> {
+    if (this.#signal === undefined) return run(options);
+    return withDeadline(
+      { signal: options?.signal },
+      (signal) => run({ ...options, signal }),
+      this.#signal,
+    );
   }
 
   #refuseEnded(): void {
+    if (this.#signal?.aborted) throw abortedError("The transaction", this.#signal.reason);
     if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
   }
 
@@ -143,19 +164,19 @@ export class PostgresTransaction implements Queryable {
     options?: QueryOptions,
   ): Promise<QueryResult<Row>> {
     const session = this.#savepoints === 0 ? this.#session() : await this.#turn();
-    return await session.query<Row>(text, parameters, options);
+    return await this.#signalled(options, (how) => session.query<Row>(text, parameters, how));
   }
 
   /** Runs several statements without parameters; see {@linkcode PostgresConnection.script}. */
   async script(text: string, options?: QueryOptions): Promise<QueryResult[]> {
     const session = this.#savepoints === 0 ? this.#session() : await this.#turn();
-    return await session.script(text, options);
+    return await this.#signalled(options, (how) => session.script(text, how));
   }
 
   /** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
   async batch(queries: readonly BatchQuery[], options?: QueryOptions): Promise<QueryResult[]> {
     const session = this.#savepoints === 0 ? this.#session() : await this.#turn();
-    return await session.batch(queries, options);
+    return await this.#signalled(options, (how) => session.batch(queries, how));
   }
 
   /** Reads rows a batch at a time; see {@linkcode PostgresConnection.cursor}. */
@@ -164,17 +185,22 @@ export class PostgresTransaction implements Queryable {
     parameters?: readonly unknown[],
     options?: QueryOptions & { batchRows?: number },
   ): AsyncGenerator<Row[], void, void> {
-    yield* (await this.#turn()).cursor<Row>(text, parameters, options);
+    const session = await this.#turn();
+    yield* streamWithDeadline(
+      { signal: options?.signal },
+      (signal) => session.cursor<Row>(text, parameters, { ...options, signal }),
+      this.#signal,
+    );
   }
 
   /** Copies into a table; see {@linkcode PostgresConnection.copyIn}. */
   copyIn(text: string): CopyIn {
-    return this.#session().copyIn(text);
+    return this.#session().copyIn(text, { signal: this.#signal });
   }
 
   /** Copies out of a table; see {@linkcode PostgresConnection.copyOut}. */
   copyOut(text: string): ReadableStream<Uint8Array<ArrayBuffer>> {
-    return this.#session().copyOut(text);
+    return this.#session().copyOut(text, { signal: this.#signal });
   }
 
   /**
@@ -188,13 +214,12 @@ export class PostgresTransaction implements Queryable {
     this.#savepoints++;
     const name = `groundwork_${this.#depth + 1}`;
     const result = this.#inner.then(async () => {
-      await connection.script(`SAVEPOINT ${name}`);
+      await connection.script(`SAVEPOINT ${name}`, { signal: this.#signal });
       const undo = `ROLLBACK TO ${name}; RELEASE ${name}`;
       // What the function does by this handle rather than by its own would wait for itself.
-      const context = { session: this, outer: enclosing.getStore() };
-      return await enclosing.run(
-        context,
-        () => runWithin(connection, run, `RELEASE ${name}`, undo, this.#depth + 1),
+      return await runEnclosed(
+        this,
+        () => runWithin(connection, run, `RELEASE ${name}`, undo, this.#depth + 1, this.#signal),
       );
     }).finally(() => this.#savepoints--);
     this.#inner = result.catch(noop);

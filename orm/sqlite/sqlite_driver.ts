@@ -210,7 +210,7 @@ export class SqliteDriver implements Driver {
   }
 
   async #executeLater(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    await this.#lane.acquire();
+    await this.#lane.acquire(options.signal);
     try {
       this.#checkOpen();
       return this.#run(query, options);

@@ -268,7 +268,7 @@ export class SqliteWorkerDriver implements Driver {
     if (reader !== undefined) return await execute(reader, query, options);
     // Without a transaction the worker's own queue keeps the order.
     if (!this.#lane.held) return await execute(this.#clients[0]!, query, options);
-    await this.#lane.acquire();
+    await this.#lane.acquire(options.signal);
     try {
       if (this.#closed) throw new DatabaseError("closed", "The database is closed");
       return await execute(this.#clients[0]!, query, options);
