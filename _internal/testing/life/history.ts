@@ -315,7 +315,8 @@ export class History<Store, Model> implements AsyncDisposable {
     if (differences.at(-1)!.length > 0) this.#disk.syncAll();
 
     if (life.repeat && match <= 1) {
-      const strays = differences[0]!.filter((key) => listings[1]!.get(key) !== found.get(key));
+      const strays = differences[0]!.filter((key) => listings[1]!.get(key) !== found.get(key))
+        .filter((key) => !this.#subject.isDerived?.(key));
       assertNoDifference(strays, listings[0]!, found);
       life.note("== the write is repeated");
       await life.repeat(this.#store!);

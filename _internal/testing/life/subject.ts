@@ -56,6 +56,8 @@ export interface LifeSubject<Store, Model> {
   list(store: Store, life: Life<Store, Model>): Awaitable<Listing>;
   /** Lists a model as of now. `found` decides only where the store may keep or drop an entry. */
   expected(model: Model, life: Life<Store, Model>, found: Listing): Awaitable<Listing>;
+  /** Whether an entry sums up others, so that half of a repeatable write may leave any value. */
+  isDerived?(key: string): boolean;
   /** The longest usual jump of the clock. One jump in ten is up to ten times as long. */
   jumpMs: number;
   /**

@@ -282,6 +282,10 @@ export class Folder {
     this.sweep(manifest, spared);
   }
 
+  syncNames(): void {
+    this.#files.syncDirectory(this.path);
+  }
+
   sweep(manifest: Manifest, spared: Iterable<string> = []): void {
     const kept = new Set([manifest.log, ...manifest.segments.map(({ name }) => name), ...spared]);
     for (const name of this.#files.list(this.path)) {

@@ -153,6 +153,8 @@ export function recover(
   recovery: Recovery,
 ): void {
   if (!load(store, folder, manifest, recovery)) store.needsCheckpoint = true;
+  // A killed process may have left the manifest's name unsynced. The one before needs the old files.
+  folder.syncNames();
   folder.copyManifest();
   folder.sweep(manifest);
   if (!store.needsCheckpoint) store.startLog(manifest.log);

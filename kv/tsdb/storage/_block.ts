@@ -77,6 +77,8 @@ export function overlaps([aMin, aMax]: Interval, [bMin, bMax]: Interval): boolea
 /** Removes a block's folder that has no `meta.json`. */
 export function removeUnfinished(files: FileSystem, parent: string, name: string): void {
   const path = `${parent}/${name}`;
+  // Otherwise a power cut could bring back `meta.json` without the other files.
+  files.syncDirectory(path);
   removeFolder(files, path, "chunks");
   for (const file of files.list(path)) if (file !== UNFINISHED) files.remove(`${path}/${file}`);
   files.syncDirectory(path);
@@ -242,7 +244,6 @@ export class Block {
     this.#caches.indexes.delete(this);
     this.#caches.files.close(`${this.path}/`);
     this.#files.rename(`${this.path}/${META}`, `${this.path}/${UNFINISHED}`);
-    this.#files.syncDirectory(this.path);
     removeUnfinished(this.#files, this.parent, this.name);
   }
 }

@@ -106,6 +106,8 @@ export class Folder {
   /** Finds the blocks, and clears away what a crash left. */
   load(): void {
     this.#openInventory();
+    // A killed process may have left the state unsynced, by which the log is truncated.
+    this.files.syncDirectory(this.path);
     const { files, path } = this,
       state = files.list(path).includes(STATE) ? this.#readState() : undefined;
     const found = ["", PACKED, ...LEVEL_FOLDERS.values()].flatMap((shelf) =>
@@ -114,9 +116,10 @@ export class Folder {
     const replaced = new Set(
       found.flatMap(({ meta }) => meta.compaction.parents?.map(({ ulid }) => ulid) ?? []),
     );
-    for (const block of found) if (replaced.has(block.name)) this.remove(block);
     this.#set(found.filter(({ name }) => !replaced.has(name)));
     for (const block of this.#blocks) this.#record(block);
+    // Only now are their successors known to be durable.
+    this.removeAll(found.filter(({ name }) => replaced.has(name)));
     const ends = this.raw.filter(({ meta }) => !meta.compaction.hints?.includes(LATE_HINT)).map((
       { meta },
     ) => meta.maxTime);
@@ -209,9 +212,18 @@ export class Folder {
     if (sizeBytes !== undefined) this.inventory.synced(name, sizeBytes);
   }
 
-  remove(block: Block): void {
-    this.inventory.forget(block.fileNames.map((file) => this.#inventoryName(block, file)));
-    block.remove();
+  /** Goes on after a failure: a block that stays whole would miss deletions, and return at a start. */
+  removeAll(blocks: readonly Block[]): void {
+    const failures: unknown[] = [];
+    for (const block of blocks) {
+      try {
+        this.inventory.forget(block.fileNames.map((file) => this.#inventoryName(block, file)));
+        block.remove();
+      } catch (error) {
+        failures.push(error);
+      }
+    }
+    if (failures.length > 0) throw failures[0];
   }
 
   #readState(): { headMinMs: number | null } | undefined {
@@ -288,6 +300,11 @@ export class Folder {
   get raw(): Block[] {
     const packed = this.pathOf(PACKED);
     return this.#blocks.filter(({ parent }) => parent === this.path || parent === packed);
+  }
+
+  /** The downsampled blocks of every resolution, also of one that the settings no longer name. */
+  get summaries(): Block[] {
+    return [...LEVEL_FOLDERS.keys()].flatMap((resolutionMs) => this.downsampled(resolutionMs));
   }
 
   downsampled(resolutionMs: number): Block[] {

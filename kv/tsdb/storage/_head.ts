@@ -21,6 +21,8 @@ export class Head implements PostingsIndex {
   minMs = Infinity;
   maxMs = -Infinity;
   nextId = 1;
+  /** The latest time that a tombstone in the log covers. */
+  deletedMaxMs = -Infinity;
   readonly series: Map<number, HeadSeries> = new Map();
   /** Series by a hash of their labels. A key of the labels themselves would double their memory. */
   readonly #byHash = new Map<number, HeadSeries[]>();
@@ -80,8 +82,15 @@ export class Head implements PostingsIndex {
     const timeMs = samples.times[index]!;
     if (timeMs > series.maxMs) series.append(samples, index);
     else series.insert(samples, index);
+    if (timeMs <= this.deletedMaxMs) series.hasLateSamples = true;
     if (timeMs > this.maxMs) this.maxMs = timeMs;
     if (timeMs < this.minMs) this.minMs = timeMs;
+  }
+
+  /** Applies a tombstone. Prometheus would also apply it to samples that are added later. */
+  delete(series: HeadSeries, interval: Interval): void {
+    this.deletedMaxMs = Math.max(this.deletedMaxMs, Math.min(interval[1], series.maxMs));
+    series.remove(interval);
   }
 
   /** Forgets the series without samples, and measures the others again. Call it after removing samples. */

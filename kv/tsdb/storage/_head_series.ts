@@ -30,7 +30,7 @@ const scratch = new Samples();
 export class HeadSeries {
   minMs = Infinity;
   maxMs = -Infinity;
-  /** Whether it has taken a sample that was not its latest. */
+  /** Whether it has taken a sample that was not its latest, or that a tombstone may cover. */
   hasLateSamples = false;
   isRemoved = false;
   readonly #slots: Slots;

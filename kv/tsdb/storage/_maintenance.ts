@@ -1,4 +1,5 @@
 /** The work on blocks: cutting them from the head, downsampling, retention, merging and packing. */
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
 import { type LabelList, Samples, WRITING_BYTES } from "../../series/internal.ts";
@@ -12,8 +13,15 @@ import type { Head } from "./_head.ts";
 import type { WriteAheadLog } from "./log.ts";
 import { Packer, toSummaryChunk } from "./_packed_chunk.ts";
 import type { Interval } from "./sample_edits.ts";
-import { notSummarized, summarize } from "./_summarize.ts";
-import { Retention, View } from "./view.ts";
+import { notSummarized } from "./_summarize.ts";
+import {
+  hasLostSources,
+  isOutdated,
+  isPartial,
+  PARTIAL_HINT,
+  sourcesOf,
+} from "./_summary_blocks.ts";
+import { Retention, View, type ViewSeries } from "./view.ts";
 
 const HOUR_MS = 3_600_000, DAY_MS = 24 * HOUR_MS;
 /** The lengths of blocks, as in Prometheus. Each begins at a multiple of its length. */
@@ -60,6 +68,20 @@ export function samplesOf(
   };
 }
 
+/** The summaries of a day, as the series of a block. */
+function summariesOf(all: readonly ViewSeries[], day: Interval): BlockContent["series"] {
+  return function* () {
+    for (const series of all) {
+      const summaries = series.summaries() ?? [notSummarized(day)];
+      yield {
+        labels: series.labels,
+        samples: summaries.length,
+        chunks: summaries.length > 0 ? [toSummaryChunk(summaries)] : [],
+      };
+    }
+  };
+}
+
 export function windowOf(timeMs: number, spanMs: number): Interval {
   const startMs = Math.floor(timeMs / spanMs) * spanMs;
   return [startMs, startMs + spanMs - 1];
@@ -76,10 +98,6 @@ export function spansOf({ retentionMs }: Settings): number[] {
   return SPANS_MS.filter((spanMs, i) => i === 0 || spanMs <= retentionMs / 10).reverse();
 }
 
-function sourcesOf(blocks: readonly Block[]): string[] {
-  return [...new Set(blocks.flatMap(({ meta, name }) => meta.compaction.sources ?? [name]))].sort();
-}
-
 /** Whether there is memory to merge blocks, whose series are all listed at once. */
 function fitsHeap(blocks: readonly Block[]): boolean {
   const sizeBytes = blocks.reduce(
@@ -90,16 +108,6 @@ function fitsHeap(blocks: readonly Block[]): boolean {
   // Small groups always pass, so that a full heap does not let blocks pile up.
   return sizeBytes < 2 ** 20 ||
     (sizeBytes < heapGuard.limitBytes && heapGuard.excessBytes(sizeBytes) === 0);
-}
-
-/** Whether samples have come for a day since it was downsampled. */
-export function isOutdated(downsampled: Block, raw: readonly Block[], head: Head): boolean {
-  const known = downsampled.meta.compaction.sources ?? [];
-  return head.minMs <= downsampled.interval[1] ||
-    raw.some((block) =>
-      overlaps(block.interval, downsampled.interval) &&
-      !(block.meta.compaction.sources ?? [block.name]).some((one) => known.includes(one))
-    );
 }
 
 /** Removes samples from the head, in steps between which others can run. */
@@ -128,17 +136,25 @@ export class Maintenance {
 
   /** Retention comes even if writing fails, since it is what makes room on a full disk. */
   async run(): Promise<void> {
+    const levels = [...this.host.settings.levels.keys()];
+    let unsummarized: Interval[] = [];
     try {
       await this.host.failures.watch("head_truncations_failed", () => this.#cutHead());
       await this.host.failures.watch("wal_truncations_failed", () => this.#truncateLog());
-      for (const resolutionMs of this.host.settings.levels.keys()) {
-        await this.#downsample(resolutionMs);
+      await this.#removeReplaced(this.#replaced);
+      for (const resolutionMs of levels) {
+        for (const day of this.#dueDays(resolutionMs)) await this.#downsample(resolutionMs, day);
       }
+    } catch (error) {
+      // After any other failure, such as closing, expired samples wait for their summaries.
+      if (!isDiskFull(error)) unsummarized = levels.flatMap((level) => this.#dueDays(level));
+      throw error;
     } finally {
-      await this.#remove(this.#expired());
+      const isNeeded = ({ interval }: Block) => unsummarized.some((day) => overlaps(day, interval));
+      await this.#remove(this.#expired().filter((block) => !isNeeded(block)));
       await this.#remove(this.#excess());
     }
-    await this.#removeReplaced(this.#replaced);
+
     for (let group; (group = this.#nextGroup());) await this.#merge(group);
     for (const resolutionMs of LEVEL_FOLDERS.keys()) await this.#purgeSummaries(resolutionMs);
   }
@@ -200,52 +216,52 @@ export class Maintenance {
     this.#sealed = undefined;
   }
 
-  async #downsample(resolutionMs: number): Promise<void> {
-    const { folder, host: { head, nowMs, settings, signal } } = this,
-      { raw } = folder,
-      closedMs = this.#closedMs;
-    await this.#remove(
-      folder.downsampled(resolutionMs).filter((block) => isOutdated(block, raw, head)),
-    );
-    const done = new Set(folder.downsampled(resolutionMs).map(({ interval }) => interval[0]));
-    const view = new View({
-      blocks: raw,
-      retention: new Retention(nowMs, Infinity, settings.rules),
-    });
+  /** The closed days that have samples, and no summaries that are up to date. */
+  #dueDays(resolutionMs: number): Interval[] {
+    const { folder, host: { nowMs, settings } } = this;
+    const { raw } = folder;
+    const closedMs = this.#closedMs;
+    const current = folder.downsampled(resolutionMs).filter((block) => !isOutdated(block, raw));
+    const seen = new Set(current.map(({ interval }) => interval[0]));
+
+    const days: Interval[] = [];
     for (const { interval: [minMs, maxMs] } of raw) {
-      const oldestMs = Math.max(minMs, nowMs - settings.levels.get(resolutionMs)!);
-      for (
-        let day = dayOf(Math.ceil(oldestMs));
-        day[0] <= maxMs && day[1] < closedMs;
-        day = dayOf(day[1] + 1)
-      ) {
-        if (done.has(day[0])) continue;
-        done.add(day[0]);
-        const all = await view.find([], day), samples = new Samples();
-        const series = function* () {
-          for (const one of all) {
-            samples.clear();
-            one.read(samples);
-            const summaries = samples.histograms
-              ? [notSummarized(day)]
-              : summarize(samples, resolutionMs);
-            yield {
-              labels: one.labels,
-              samples: samples.length,
-              chunks: summaries.length > 0 ? [toSummaryChunk(summaries)] : [],
-            };
-          }
-        };
-        const sources = sourcesOf(raw.filter(({ interval }) => overlaps(interval, day)));
-        if (all.length === 0) continue;
-        await folder.write(LEVEL_FOLDERS.get(resolutionMs)!, {
-          series,
-          interval: day,
-          compaction: { level: 1, sources },
-          signal,
-        });
+      let day = dayOf(Math.ceil(Math.max(minMs, nowMs - settings.levels.get(resolutionMs)!)));
+      for (; day[0] <= maxMs && day[1] < closedMs; day = dayOf(day[1] + 1)) {
+        if (!seen.has(day[0])) days.push(day);
+        seen.add(day[0]);
       }
     }
+    return days;
+  }
+
+  /** Writes a day's summaries. Those that it has already are updated, since their samples may be gone. */
+  async #downsample(resolutionMs: number, day: Interval): Promise<void> {
+    const { folder, host: { nowMs, settings, signal } } = this;
+    const isOfDay = ({ interval }: Block) => overlaps(interval, day);
+    const raw = folder.raw.filter(isOfDay);
+    const old = folder.downsampled(resolutionMs).filter(isOfDay);
+    const view = new View({
+      blocks: raw,
+      levels: new Map([[resolutionMs, old]]),
+      outdated: new Set(old),
+      retention: new Retention(nowMs, Infinity, settings.rules),
+    });
+    const all = await view.find([], day, [resolutionMs]);
+    if (all.length === 0) return;
+
+    const lacksSamples = old.length > 0
+      ? old.some(isPartial)
+      : folder.summaries.some((other) => isOfDay(other) && hasLostSources(other, raw));
+    const compaction = {
+      level: 1,
+      sources: sourcesOf([...raw, ...old]),
+      ...old.length > 0 && { parents: parentsOf(old) },
+      ...lacksSamples && { hints: [PARTIAL_HINT] },
+    };
+    const content = { series: summariesOf(all, day), interval: day, compaction, signal };
+    await folder.write(LEVEL_FOLDERS.get(resolutionMs)!, content, old);
+    await this.#removeReplaced(old);
   }
 
   /** The last time of a block as retention sees it. Samples go by whole days if those are downsampled. */
@@ -280,7 +296,7 @@ export class Maintenance {
     if (blocks.length === 0) return;
     this.folder.forget(blocks);
     await this.host.readersGone();
-    const remove = () => blocks.forEach((block) => this.folder.remove(block));
+    const remove = () => this.folder.removeAll(blocks);
     await this.host.failures.watch("reloads_failures", remove);
   }
 
@@ -321,8 +337,11 @@ export class Maintenance {
     const fits = (group: Block[]) =>
       settings.retentionBytes === Infinity ||
       group.reduce((sum, block) => sum + block.sizeBytes, 0) <= settings.retentionBytes / 10;
+    // A merge would hide that summaries lack a block's samples.
+    const outdated = this.folder.summaries.filter((day) => isOutdated(day, raw));
+    const mergeable = raw.filter((block) => !outdated.some((day) => isOutdated(day, [block])));
     for (const spanMs of spansOf(settings)) {
-      const groups = Map.groupBy(raw, ({ interval }) => {
+      const groups = Map.groupBy(mergeable, ({ interval }) => {
         const [startMs, lastMs] = windowOf(interval[0], spanMs);
         return interval[1] <= lastMs && lastMs < closedMs ? startMs : undefined;
       });
@@ -375,16 +394,7 @@ export class Maintenance {
       const all = (await view.find([], interval, [resolutionMs])).filter(({ labels }) =>
         !isExpired(labels)
       );
-      const series = function* () {
-        for (const one of all) {
-          const summaries = one.summaries() ?? [notSummarized(interval)];
-          yield {
-            labels: one.labels,
-            samples: summaries.length,
-            chunks: summaries.length > 0 ? [toSummaryChunk(summaries)] : [],
-          };
-        }
-      };
+      const series = summariesOf(all, interval);
       const compaction = { ...meta.compaction, parents: parentsOf([block]) },
         { signal } = this.host;
       await this.folder.write(LEVEL_FOLDERS.get(resolutionMs)!, {

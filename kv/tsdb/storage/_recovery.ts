@@ -40,7 +40,10 @@ export async function recover(
       head.add(series, sample, 0);
       if (isLate) hasLate = series.hasLateSamples = true;
     },
-    tombstone: (id, interval) => byId.get(id)?.remove(interval),
+    tombstone(id, interval) {
+      const series = byId.get(id);
+      if (series) head.delete(series, interval);
+    },
     torn(path, droppedBytes) {
       if (settings.repair) keepCopy(path);
       logTornTail(settings.log, path, droppedBytes);

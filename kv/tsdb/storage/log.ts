@@ -94,6 +94,8 @@ export class WriteAheadLog {
     if (checkpoint !== undefined) {
       const path = checkpointPath(this.#number = checkpoint);
       this.checkpoint = checkpoint;
+      // A killed process may have left it unsynced, and the segments before it will be removed.
+      files.syncDirectory(path);
       for (const part of numbersIn(files.list(path))) {
         await this.#replayFile(`${path}/${nameOf(part)}`, false, replay);
       }

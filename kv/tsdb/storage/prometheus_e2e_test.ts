@@ -187,3 +187,44 @@ await testWith(
     );
   },
 );
+
+await testWith(
+  ["prometheus"],
+  "Prometheus reads a sample that replaces a deleted one",
+  async () => {
+    using folder = temporaryFolder();
+    {
+      await using db = await TimeSeries.open(`${folder.path}/db`);
+      db.append({ __name__: "heat" }, END - MINUTE, 1);
+      db.append({ __name__: "heat" }, END, 20);
+      await db.delete("heat", { startMs: END });
+      db.append({ __name__: "heat" }, END, 300);
+    }
+
+    await using prometheus = await startPrometheus(folder.path);
+    assertEquals(await prometheus.query("sum_over_time(heat[1h])", END), [301]);
+  },
+);
+
+await testWith(
+  ["promtool"],
+  "promtool dumps all series after a late sample or an import",
+  async () => {
+    const additions = [
+      (db) => db.append({ __name__: "a" }, END - MINUTE, 1),
+      (db) => db.import([{ labels: { __name__: "a" }, timeMs: END + MINUTE, value: 1 }]),
+    ];
+    for (const add of additions) {
+      using folder = temporaryFolder();
+      {
+        await using db = await TimeSeries.open(folder.path);
+        for (const __name__ of ["a", "b"]) db.append({ __name__ }, END, 1);
+        db.append({ __name__: "b" }, END + 2 * MINUTE, 1);
+        await add(db);
+      }
+
+      const dump = await run("promtool", "tsdb", "dump", folder.path);
+      assertEquals(dump.match(/(?<=__name__=")\w/g), ["a", "a", "b", "b"]);
+    }
+  },
+);

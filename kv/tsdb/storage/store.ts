@@ -28,18 +28,12 @@ import { Folder, LATE_HINT } from "./_folder.ts";
 import { Head } from "./_head.ts";
 import type { HeadSeries } from "./_head_series.ts";
 import { ImportBatch } from "./_import.ts";
+import { saveLateSamples } from "./_late_samples.ts";
 import { WriteAheadLog } from "./log.ts";
-import {
-  type Host,
-  isOutdated,
-  Maintenance,
-  samplesOf,
-  spansOf,
-  trimHead,
-  windowOf,
-} from "./_maintenance.ts";
+import { type Host, Maintenance, samplesOf, spansOf, trimHead, windowOf } from "./_maintenance.ts";
 import { recover } from "./_recovery.ts";
 import type { Interval } from "./sample_edits.ts";
+import { isOutdated } from "./_summary_blocks.ts";
 import { type Sender, undoBatch } from "./_undo.ts";
 import { Retention, View } from "./view.ts";
 import {
@@ -119,7 +113,7 @@ export class Store implements SeriesSource, Host {
     try {
       folder?.load();
       if (folder && await recover(folder, store.wal!, store, settings)) {
-        await store.#saveLateSamples();
+        await saveLateSamples(store.head, folder);
       }
       folder?.removeDerived();
     } catch (error) {
@@ -319,14 +313,20 @@ export class Store implements SeriesSource, Host {
     const { folder, head } = this,
       blocks = folder?.raw ?? [],
       { promise, resolve } = Promise.withResolvers<void>();
-    const current = (resolutionMs: number) =>
-      folder!.downsampled(resolutionMs).filter((block) => !isOutdated(block, blocks, head));
+    const levelTtlsMs = this.settings.levels;
     const levels = new Map(
-      [...this.settings.levels.keys()].map((resolutionMs) => [resolutionMs, current(resolutionMs)]),
+      [...levelTtlsMs.keys()].map((
+        resolutionMs,
+      ) => [resolutionMs, folder!.downsampled(resolutionMs)]),
     );
+    const outdated = new Set(
+      [...levels.values()].flat().filter((block) => isOutdated(block, blocks, head)),
+    );
+
     const release = () => void (this.#readers.delete(promise) && resolve());
     this.#readers.add(promise);
-    return new View({ head, blocks, levels, retention: this.#retention, release });
+    const retention = this.#retention;
+    return new View({ head, blocks, levels, levelTtlsMs, outdated, retention, release });
   }
 
   async readersGone(): Promise<void> {
@@ -380,7 +380,7 @@ export class Store implements SeriesSource, Host {
           this.wal!.batch.clear();
           throw error;
         }
-        for (const series of found) series.remove(interval);
+        for (const series of found) this.head.delete(series, interval);
         this.head.sweep();
         await this.sync();
       }
@@ -466,21 +466,6 @@ export class Store implements SeriesSource, Host {
     return this.#inTurn(() => copyDatabase(this, target, kind));
   }
 
-  /** Prometheus skips late samples in `wal/`, so their series are also written as a block. */
-  async #saveLateSamples(): Promise<void> {
-    const { head } = this, interval: Interval = [head.minMs, head.maxMs];
-    if (!this.folder || ![...head.series.values()].some(({ hasLateSamples }) => hasLateSamples)) {
-      return;
-    }
-    const late = (await new View({ head, blocks: [], ignoresHeap: true }).find([], interval))
-      .filter(({ inHead }) => inHead!.hasLateSamples);
-    await this.folder.write("", {
-      series: samplesOf(late, interval),
-      compaction: { level: 1, hints: [LATE_HINT] },
-    });
-    for (const { inHead } of late) inHead!.hasLateSamples = false;
-  }
-
   /** A file beside the samples; none for a database in memory. */
   stateFile<State>(name: string): StateFile<State> | undefined {
     return this.folder && new StateFile(this.folder.files, this.folder.path, name);
@@ -526,7 +511,8 @@ export class Store implements SeriesSource, Host {
       if (this.folder?.failure(true)) return;
       this.wal?.write();
       await this.wal?.sync();
-      await this.#saveLateSamples().catch((error) =>
+      if (this.folder === undefined) return;
+      await saveLateSamples(this.head, this.folder).catch((error) =>
         this.#report("cannot write late samples as a block", error)
       );
     } catch (error) {

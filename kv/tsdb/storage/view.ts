@@ -21,14 +21,22 @@ import { type Block, type BlockSeries, joinIntervals, overlaps } from "./_block.
 import type { Head } from "./_head.ts";
 import type { HeadSeries } from "./_head_series.ts";
 import { type Interval, mergeRuns } from "./sample_edits.ts";
-import { summarize } from "./_summarize.ts";
+import { hasOriginals, updateSummaries } from "./_summarize.ts";
+import { isPartial } from "./_summary_blocks.ts";
 
 const ONLY_SUMMARIES = "older samples have expired and only their summaries are left; " +
   "use rate() or an _over_time function, with the times, the step and the range in multiples of their resolution";
+const OTHER_RESOLUTION = "older samples have expired, and some of their summaries exist only in " +
+  "another resolution than the one that the query's times, step and range select";
 
 /** The ages at which data is gone. Queries apply them exactly; the disk follows block by block. */
 export class Retention {
   constructor(readonly nowMs: number, readonly ttlMs: number, readonly rules: Settings["rules"]) {}
+
+  /** The same rules, with at least this TTL for the series that have none. */
+  atLeast(ttlMs: number): Retention {
+    return new Retention(this.nowMs, Math.max(this.ttlMs, ttlMs), this.rules);
+  }
 
   /** The first time that is kept of a series, or of one without a rule. */
   firstMs(labels?: LabelList): number {
@@ -41,8 +49,12 @@ export interface ViewContent {
   readonly head?: Head | undefined;
   /** In the order of their first times. */
   readonly blocks: readonly Block[];
-  /** The downsampled blocks of each resolution that are up to date. */
+  /** The downsampled blocks of each resolution. */
   readonly levels?: ReadonlyMap<number, readonly Block[]>;
+  /** The downsampled blocks for whose days samples have come since. */
+  readonly outdated?: ReadonlySet<Block>;
+  /** How long the summaries of each resolution are kept. */
+  readonly levelTtlsMs?: ReadonlyMap<number, number>;
   readonly retention?: Retention;
   /** Goes on when the heap is full: for writing the head, which is what frees it. */
   readonly ignoresHeap?: boolean;
@@ -68,55 +80,77 @@ export class ViewSeries implements SelectedSeries {
   ) {}
 
   read(into: Samples, [minMs, maxMs]: Interval = this.interval): void {
-    const interval: Interval = [
-      Math.max(minMs, this.content.retention?.firstMs(this.labels) ?? minMs),
-      maxMs,
-    ];
-    for (const [block, series] of this.parts) {
-      const { length } = into;
-      if (overlaps(block.interval, interval)) block.read(series, interval, into);
-      mergeRuns(into, length);
-    }
+    const firstMs = this.content.retention?.firstMs(this.labels) ?? minMs;
+    this.#readStored(into, [Math.max(minMs, firstMs), maxMs]);
+  }
+
+  /** Also reads samples that have expired but are still on disk. */
+  #readStored(into: Samples, interval: Interval): void {
+    this.readBlocks(into, interval);
     const { length } = into;
     this.inHead?.read(interval, into);
     mergeRuns(into, length);
   }
 
-  /** Takes the stored summaries, and makes those of the other periods from the samples. */
+  /** Reads the samples that are in blocks, whether or not they have expired. */
+  readBlocks(into: Samples, interval: Interval): void {
+    for (const [block, series] of this.parts) {
+      const { length } = into;
+      if (overlaps(block.interval, interval)) block.read(series, interval, into);
+      mergeRuns(into, length);
+    }
+  }
+
+  /** Takes the stored summaries, and makes or updates those of other periods from the samples. */
   summaries(): Summary[] | undefined {
-    const { resolutionMs, interval: [minMs, maxMs], content: { levels, retention } } = this;
-    const periodEnd = (timeMs: number) => Math.ceil(timeMs / resolutionMs) * resolutionMs;
-    const ruleMs = retention
-      ? new Retention(retention.nowMs, Infinity, retention.rules).firstMs(this.labels)
-      : -Infinity;
-    const deleted = this.downsampled.flatMap(([block, { id }]) => block.tombstones.get(id) ?? []);
-    const outdated = [[-Infinity, ruleMs - 1], ...deleted].map((
-      [from, to],
-    ): Interval => [periodEnd(from) - resolutionMs + 1, periodEnd(to)]);
-    const gaps = [...outdated];
-    let nextMs = minMs;
-    for (const { interval } of levels?.get(resolutionMs) ?? []) {
-      gaps.push([nextMs, interval[0] - 1]);
-      nextMs = Math.max(nextMs, interval[1] + 1);
-    }
-    const missing = joinIntervals(
-      [...gaps, [nextMs, maxMs] as const].map((
-        [from, to],
-      ): Interval => [Math.max(from, minMs), Math.min(to, maxMs)])
-        .filter(([from, to]) => from <= to),
+    const { resolutionMs, interval: [minMs, maxMs], content: { retention, levelTtlsMs } } = this;
+    const firstMsFor = (ttlMs: number) =>
+      retention?.atLeast(ttlMs).firstMs(this.labels) ?? -Infinity;
+    const removed: Interval[] = [
+      [-Infinity, firstMsFor(Infinity) - 1],
+      ...this.downsampled.flatMap(([block, { id }]) => block.tombstones.get(id) ?? []),
+    ];
+
+    const all = this.downsampled.flatMap(([block, series]) => block.summaries(series));
+    if (all.some(({ count }) => count === 0)) return undefined;
+    const stored = all.filter(({ endMs, firstMs, lastMs }) =>
+      endMs >= minMs && endMs <= maxMs && !removed.some((gone) => overlaps(gone, [firstMs, lastMs]))
     );
-    const stored = this.downsampled.flatMap(([block, series]) => block.summaries(series));
-    if (stored.some(({ count }) => count === 0)) return undefined;
-    const summaries = stored.filter(({ endMs }) =>
-      endMs >= minMs && endMs <= maxMs && !missing.some((gap) => overlaps(gap, [endMs, endMs]))
-    );
-    for (const gap of missing) {
+
+    const gaps = this.#gaps(removed);
+    const isIn = ([from, to]: Interval, { endMs }: Summary) => endMs >= from && endMs <= to;
+    const parts = [stored.filter((summary) => !gaps.some((gap) => isIn(gap, summary)))];
+    const firstMs = firstMsFor(levelTtlsMs?.get(resolutionMs) ?? 0);
+    for (const gap of gaps) {
+      const old = stored.filter((summary) => isIn(gap, summary));
       scratch.clear();
-      this.read(scratch, gap);
-      if (scratch.histograms) return undefined;
-      for (const summary of summarize(scratch, resolutionMs)) summaries.push(summary);
+      this.#readStored(scratch, [Math.max(gap[0], firstMs), gap[1]]);
+
+      if (!scratch.histograms) parts.push(updateSummaries(old, scratch, resolutionMs));
+      else if (old.every((summary) => hasOriginals(summary, scratch))) return undefined;
+      else parts.push(old);
     }
-    return summaries.sort((a, b) => a.endMs - b.endMs);
+    return parts.flat().sort((a, b) => a.endMs - b.endMs);
+  }
+
+  /** The selected times for which there are no stored summaries, or none that are up to date. */
+  #gaps(removed: readonly Interval[]): Interval[] {
+    const { resolutionMs, interval: [minMs, maxMs], content: { levels, outdated } } = this;
+    const periodEnd = (timeMs: number) => Math.ceil(timeMs / resolutionMs) * resolutionMs;
+    const gaps = removed
+      .map(([from, to]): Interval => [periodEnd(from) - resolutionMs + 1, periodEnd(to)]);
+
+    let nextMs = minMs;
+    for (const block of levels?.get(resolutionMs) ?? []) {
+      if (outdated?.has(block)) continue;
+      gaps.push([nextMs, block.interval[0] - 1]);
+      nextMs = Math.max(nextMs, block.interval[1] + 1);
+    }
+    gaps.push([nextMs, maxMs]);
+
+    const selected = gaps
+      .map(([from, to]): Interval => [Math.max(from, minMs), Math.min(to, maxMs)]);
+    return joinIntervals(selected.filter(([from, to]) => from <= to));
   }
 
   /** Whether it may have data in the selected time, as far as the index tells. */
@@ -140,11 +174,14 @@ export class View implements SeriesReader {
   select({ matchers, minMs, maxMs, resolutionMs, warn }: Selection): Promise<ViewSeries[]> {
     const { levels, retention } = this.content, firstMs = retention?.firstMs() ?? -Infinity;
     const expired: Interval = [minMs, Math.min(maxMs, firstMs - 1)];
-    const hasExpired = resolutionMs === undefined && minMs < firstMs &&
-      [...levels?.values() ?? []].some((blocks) =>
-        blocks.some(({ interval }) => overlaps(interval, expired))
-      );
-    if (hasExpired) warn(ONLY_SUMMARIES);
+    if (levels !== undefined && minMs < firstMs) {
+      const usable = resolutionMs === undefined ? [] : levels.get(resolutionMs) ?? [];
+      const days = new Set(usable.flatMap((block) => isPartial(block) ? [] : block.interval[0]));
+      const hasGap = [...levels.values()].flat()
+        .some(({ interval }) => overlaps(interval, expired) && !days.has(interval[0]));
+      if (hasGap) warn(resolutionMs === undefined ? ONLY_SUMMARIES : OTHER_RESOLUTION);
+    }
+
     return this.find(matchers, [minMs, maxMs], resolutionMs === undefined ? [] : [resolutionMs]);
   }
 
