@@ -70,6 +70,7 @@ export class WriteAheadLog {
   #allocated: number;
   /** The room for entries that are accepted, and have not been written yet. */
   #reserved = 0;
+  #isClosed = false;
   #checksum: number;
   #lastIndex: number;
   #state: HardState | undefined;
@@ -259,7 +260,8 @@ export class WriteAheadLog {
   sync(done: Synced): void {
     this.needsSync = false;
     this.#file.sync((error) => {
-      if (error !== undefined) return done(error);
+      // The descriptor of a closed log may be another file's by now.
+      if (error !== undefined || this.#isClosed) return done(error);
       this.#inventory?.synced(this.#segments.at(-1)!.name, this.#position);
       if (this.#position < this.#segmentBytes || this.#inventory?.vanished(true)) done();
       else this.#cut(done);
@@ -322,6 +324,7 @@ export class WriteAheadLog {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#inventory?.close();
     this.#file.close();
   }

@@ -149,3 +149,17 @@ Deno.test("WriteAheadLog writes again after the disk was full", () => {
   save(log, entriesFrom(21, 22));
   assertEquals(read(disk).entries, entriesFrom(1, 22));
 });
+
+Deno.test("a log that is closed during a sync starts no new segment", () => {
+  const pending: (() => void)[] = [];
+  let isSlow = false;
+  const disk = new SimulatedDisk(new Random(1), (_, run) => isSlow ? pending.push(run) : run());
+  const log = create(disk, 100);
+  const before = disk.list("wal");
+
+  isSlow = true;
+  save(log, entriesFrom(1, 9));
+  log.close();
+  for (const run of pending) run();
+  assertEquals(disk.list("wal"), before);
+});
