@@ -111,8 +111,15 @@ export class Catalog {
     this.#catchUp();
   }
 
-  #catchUp(): void {
-    if (this.#isClosed) return;
+  /** Whether records that were never applied here have been dropped. */
+  get #hasMissedRecords(): boolean {
+    return this.#offset >= 0 && this.#offset < this.#replication.store.log(LOG).startOffset;
+  }
+
+  #catchUp(isWhole: boolean = this.#replication.writable(LOG) !== undefined): void {
+    // A copy that is still arriving lacks definitions, whose queues would be deleted for good.
+    if (this.#isClosed || this.#hasMissedRecords && !isWhole) return;
+
     const log = this.#replication.writable(LOG) ?? this.#replication.store.log(LOG);
     const isFromStart = this.#offset < log.startOffset;
     // Only the last edit of each counts, so that no queue is opened just to be deleted.
@@ -152,7 +159,7 @@ export class Catalog {
 
   async #refresh(): Promise<void> {
     await this.#replication.catchUp(LOG);
-    this.#catchUp();
+    this.#catchUp(true);
   }
 
   /** Makes a change. When it resolves, every broker that is well has applied it. */
@@ -259,6 +266,8 @@ export class Catalog {
   /** The leader deletes the transient queues of brokers that have restarted or gone. */
   async sweep(): Promise<void> {
     if (!this.#isClustered || this.#isSweeping) return;
+    // Without a leader, the next sweep tries again.
+    if (this.#hasMissedRecords) await this.#refresh().catch(() => {});
     this.#catchUp();
     if (this.#replication.writable(LOG) === undefined) return this.#missingSince.clear();
     const queues = [...this.#topology.definitions.values()]
