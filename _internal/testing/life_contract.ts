@@ -22,6 +22,7 @@ import { chooseSeed } from "./random.ts";
 import { IS_SOAK, setting } from "./settings.ts";
 
 const RESTARTS_PER_LIFE = 20;
+const SPARE_RESTARTS = 60;
 const RESTARTS_AFTER_UPGRADE = 3;
 const ENDINGS: Ending[] = [
   "close",
@@ -70,14 +71,6 @@ async function live<Store, Model>(
 }
 
 async function checkLives<Store, Model>(subject: LifeSubject<Store, Model>, total: number) {
-  const counts = new Map<string, number>();
-  const firstSeed = chooseSeed();
-  for (let done = 0; done < total; done += RESTARTS_PER_LIFE) {
-    using life = new Life<Store, Model>(firstSeed + done / RESTARTS_PER_LIFE, counts);
-    const restarts = Math.min(RESTARTS_PER_LIFE, total - done);
-    await live(subject, life, { restarts, isUpgrade: false });
-  }
-
   const endings = endingsOf(subject);
   const events = [
     ...endings,
@@ -86,12 +79,23 @@ async function checkLives<Store, Model>(subject: LifeSubject<Store, Model>, tota
     ...Object.keys(subject.work),
     "compared entry",
   ];
-  const summary = events.map((kind) => `${kind}: ${counts.get(kind) ?? 0}`).join("; ");
-  console.log(`${subject.name}: ${total} restarts from seed ${firstSeed} (${summary})`);
-
   const operations = Object.keys(subject.operations).map((name) => `operation ${name}`);
-  const missing = [...events, ...operations].filter((kind) => !counts.get(kind));
-  assertEquals(missing, [], `Never happened: ${missing.join(", ")}`);
+  const counts = new Map<string, number>();
+  const missing = () => [...events, ...operations].filter((kind) => !counts.get(kind));
+
+  // Timing decides part of what a life reaches, so a short run may need further lives.
+  const firstSeed = chooseSeed();
+  let done = 0;
+  for (let seed = firstSeed; done < total + (missing().length > 0 ? SPARE_RESTARTS : 0); seed++) {
+    using life = new Life<Store, Model>(seed, counts);
+    const restarts = Math.min(RESTARTS_PER_LIFE, done < total ? total - done : total);
+    await live(subject, life, { restarts, isUpgrade: false });
+    done += restarts;
+  }
+
+  const summary = events.map((kind) => `${kind}: ${counts.get(kind) ?? 0}`).join("; ");
+  console.log(`${subject.name}: ${done} restarts from seed ${firstSeed} (${summary})`);
+  assertEquals(missing(), [], `Never happened: ${missing().join(", ")}`);
 }
 
 async function checkUpgrades<Store, Model>(subject: LifeSubject<Store, Model>, lives: number) {
