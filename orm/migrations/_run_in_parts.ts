@@ -6,6 +6,7 @@
  * @module
  */
 import { editStatements } from "./_edit_statements.ts";
+import type { MigrationLock } from "./_lock.ts";
 import { runStatement } from "./_run_statement.ts";
 import { isProgressOf, progressMarks, type StateTable } from "./_state_table.ts";
 import type { Step } from "./_step.ts";
@@ -16,7 +17,6 @@ import { type ScriptStatement, statementsIn } from "../_statements.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
 import type { Migration } from "./migrate.ts";
 
 /** Statements that every transaction accepts, and that must not be repeated after a kill. */
@@ -40,6 +40,7 @@ const SEPARATOR = "\0";
 export interface StepRun {
   readonly dialect: Dialect;
   readonly connection: DriverConnection;
+  readonly lock: MigrationLock;
   readonly table: StateTable;
   readonly migration: Migration;
   readonly step: Step;
@@ -103,13 +104,12 @@ async function dropInvalidIndex(connection: DriverConnection, statement: string)
 
 /** Runs a step from where it stopped, and leaves the connection in no transaction. */
 export async function runInParts(run: StepRun): Promise<void> {
-  const { dialect, connection, table, migration, step } = run;
+  const { dialect, connection, lock, table, migration, step } = run;
   const statements = statementsIn(step.text, dialect.name);
   const controls = statements.map(({ text }) => transactionControlOf(text));
   const parts = partsOf(step.text, dialect);
   const start = startOf(run, statements);
   const marks = progressMarks(step.isUp, statements);
-  const begin = () => connection.script(schemaDialectOf(dialect).begin);
   const record = async (count: number) => {
     const isDone = count === statements.length;
     if (isDone && !step.isUp) return await table.remove(step.name);
@@ -129,6 +129,7 @@ export async function runInParts(run: StepRun): Promise<void> {
   }
 
   for (let at = start; at < statements.length; at++) {
+    lock.check();
     const statement = statements[at]!;
     const control = controls[at];
     if (control?.verb === "BEGIN") {
@@ -145,12 +146,12 @@ export async function runInParts(run: StepRun): Promise<void> {
         await record(at + 1);
       }
       isOpen = control.chains;
-      if (isOpen) await begin();
+      if (isOpen) await lock.begin();
     } else if (isOpen) {
       await run.apply(parts[controls.slice(0, at).filter(Boolean).length]!);
       while (at + 1 < statements.length && controls[at + 1] === undefined) at++;
     } else if (CHANGES_ROWS.test(statement.text)) {
-      await begin();
+      await lock.begin();
       await runStatement(connection, statement);
       await record(at + 1);
       await connection.script("COMMIT");

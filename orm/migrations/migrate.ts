@@ -12,6 +12,7 @@ import {
 import { unseenDependents } from "./_dependents.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { checkTitle, migrationTo, noWayBack } from "./_generate.ts";
+import { lockMigrations, type MigrationLock } from "./_lock.ts";
 import { refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
 import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
@@ -155,7 +156,10 @@ export interface MigrateUpOptions extends MigrateOptions {
    * `--allow-newer`.
    */
   allowNewer?: boolean;
-  /** Gets a warning with the names of such migrations. By default it is written to the console. */
+  /**
+   * Gets a warning with the names of such migrations, and one that says who holds the lock after a
+   * wait of two seconds. By default they are written to the console.
+   */
   log?: Log;
 }
 
@@ -283,12 +287,11 @@ function withLock(
   plan: Planner,
 ): Promise<string[]> {
   const { dialect } = db;
-  const schema = schemaDialectOf(dialect);
   const byName = new Map(migrations.map((migration) => [migration.name, migration]));
   const withTrials = <T>(run: (dialect: Dialect) => Promise<T>) =>
     withTrialDialect(dialect, migrations, options, run);
   return db.exclusive(async (connection) => {
-    const unlock = await schema.lock(connection);
+    const lock = await lockMigrations(dialect, connection, options.log);
     const table = new StateTable(connection, dialect);
     const done: string[] = [];
 
@@ -329,7 +332,7 @@ function withLock(
 
       for (;;) {
         // On SQLite this is the lock: a concurrent run waits here, and then finds the step done.
-        if (!options.dryRun || done.length === 0) await connection.script(schema.begin);
+        if (!options.dryRun || done.length === 0) await lock.begin();
         await table.prepare();
         const applied = await table.applied();
         const status = statusOf(dialect, migrations, applied);
@@ -349,16 +352,22 @@ function withLock(
         const unseen = await unseenDependents(dialect, connection, step, history!);
         refuseLosses([...lossesOf(text), ...unseen], options, name);
 
+        const progress = applied.get(name)?.progress ?? null;
+        const commitsPartway = progress !== null || hasParts(text, dialect) ||
+          splitNewLabels(text).early.length > 0;
+        if (commitsPartway && !options.dryRun && !await lock.extend()) continue;
+
         const run: StepRun = {
           dialect,
           connection,
+          lock,
           table,
           migration,
           step,
-          progress: applied.get(name)?.progress ?? null,
+          progress,
           apply: (text) => applyStep(db, connection, { ...step, text }, history!),
         };
-        await namingFailure(step, () => runStep(db, run, Boolean(options.dryRun)));
+        await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
         done.push(name);
         options.onMigration?.(name);
       }
@@ -368,7 +377,7 @@ function withLock(
       await rollBack(connection);
       throw error;
     } finally {
-      await settle(unlock);
+      await settle(() => lock.release());
     }
   });
 }
@@ -413,15 +422,14 @@ async function namingFailure({ name, isUp }: Step, run: () => Promise<void>): Pr
 
 /** Commits the labels of enums that a migration both adds and uses; returns the rest of it. */
 async function commitNewLabels(
-  { dialect }: Database,
+  lock: MigrationLock,
   connection: DriverConnection,
   text: string,
 ): Promise<string> {
   const { early, rest } = splitNewLabels(text);
   if (early.length === 0) return text;
-  for (const statement of [...early, "COMMIT", schemaDialectOf(dialect).begin]) {
-    await connection.script(statement);
-  }
+  for (const statement of [...early, "COMMIT"]) await connection.script(statement);
+  await lock.begin();
   return rest;
 }
 
@@ -480,11 +488,11 @@ async function keepSearchPath(
 }
 
 /** Runs a step in the transaction that is open, and commits it unless this is a dry run. */
-async function runStep(db: Database, run: StepRun, isDryRun: boolean): Promise<void> {
+async function runStep(run: StepRun, isDryRun: boolean): Promise<void> {
   const { dialect, connection, table, migration, step } = run;
   const restoreSearchPath = await keepSearchPath(run);
   const keepsLabels = isDryRun || NO_TRANSACTION.test(step.text);
-  const text = keepsLabels ? step.text : await commitNewLabels(db, connection, step.text);
+  const text = keepsLabels ? step.text : await commitNewLabels(run.lock, connection, step.text);
 
   // A dirty migration may have been corrected into one without parts.
   const isParted = run.progress !== null || hasParts(text, dialect);
@@ -639,20 +647,19 @@ export async function generateMigration(
 /** Runs a function in one transaction that holds the lock of migrations. */
 function inOneStep(
   db: Database,
-  run: (connection: DriverConnection) => Promise<void>,
+  run: (connection: DriverConnection, lock: MigrationLock) => Promise<void>,
 ): Promise<void> {
-  const schema = schemaDialectOf(db.dialect);
   return db.exclusive(async (connection) => {
-    const unlock = await schema.lock(connection);
+    const lock = await lockMigrations(db.dialect, connection);
     try {
-      await connection.script(schema.begin);
-      await run(connection);
+      await lock.begin();
+      await run(connection, lock);
       await connection.script("COMMIT");
     } catch (error) {
       await rollBack(connection);
       throw error;
     } finally {
-      await settle(unlock);
+      await settle(() => lock.release());
     }
   });
 }
@@ -779,8 +786,8 @@ export async function pushSchema(
   const { statements, losses } = await checkSchema(db, tables);
   refuseLosses(losses, options);
   if (options.dryRun || statements.length === 0) return statements;
-  await inOneStep(db, async (connection) => {
-    const rest = await commitNewLabels(db, connection, migrationText({ statements, losses }));
+  await inOneStep(db, async (connection, lock) => {
+    const rest = await commitNewLabels(lock, connection, migrationText({ statements, losses }));
     await schemaDialectOf(db.dialect).apply(connection, rest, []);
   });
   return statements;

@@ -1,6 +1,7 @@
 import { introspect as readCatalog } from "./_postgres_catalog.ts";
 import { diff, ownSequences } from "./postgres_diff.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
+import { LOCK_CLASS, PostgresLock } from "./_postgres_lock.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
 import { read, withLabelsFromStart } from "./schema_diff.ts";
 import { namesIn, qualified, quote } from "../_sql_tokens.ts";
@@ -124,7 +125,6 @@ function keepingNow(from: SchemaDescription, to: SchemaDescription): SchemaDescr
   return { ...to, tables: new Map(tables) };
 }
 
-const LOCK_CLASS = 1735551332;
 const LOCK_KEY = `${LOCK_CLASS}, hashtext(current_schema())`;
 
 /** The part of PostgreSQL's dialect that reads and changes schemas, with the place of its trials. */
@@ -145,15 +145,9 @@ export const postgresSchema = (
       (statements) => describeAfter(scratch, connection, from, statements),
     ),
 
-  // Held by the session: it goes with a client that is killed.
   async lock(connection) {
-    if (connection.isShared) return () => Promise.resolve();
-    // A migration that fails may leave another search path behind.
-    const query = `SELECT hashtext(current_schema()), pg_advisory_lock(${LOCK_KEY})`;
-    const [[schemaKey]] = await read(connection, query) as [[number | null]];
-    return async () => {
-      await read(connection, `SELECT pg_advisory_unlock(${LOCK_CLASS}, ${schemaKey})`);
-    };
+    const lock = await PostgresLock.take(connection);
+    return () => lock.release();
   },
   // Behind a pooler only a transaction can hold the lock.
   begin: `BEGIN; SELECT pg_advisory_xact_lock(${LOCK_KEY})`,
