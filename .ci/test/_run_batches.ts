@@ -15,6 +15,8 @@ export interface RunOptions {
   flags: readonly string[];
   /** The program that tests get in place of Deno; see `_stand_in_command.ts`. */
   standIn?: string | undefined;
+  /** The folder of the package that it starts. */
+  root?: string | undefined;
   /** Runs one batch at a time, and shows its output as it comes. Otherwise only a failure shows it. */
   isVerbose?: boolean;
   /** Of a slow file, runs only the tests that are marked as quick, or only the others. */
@@ -75,7 +77,7 @@ async function watch(child: Deno.ChildProcess, kind: Kind, batch: Batch): Promis
 
 async function runBatch(
   batch: Batch,
-  { kind, flags, standIn, isVerbose, share }: RunOptions,
+  { kind, flags, standIn, root, isVerbose, share }: RunOptions,
 ): Promise<Results> {
   using scratch = temporaryFolder();
   using home = temporaryFolder();
@@ -101,6 +103,7 @@ async function runBatch(
         GROUNDWORK_SHARE_OF: batch.files.filter(isSlow).join(),
       },
       ...standIn && { GROUNDWORK_STAND_IN: standIn },
+      ...root && { GROUNDWORK_BUILD: root },
       ...kind === "soak" ? { GROUNDWORK_SOAK: "1" } : { DENO_V8_FLAGS: SHORT_RUN_FLAGS.join() },
     },
   }).spawn();

@@ -88,7 +88,7 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
     const batches = planTests(kind, shard ? filesOfShard(kind, files, shard) : files);
-    const results = await runBatches(batches, { kind, flags, standIn, isVerbose, share });
+    const results = await runBatches(batches, { kind, flags, standIn, root, isVerbose, share });
     all.cases.push(...results.cases);
     all.timings.push(...results.timings);
   }

@@ -1,0 +1,195 @@
+// @ts-nocheck: tests need no type annotations
+/** The programs of a deployment, each of which can be stopped, started again and paused. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { freePort } from "../../_internal/testing/free_port.ts";
+import { findProgram, succeeds } from "../../_internal/testing/programs.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { identityOf } from "../../orm/postgres/_test_process.ts";
+import { run } from "../../orm/testdata/run.ts";
+
+/** A process that listens on a port of 127.0.0.1. */
+export class Server {
+  port = freePort();
+  #options;
+  #child;
+  #exit;
+
+  /** `command` gets the port, and returns the program and its arguments. */
+  constructor(options) {
+    this.#options = options;
+  }
+
+  get #logPath() {
+    return `${this.#options.cwd}/${this.port}.log`;
+  }
+
+  get log() {
+    return Deno.readTextFileSync(this.#logPath);
+  }
+
+  get #isRunning() {
+    return this.#child?.exitCode === null && this.#child.signalCode === null;
+  }
+
+  async start() {
+    const { command, isReady = isListening, cwd, uid, gid } = this.#options;
+    const [program, ...args] = command(this.port);
+    const log = openSync(this.#logPath, "a");
+    this.#child = spawn(program, args, { cwd, uid, gid, stdio: ["ignore", log, log] });
+    this.#exit = once(this.#child, "exit");
+    closeSync(log);
+
+    await until(`${program} listens`, () => {
+      if (!this.#isRunning) throw new Error(`${program} has ended: ${this.log}`);
+      return isReady(this.port);
+    });
+    return this;
+  }
+
+  signal(name) {
+    Deno.kill(this.#child.pid, name);
+  }
+
+  /** Returns the exit code. Without a signal, it stops as abruptly as its children allow. */
+  async stop(signal = this.#options.crashSignal ?? "SIGKILL") {
+    if (this.#isRunning) this.signal(signal);
+    return (await this.#exit)?.[0];
+  }
+
+  async children() {
+    const { stdout } = await new Deno.Command("pgrep", { args: ["-P", `${this.#child.pid}`] })
+      .output();
+    return new TextDecoder().decode(stdout).split("\n").filter(Boolean).map(Number);
+  }
+
+  async whilePaused(work) {
+    // A stopped parent reaps no child, so their pids stay theirs.
+    this.signal("SIGSTOP");
+    const children = await this.children();
+    try {
+      for (const pid of children) Deno.kill(pid, "SIGSTOP");
+      await work();
+    } finally {
+      for (const pid of children) Deno.kill(pid, "SIGCONT");
+      this.signal("SIGCONT");
+    }
+  }
+
+  async [Symbol.asyncDispose]() {
+    await this.stop();
+  }
+}
+
+async function isListening(port) {
+  const connection = await Deno.connect({ hostname: "127.0.0.1", port }).catch(() => undefined);
+  connection?.close();
+  return connection !== undefined;
+}
+
+/** Makes a folder for a program that refuses to run as root. */
+async function homeOf(folder, name) {
+  const home = await identityOf(`${folder}/${name}`);
+  Deno.mkdirSync(home.cwd);
+  if (home.uid !== undefined) Deno.chownSync(home.cwd, home.uid, home.gid);
+  return home;
+}
+
+const loginTo = (port) => ["-h", "127.0.0.1", "-p", `${port}`, "-U", "app"];
+
+/** Returns the rows of a statement, as lines. */
+export async function psql({ port }, statement) {
+  const args = [...loginTo(port), "-qAtX", "-c", statement, "postgres"];
+  return (await run(findProgram("psql"), args)).split("\n").filter(Boolean);
+}
+
+/** Starts a new PostgreSQL, or a standby of another. */
+export async function startPostgres(folder, primary) {
+  const home = await homeOf(folder, primary ? "standby" : "primary");
+  const [program, ...args] = primary
+    ? ["pg_basebackup", ...loginTo(primary.port), "--write-recovery-conf", "--checkpoint=fast"]
+    : ["initdb", "--username=app", "--auth=trust", "--encoding=UTF8", "--locale=C"];
+  await run(findProgram(program), [...args, "--no-sync", "-D", "data"], home);
+
+  const flags = ["-D", "data", "-h", "127.0.0.1", "-k", "", "--fsync=off", "--wal_keep_size=256MB"];
+  return await new Server({
+    ...home,
+    command: (port) => [findProgram("postgres"), ...flags, "-p", `${port}`],
+    isReady: (port) => succeeds(findProgram("pg_isready"), ...loginTo(port)),
+    crashSignal: "SIGQUIT",
+  }).start();
+}
+
+/** Starts a program whose `route()` gives it other upstream servers while it runs. */
+async function startRouter(home, { command, crashSignal, configOf }, upstreams) {
+  const server = new Server({ ...home, command: () => command, crashSignal });
+  const write = (servers) =>
+    Deno.writeTextFileSync(`${home.cwd}/config`, configOf(server.port, servers));
+
+  server.route = async (servers) => {
+    const oldWorkers = await server.children();
+    write(servers);
+    server.signal("SIGHUP");
+    await until(async () => !(await server.children()).some((pid) => oldWorkers.includes(pid)));
+  };
+  write(upstreams);
+  return await server.start();
+}
+
+export async function startPgBouncer(folder, postgres) {
+  const home = await homeOf(folder, "pgbouncer");
+  Deno.writeTextFileSync(`${home.cwd}/users`, '"app" ""\n');
+  const configOf = (port, [upstream]) =>
+    [
+      "[databases]",
+      `postgres = host=127.0.0.1 port=${upstream.port}`,
+      "[pgbouncer]",
+      "listen_addr = 127.0.0.1",
+      `listen_port = ${port}`,
+      "unix_socket_dir =",
+      "auth_type = trust",
+      "auth_file = users",
+      "pool_mode = transaction",
+      "default_pool_size = 10",
+      "server_login_retry = 1",
+      "",
+    ].join("\n");
+  const command = [findProgram("pgbouncer"), "config"];
+  return await startRouter(home, { command, configOf }, [postgres]);
+}
+
+export async function startNginx(folder, replicas) {
+  const home = await homeOf(folder, "nginx");
+  const buffers = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
+  const configOf = (port, upstreams) =>
+    `daemon off;
+    pid pid;
+    events {}
+    http {
+      access_log off;
+      ${buffers.map((name) => `${name}_temp_path ${name};`).join(" ")}
+      upstream app {
+        ${upstreams.map(({ port }) => `server 127.0.0.1:${port} max_fails=0;`).join(" ")}
+        keepalive 16;
+      }
+      server {
+        listen 127.0.0.1:${port};
+        location / {
+          proxy_pass http://app;
+          proxy_http_version 1.1;
+          proxy_set_header Connection "";
+          proxy_set_header X-Forwarded-For $remote_addr;
+          proxy_read_timeout 15s;
+        }
+      }
+    }`;
+  const command = [findProgram("nginx"), "-p", home.cwd, "-c", "config", "-e", "stderr"];
+  return await startRouter(home, { command, configOf, crashSignal: "SIGTERM" }, replicas);
+}
+
+export async function startRedis(folder) {
+  const flags = ["--bind", "127.0.0.1", "--save", ""];
+  const command = (port) => [findProgram("redis-server"), ...flags, "--port", `${port}`];
+  return await new Server({ ...await homeOf(folder, "redis"), command }).start();
+}
