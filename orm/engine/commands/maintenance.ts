@@ -81,6 +81,7 @@ export function maintain(
   if (tag === "CHECKPOINT") {
     backend.names.rights.requirePredefined("pg_checkpoint", "do CHECKPOINT");
     for (const { feed } of backend.database.cluster.databases.values()) feed.enforceLimit(true);
+    backend.database.disk?.requestCheckpoint();
     return;
   }
   for (const name of tables) {
@@ -127,4 +128,5 @@ export function maintain(
     }
     backend.database.statistics.analyze(backend, table);
   }
+  if (tag === "VACUUM") backend.database.disk?.requestCheckpoint();
 }

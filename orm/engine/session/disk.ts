@@ -148,6 +148,11 @@ export class Disk {
     this.folder.enqueue(operations, this.database);
   }
 
+  /** Makes a checkpoint due, which starts a compaction if there is enough garbage. */
+  requestCheckpoint(): void {
+    this.folder.noteDirty(Infinity);
+  }
+
   /** Runs `action` once all commits so far are durable, and never if one of them is refused. */
   whenDurable(action: () => void): void {
     if (this.folder.failure) action();

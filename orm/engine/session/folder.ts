@@ -125,10 +125,12 @@ export class Folder {
   flushed: Promise<void> = Promise.resolve();
   /** The error of a write that has failed for good. From then on the databases are as on disk, and can only be read. */
   failure: SqlError | undefined;
-  /** The latest failed write, also on a full disk. What began before it may have seen the commits that it undid. */
+  /** The latest failed write of a change. What began before it may have seen undone commits. */
   refusal: SqlError | undefined;
   /** The numbers of the latest batch that is queued, that is written, and that somebody takes for written. */
   readonly #batches = { queued: 0, written: 0, acknowledged: 0 };
+  /** The number of the latest batch that has more than a checkpoint or a compaction. */
+  #lastChange = 0;
   /** Why the checkpoint that is due has been put off. */
   #checkpointFailure: unknown;
   /** Whether the inventory has shown at the start that the store has all its commits. */
@@ -156,6 +158,8 @@ export class Folder {
   /** The size of the page files at the last checkpoint. */
   #checkedBytes = 0;
   #compaction: Promise<void> | undefined;
+  /** A compaction that was due at the start. If closing ended it, short runs would free nothing. */
+  #overdueCompaction: Promise<void> | undefined;
   /** The result of a compaction, into which the next checkpoint goes. */
   #newFile: PageFile | undefined;
   /** After a compaction has failed, the size of the page files from which it is tried again. */
@@ -196,6 +200,7 @@ export class Folder {
         for (const database of cluster.databases.values()) folder.add(database);
       }
       await folder.flushed;
+      await folder.#compactIfOverdue();
       return folder;
     } catch (error) {
       await folder.#release();
@@ -239,7 +244,7 @@ export class Folder {
 
   /** Notes that the changes so far count as stored before they are. Their refusal then ends all writing. */
   acknowledge(): void {
-    this.#batches.acknowledged = this.#batches.queued;
+    this.#batches.acknowledged = this.#lastChange;
   }
 
   /** Has the pages of a file synced before the next batch is written. */
@@ -251,7 +256,7 @@ export class Folder {
   noteDirty(sizeBytes: number): void {
     this.#dirtyBytes += sizeBytes;
     // Temporary tables change without a write to the folder.
-    if (this.#dirtyBytes > this.pager.dirtyBytes && !this.failure) this.enqueue([]);
+    if (this.#dirtyBytes > this.pager.dirtyBytes && !this.failure) this.#schedule([]);
   }
 
   noteLogged(sizeBytes: number): void {
@@ -290,6 +295,11 @@ export class Folder {
     if (database && !this.#beforeQueued.has(database)) {
       this.#beforeQueued.set(database, database.forest);
     }
+    this.#schedule(operations);
+    this.#lastChange = this.#batches.queued;
+  }
+
+  #schedule(operations: Operation[]): void {
     if (this.#queued.push(operations) > 1) return;
     const batch = ++this.#batches.queued;
     this.flushed = this.flushed.then(() => this.#flush(batch));
@@ -309,6 +319,7 @@ export class Folder {
 
   /** It ends with a checkpoint, so that the next start has no log to apply. */
   async close(): Promise<void> {
+    await this.#overdueCompaction;
     this.#closing.abort();
     await this.#compaction;
     try {
@@ -384,11 +395,14 @@ export class Folder {
       for (const file of this.#takeUnsynced(sync)) await this.#sync(file);
       await this.store.write(operations, { sync });
     } catch (error) {
-      for (const [database, forest] of [...this.#beforeQueued, ...before]) database.forest = forest;
-      this.#restoreCluster?.();
       this.#newFile ??= newFile;
       this.#garbage = garbage;
       this.#savedLsn = savedLsn;
+      const hasChanges = this.#lastChange > this.#batches.written;
+      if (!hasChanges && this.#isPassing(error)) return this.#postponeCheckpoint(error);
+
+      for (const [database, forest] of [...this.#beforeQueued, ...before]) database.forest = forest;
+      this.#restoreCluster?.();
       throw this.#refuse(error);
     }
 
@@ -411,22 +425,37 @@ export class Folder {
     }
   }
 
+  /** Whether writing can go on after this failure, once the disk has room. */
+  #isPassing(error: unknown): boolean {
+    const { written, acknowledged } = this.#batches;
+    return isDiskFull(error) && !this.store.failure && acknowledged <= written &&
+      !this.#hasFailedSync;
+  }
+
+  /** No commit is undone, so sessions need not hear of it. */
+  #postponeCheckpoint(error: unknown): void {
+    this.#checkpointFailure = writeFailure(error, true);
+    this.#resume();
+  }
+
   /** Drops what is queued. After a full disk, it goes on from what the store has. */
   #refuse(error: unknown): SqlError {
-    const { written, acknowledged } = this.#batches;
-    const isPassing = isDiskFull(error) && !this.store.failure && acknowledged <= written &&
-      !this.#hasFailedSync;
+    const isPassing = this.#isPassing(error);
     this.refusal = writeFailure(error, isPassing);
     if (!isPassing) return this.failure = this.refusal;
 
     this.#queued.length = 0;
     this.#beforeQueued.clear();
     this.#batches.written = this.#batches.queued;
-    this.#isClusterSaved = false;
     this.flushed = Promise.resolve();
+    this.#resume();
+    return this.refusal;
+  }
+
+  #resume(): void {
+    this.#isClusterSaved = false;
     for (const { disk } of this.cluster.databases.values()) disk?.resume();
     for (const file of this.pager.files()) file.isShortOfRoom = true;
-    return this.refusal;
   }
 
   get #syncsCommits(): boolean {
@@ -505,18 +534,32 @@ export class Folder {
     return operations;
   }
 
+  /** Garbage adds up over runs that each write too little for a checkpoint. */
+  async #compactIfOverdue(): Promise<void> {
+    // This overestimates the garbage after a replay of the log, so the checkpoint decides.
+    if (!hasMuchGarbage(this.cluster, this.pager)) return;
+
+    this.noteDirty(Infinity);
+    await this.flushed;
+    this.#overdueCompaction = this.#compaction;
+  }
+
   /** A failure, such as that of a full disk, only leaves the garbage where it is. */
   async #compact(): Promise<void> {
     const { cluster, pager } = this, { signal } = this.#closing;
     try {
       await this.flushed;
+      if (this.#checkpointFailure) throw this.#checkpointFailure;
       this.#newFile = await copyLivePages(cluster, pager, signal);
       this.#retryAtBytes = 0;
-      this.enqueue([]);
+      this.checkWritable();
+      this.#schedule([]);
       await this.flushed;
+      if (this.#checkpointFailure) throw this.#checkpointFailure;
     } catch (error) {
       if (signal.aborted || this.failure) return;
-      this.#retryAtBytes = pager.sizeBytes * 1.25;
+      // A finished copy only waits for the next checkpoint.
+      if (!this.#newFile) this.#retryAtBytes = pager.sizeBytes * 1.25;
       const message = `could not free unused pages: ${messageOf(error)}`;
       cluster.log?.(logEntry("warn", message, {}, cluster.config.clock));
     }

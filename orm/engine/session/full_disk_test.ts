@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
-import { until } from "../../../_internal/testing/until.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
@@ -19,13 +18,6 @@ const wideRows = (count: number) =>
 
 const pageFiles = (files: MemoryFileSystem) =>
   files.list(FOLDER).filter((name) => name.endsWith(".pages"));
-
-/** Waits for the end of checkpoints and compactions. A refusal of their writes fails all open transactions. */
-async function untilIdle(db: Engine, files: MemoryFileSystem): Promise<void> {
-  await folderOf(db).flushed;
-  await until(() => pageFiles(files).length === 1);
-  await folderOf(db).flushed;
-}
 
 /** Refuses all writes while the page files are larger than they are now by `roomBytes`. */
 function limitRoom(files: MemoryFileSystem, roomBytes: number): void {
@@ -81,7 +73,6 @@ Deno.test("a rollback on a full disk spares the pages of other sessions", async 
       );
       if (session !== filler) count += rows;
     }
-    await untilIdle(db, files);
     limitRoom(files, random(300_000));
     await assertFails(filler.query(`insert into t ${wideRows(3_000)}`), "53100");
     files.fail = undefined;
@@ -129,6 +120,36 @@ Deno.test("a commit that the log refuses also fails the open transactions, and n
 
   await using reopened = await openOn(files);
   assertEquals(await valuesOf(reopened, "select id from t where id < 0"), [-3]);
+});
+
+Deno.test("a checkpoint or compaction that a full disk refuses fails no transaction", async () => {
+  let isRefused = true, allowedWrites = 0;
+  for (; isRefused; allowedWrites++) {
+    const files = new MemoryFileSystem({ record: false });
+    await using db = await openOn(files, { cacheBytes: 2 ** 22 });
+    await db.query(`${TABLE}; create table junk as ${wideRows(600)}`);
+    await folderOf(db).checkpoint();
+    await db.query("drop table junk; insert into t values (-1)");
+    const [writer, hasty] = [db.session(), db.session()];
+    await writer.query("begin; insert into t values (-2)");
+    await hasty.query("set synchronous_commit = off");
+    assertEquals(pageFiles(files), ["000001.pages"]);
+
+    let writes = 0;
+    files.fail = ({ name }) => name === "append" && ++writes > allowedWrites ? "short" : undefined;
+    const checkpoint = folderOf(db).checkpoint().catch(({ code }) => assertEquals(code, "53100"));
+    await Promise.all([checkpoint, writer.query(STATE), hasty.query(STATE)]);
+    files.fail = undefined;
+    isRefused = writes > allowedWrites;
+    if (!isRefused) assertEquals(pageFiles(files), ["000002.pages"]);
+
+    await writer.query("commit");
+    await db.close();
+    await using reopened = await openOn(files);
+    assertEquals(await valuesOf(reopened, "select id from t where id < 0 order by 1"), [-2, -1]);
+    assertEquals(await reopened.verify(), []);
+  }
+  assert(allowedWrites > 4);
 });
 
 Deno.test("writing stops if a full disk has undone a commit that was acknowledged early", async () => {

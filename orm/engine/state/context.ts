@@ -20,6 +20,7 @@ export interface StateContext extends CatalogContext {
     readonly feed: ChangeFeed;
     committedCatalog(): Catalog;
     readonly disk: {
+      requestCheckpoint(): void;
       write(catalog: Catalog, writes: WriteSet): void;
       whenDurable(action: () => void): void;
     } | undefined;
