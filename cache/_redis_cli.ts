@@ -4,12 +4,13 @@ import { type Command, command, type Given } from "../_internal/cli/commands.ts"
 import { readCommand } from "../_internal/cli/run_commands.ts";
 import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
 import type { LogEntry } from "../_internal/log.ts";
+import { messageOf } from "../_internal/message_of.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
 import { REDIS_VERSIONS } from "../_internal/versions.ts";
 import { joinValues, SUMMARIES } from "./_redis_words.ts";
-import { Config, parametersOf, quote } from "./redis/internal.ts";
+import { checkStart, Config, parametersOf, quote } from "./redis/internal.ts";
 import {
   formatLogEntry,
   RedisServer,
@@ -108,8 +109,15 @@ function redisOptionsOf(given: Given): RedisServerOptions {
   return { ...options, config: `${config}\n${options.config ?? ""}`, configFile };
 }
 
-function repair(given: Given): void {
-  for (const change of RedisServer.repair(redisOptionsOf(given))) console.log(change);
+async function repair(given: Given): Promise<void> {
+  const options = redisOptionsOf(given);
+  for (const change of RedisServer.repair(options)) console.log(change);
+
+  try {
+    await checkStart(options);
+  } catch (cause) {
+    throw new Error(`The server still cannot start. ${messageOf(cause)}`, { cause });
+  }
   console.log("The server can start with the data that is left");
 }
 

@@ -1,4 +1,5 @@
 /** The parts of `cache/redis` that other units of the package use. Users cannot import this file. */
+export { checkStart } from "./_check_start.ts";
 export { canonicalName, Config } from "./_config.ts";
 export { parametersOf } from "./_config_rewrite.ts";
 export { quote } from "./_quote.ts";

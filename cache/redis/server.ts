@@ -355,7 +355,8 @@ export class RedisServer implements AsyncDisposable {
 
   /**
    * Makes the files of a server that refuses to start loadable again, with the data that is left. A file that
-   * has to be cut is first copied to the folder `lost`.
+   * has to be cut is first copied to the folder `lost`. It does not replay the log, so a start can
+   * still refuse a command that needs lost data, and then names the setting that skips it.
    *
    * @param options The options that the server is started with.
    * @returns A line for each file that was changed.

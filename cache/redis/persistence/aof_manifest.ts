@@ -35,6 +35,11 @@ export class AofManifest {
     return exists(this.path);
   }
 
+  /** The manifest as it is on disk. A replacement that throws may still have changed it. */
+  storedText(): string {
+    return this.exists ? Deno.readTextFileSync(this.path) : "";
+  }
+
   /** Where a file of the set is. */
   pathOf(file: AofFile): string {
     return `${this.folder}/${file.name}`;
@@ -134,10 +139,20 @@ export class AofManifest {
 
   /** Makes these the files of the set, durably, then removes the others. */
   replace(files: AofFile[]): void {
-    const old = this.files.filter((file) => !files.includes(file));
+    const old = [...this.files.filter((file) => !files.includes(file)), ...this.#skipped(files)];
     this.#write([...old.map((file) => ({ ...file, type: "h" as const })), ...files]);
     this.files = files;
     if (old.length > 0) this.#remove(old);
+  }
+
+  /** The bases between the present one and that of `files`, which interrupted rewrites left. */
+  #skipped(files: readonly AofFile[]): AofFile[] {
+    const [from, to] = [this.files[0], files[0]];
+    if (from?.type !== "b" || to?.type !== "b") return [];
+
+    return this.present().filter(({ type, sequence }) =>
+      type === "b" && sequence > from.sequence && sequence < to.sequence
+    );
   }
 
   #remove(files: readonly AofFile[]): void {

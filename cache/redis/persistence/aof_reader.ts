@@ -9,6 +9,7 @@ import type { RedisLogEntry } from "../_log.ts";
 import { type Command, type CommandTable, fitsArity } from "../_command.ts";
 import type { Config } from "../_config.ts";
 import type { Blocking } from "../_blocking.ts";
+import type { Db } from "../_db.ts";
 import type { Dispatcher } from "../_dispatcher.ts";
 
 /** Whether a file starts with an image. */
@@ -29,7 +30,7 @@ export class ReplayError extends Error {
 }
 
 /** Redis' own parameter. Its only value is its default, but only a user who names it gets failures skipped. */
-const SKIP_PARAMETER = "propagation-error-behavior";
+export const SKIP_PARAMETER = "propagation-error-behavior";
 const DATABASE_INDEX = /^(?:0|[1-9]\d{0,9})$/;
 
 /** The parts of the engine that replaying a file needs. */
@@ -41,6 +42,12 @@ export interface ReplayHost extends ClientHost {
   readonly dispatcher: Pick<Dispatcher, "call">;
   readonly memory: Pick<Memory, "checkLoad">;
   log(level: RedisLogEntry["level"], message: string): void;
+}
+
+/** Corrects the replay of a log that lacks some changes. */
+export interface Mender {
+  /** Is given each command in turn. Like `run`, it returns whether the command has succeeded. */
+  replay(db: Db, command: Command, args: string[], run: () => boolean): boolean;
 }
 
 /** Whether a server can have written this request for a command. */
@@ -76,6 +83,7 @@ export function replayAof(
   bytes: Uint8Array,
   from: number,
   mayBeCut: boolean,
+  mender?: Mender,
 ): number {
   const client = new Client(engine, null);
   let good = from;
@@ -91,9 +99,12 @@ export function replayAof(
     }
 
     engine.memory.checkLoad(sizeOfRequest(args));
-    client.errors = 0;
-    engine.dispatcher.call(client, command, args);
-    if (client.errors === 0) return;
+    const run = (): boolean => {
+      client.errors = 0;
+      engine.dispatcher.call(client, command, args);
+      return client.errors === 0;
+    };
+    if (mender ? mender.replay(client.db, command, args, run) : run()) return;
 
     const { name, fullName } = command;
     if (name === "select") throw new ReplayError(adviseDatabases(engine.config, Number(args[1])));
@@ -173,6 +184,16 @@ class AofCursor {
   }
 }
 
+/** The requests of a file without an image, up to any damage, which its replay reports. */
+export function* requestsOf(bytes: Uint8Array): Generator<string[]> {
+  const cursor = new AofCursor(bytes, 0);
+  try {
+    for (let args = cursor.next(); args !== null; args = cursor.next()) yield args;
+  } catch (error) {
+    if (!(error instanceof RespProtocolError)) throw error;
+  }
+}
+
 /** Number of commands of a file, by its headers; keys of an image do not count. */
 export function countCommands(bytes: Uint8Array): number {
   let from = 0;
@@ -183,13 +204,8 @@ export function countCommands(bytes: Uint8Array): number {
       return 0;
     }
   }
-  const cursor = new AofCursor(bytes, from);
   let count = 0;
-  try {
-    while (cursor.next() !== null) count++;
-  } catch {
-    // The damage is reported when the file is replayed.
-  }
+  for (const _ of requestsOf(bytes.subarray(from))) count++;
   return count;
 }
 

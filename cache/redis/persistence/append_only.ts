@@ -9,6 +9,8 @@
  */
 import { existsSync } from "node:fs";
 import { dirname } from "@std/path";
+import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
+import { copyToLost } from "../../../_internal/disk/lost_folder.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { Effect, Effects, EffectSink } from "../_effects.ts";
 import type { DataFolder } from "./data_folder.ts";
@@ -20,9 +22,12 @@ import {
   replayAof,
   ReplayError,
   type ReplayHost,
+  SKIP_PARAMETER,
 } from "./aof_reader.ts";
 import { DamageError, exists, type Files, reasonOf, writeAll } from "./files.ts";
 import type { ImageWriter } from "./image.ts";
+import { endOfLog, type LegacyHost, LegacyReplay } from "./_legacy_replay.ts";
+import { LOG_VERSION_FIELD } from "./snapshot.ts";
 import { EffectBuffer } from "../_effect_buffer.ts";
 import type { Config } from "../_config.ts";
 import type { Admission } from "../_admission.ts";
@@ -35,7 +40,8 @@ const BUFFER_BYTES = 1 << 20;
 const RECORDS_PER_TICK = 32;
 
 /** The parts of the engine that the append-only file needs. */
-export interface AppendOnlyHost extends ReplayHost {
+export interface AppendOnlyHost extends ReplayHost, Pick<LegacyHost, "clock"> {
+  readonly isReplica: boolean;
   readonly config: Config;
   readonly admission: Pick<Admission, "sinkFault">;
   readonly effects: Pick<Effects, "flush" | "sink">;
@@ -66,18 +72,20 @@ export class AppendOnly implements EffectSink {
   #baseSize = 0;
   /** Whether a sync failed: what the disk holds is unknown. */
   #poisoned = false;
+  /** Is set while the base has keys with deadlines, and its log may lack their deletions. */
+  #legacy: LegacyReplay | undefined;
 
   /**
    * @param engine The server's state.
    * @param folder The folder of the server.
    * @param images Writes bases.
-   * @param loadImage Reads one; returns the offset after it.
+   * @param loadImage Reads one, with its auxiliary fields; returns the offset after it.
    */
   constructor(
     readonly engine: AppendOnlyHost,
     readonly folder: DataFolder,
     readonly images: ImageWriter,
-    readonly loadImage: (bytes: Uint8Array, path: string) => number,
+    readonly loadImage: (bytes: Uint8Array, path: string, fields: Map<string, string>) => number,
   ) {
     this.files = folder.files;
   }
@@ -153,7 +161,38 @@ export class AppendOnly implements EffectSink {
       this.#record();
     } else if (last === undefined) this.#begin();
     else this.#openIncrement();
+
+    if (this.#legacy !== undefined) this.#upgrade(this.#legacy.corrections);
+    this.#legacy = undefined;
     this.#attach();
+  }
+
+  /** Rewrites a log of an earlier version, so that no later start has to infer its deletions. */
+  #upgrade(corrections: number): void {
+    const { engine } = this;
+    const dir = engine.config.path("dir");
+    const listed = this.#manifest.storedText();
+    try {
+      if (corrections > 0 || engine.config.isGiven(SKIP_PARAMETER)) {
+        for (const file of this.#manifest.files) {
+          copyToLost(new RealFileSystem(), dir, this.#manifest.pathOf(file));
+        }
+        engine.log(
+          "warning",
+          `The append-only file of an earlier version is rewritten with ${corrections} ` +
+            `correction(s) for expired keys. The original is in ${dir}/lost`,
+        );
+      }
+      this.#begin();
+    } catch (error) {
+      // Writes can go on in the old files only while the manifest names them.
+      if (this.#manifest.storedText() !== listed) throw error;
+      engine.log(
+        "warning",
+        `The append-only file of an earlier version could not be rewritten: ${reasonOf(error)}. ` +
+          "Run BGREWRITEAOF before the next restart",
+      );
+    }
   }
 
   #attach(): void {
@@ -170,14 +209,24 @@ export class AppendOnly implements EffectSink {
   #replay(paths: readonly string[], onLoading?: (commands: number) => void): void {
     const contents = paths.map((path) => Deno.readFileSync(path));
     onLoading?.(contents.reduce((sum, bytes) => sum + countCommands(bytes), 0));
+    this.#legacy = undefined;
     paths.forEach((path, i) => {
       const bytes = contents[i]!;
       const isLast = i === paths.length - 1;
       const mayBeCut = isLast && this.engine.config.yes("aof-load-truncated");
       let good: number;
       try {
-        const from = hasPreamble(bytes) ? this.loadImage(bytes, path) : 0;
-        good = replayAof(this.engine, bytes, from, mayBeCut);
+        const fields = new Map<string, string>();
+        const from = hasPreamble(bytes) ? this.loadImage(bytes, path, fields) : 0;
+        if (from > 0 && !fields.has(LOG_VERSION_FIELD[0]) && this.#hasDeadlines) {
+          const logs = [bytes.subarray(from), ...contents.slice(i + 1)];
+          const endMs = endOfLog(this.engine, paths.at(-1)!, Number(fields.get("ctime")) * 1000);
+          this.#legacy = new LegacyReplay(this.engine, logs, endMs);
+        }
+
+        // A replica has never dropped keys by itself.
+        const mender = this.engine.isReplica ? undefined : this.#legacy;
+        good = replayAof(this.engine, bytes, from, mayBeCut, mender);
       } catch (error) {
         if (!(error instanceof AofError) && !(error instanceof ReplayError)) throw error;
         const Failure = error instanceof AofError ? DamageError : Error;
@@ -196,6 +245,10 @@ export class AppendOnly implements EffectSink {
       );
       Deno.truncateSync(path, good);
     });
+  }
+
+  get #hasDeadlines(): boolean {
+    return this.engine.dbs.some((db) => db.expires.size > 0);
   }
 
   /** Makes these the files of the set. */
@@ -220,11 +273,10 @@ export class AppendOnly implements EffectSink {
 
   #measure(): void {
     const { files } = this.#manifest;
-    this.#size = files.reduce(
-      (sum, file) => sum + Deno.statSync(this.#manifest.pathOf(file)).size,
-      0,
-    );
-    this.#baseSize = this.#size;
+    const sizes = files.map((file) => Deno.statSync(this.#manifest.pathOf(file)).size);
+    this.#size = sizes.reduce((sum, size) => sum + size, 0);
+    // If growth counted from the size at the start, short runs would never cause a rewrite.
+    this.#baseSize = files[0]?.type === "b" ? sizes[0]! : 0;
   }
 
   /** Begins a new set with an image of what is there now. */
@@ -233,12 +285,14 @@ export class AppendOnly implements EffectSink {
     const base = manifest.next("b");
     const increment = manifest.next("i");
     this.images.writeNow(manifest.pathOf(base), true);
+    const listed = manifest.storedText();
     let fd = -1;
     try {
       fd = this.files.open(manifest.pathOf(increment), "append");
       this.#replace([base, increment]);
     } catch (error) {
       if (fd >= 0) this.files.close(fd);
+      if (manifest.storedText() !== listed) throw error;
       for (const file of [base, increment]) this.files.remove(manifest.pathOf(file));
       throw error;
     }
@@ -455,6 +509,7 @@ export class AppendOnly implements EffectSink {
     if (!done) return false;
     this.#replace([base, ...manifest.files.slice(kept)]);
     this.#measure();
+    this.#baseSize = this.#size;
     if (this.#poisoned) {
       this.#poisoned = false;
       this.#recovered();

@@ -52,6 +52,16 @@ export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory
   readonly acl: AclFileHost["acl"] & AppendOnlyHost["acl"];
 }
 
+interface SinkOptions {
+  /** Whether keys may replace those that are there already. */
+  merge?: boolean;
+  /** Whether the commands of a log follow the image. */
+  isBase?: boolean;
+  /** Receives the auxiliary fields. */
+  fields?: Map<string, string>;
+  onExpired?: (db: number, key: string) => void;
+}
+
 /** The files of a server. */
 export class Persistence {
   /** Time of the last snapshot, epoch seconds. */
@@ -95,7 +105,7 @@ export class Persistence {
       engine,
       this.#folder,
       this.#images,
-      (bytes, path) => this.#loadImage(bytes, path),
+      (bytes, path, fields) => this.#loadImage(bytes, path, this.#sink({ fields, isBase: true })),
     );
   }
 
@@ -150,10 +160,10 @@ export class Persistence {
     if (!exists(path)) return;
     const fields = new Map<string, string>();
     const deletions: Effect[] = [];
-    const sink = this.#sink(false, fields, (db, key) => {
+    const onExpired = (db: number, key: string): void => {
       if (fields.has("repl-id")) deletions.push({ db, args: ["DEL", key], to: TO_FOLLOWERS });
-    });
-    this.#loadImage(Deno.readFileSync(path), path, sink);
+    };
+    this.#loadImage(Deno.readFileSync(path), path, this.#sink({ fields, onExpired }));
     this.engine.replication.restore(fields, deletions);
     this.#recordSnapshot();
   }
@@ -169,12 +179,8 @@ export class Persistence {
     this.#aof.prepare();
   }
 
-  /** Returns what stores the contents of an image; `merge` lets it replace what is there already. */
-  #sink(
-    merge: boolean,
-    fields?: Map<string, string>,
-    onExpired?: (db: number, key: string) => void,
-  ): RdbSink {
+  /** Returns what stores the contents of an image. */
+  #sink({ merge = false, isBase = false, fields, onExpired }: SinkOptions): RdbSink {
     const { engine } = this;
     return {
       field: (name, value) => void fields?.set(name, value),
@@ -182,8 +188,8 @@ export class Persistence {
       key: (index, key, value, expiry, idle, frequency) => {
         const db = engine.dbs[index];
         if (db === undefined) throw new Error(adviseDatabases(engine.config, index));
-        // A replica keeps expired keys, since its primary may yet extend them.
-        if (expiry !== -1 && expiry <= engine.now && !engine.isReplica) {
+        // A replica keeps expired keys, since its primary may yet extend them. So may a log.
+        if (expiry !== -1 && expiry <= engine.now && !engine.isReplica && !isBase) {
           this.#loadedExpired++;
           return onExpired?.(index, key);
         }
@@ -224,7 +230,7 @@ export class Persistence {
       this.#clear();
       engine.tracking.invalidateAll();
       const isChecked = engine.config.yes("rdbchecksum");
-      for (const _ of readRdbInParts(spool.read, this.#sink(false, fields), isChecked)) {
+      for (const _ of readRdbInParts(spool.read, this.#sink({ fields }), isChecked)) {
         await turn();
       }
     } catch (error) {
@@ -246,7 +252,7 @@ export class Persistence {
     this.engine.functions.flush();
   }
 
-  #loadImage(bytes: Uint8Array, path: string, sink = this.#sink(false)): number {
+  #loadImage(bytes: Uint8Array, path: string, sink: RdbSink): number {
     const { engine } = this;
     engine.loading = true;
     try {
@@ -500,7 +506,7 @@ export class Persistence {
     if (options.flush) this.#clear();
     try {
       const bytes = Deno.readFileSync(this.#snapshotPath);
-      this.#loadImage(bytes, this.#snapshotPath, this.#sink(options.merge));
+      this.#loadImage(bytes, this.#snapshotPath, this.#sink({ merge: options.merge }));
     } catch (error) {
       this.engine.log("warning", (error as Error).message);
       throw new CommandError("ERR Error trying to load the RDB dump, check server logs.");

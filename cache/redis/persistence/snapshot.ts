@@ -17,6 +17,9 @@ import type { Functions } from "../scripting/functions.ts";
 import type { Version } from "../_version.ts";
 import type { Memory } from "../_memory.ts";
 
+/** Marks the base of a log that has a deletion for every expired key. Other readers ignore it. */
+export const LOG_VERSION_FIELD: [name: string, value: string] = ["groundwork-aof", "1"];
+
 interface Part {
   index: number;
   dict: Dict<Value>;
@@ -68,7 +71,7 @@ export class Snapshot implements SnapshotObserver {
       ["ctime", String(Math.floor(engine.now / 1000))],
       ["used-mem", String(engine.memory.used())],
       ["aof-base", aofPreamble ? "1" : "0"],
-      ...aofPreamble ? [] : engine.replication.snapshotFields(),
+      ...aofPreamble ? [LOG_VERSION_FIELD] : engine.replication.snapshotFields(),
     ];
     for (const [name, value] of aux) {
       writer.byte(0xfa);
