@@ -68,9 +68,10 @@ export function refuseExtra(name: string, given: IArguments, count: number): voi
 /** Refuses a condition or a key that is passed to a method which takes only a deadline. */
 export function refuseAllButOptions(name: string, given: IArguments): void {
   const [options] = given;
-  if (options === undefined || (options?.constructor?.name === "Object" && given.length === 1)) {
-    return;
-  }
+  const isDeadline = options?.constructor?.name === "Object" &&
+    Object.keys(options).every((key) => key === "signal" || key === "timeoutMs");
+  if ((options === undefined || isDeadline) && given[1] === undefined) return;
+
   throw new DatabaseError(
     "bad_query",
     `${name}() takes no arguments but { signal, timeoutMs }: give conditions to where()`,

@@ -13,7 +13,7 @@ interface Enclosing {
 }
 
 /** Where the code now running is. */
-const enclosing: AsyncLocalStorage<Enclosing> = new AsyncLocalStorage<Enclosing>();
+const enclosing = new AsyncLocalStorage<Enclosing | undefined>();
 
 /** Runs a transaction, during which its code may not use `session`. */
 export async function runEnclosed<T>(session: object, run: () => T | Promise<T>): Promise<T> {
@@ -27,6 +27,11 @@ export async function runEnclosed<T>(session: object, run: () => T | Promise<T>)
   } finally {
     context.hasEnded = true;
   }
+}
+
+/** Runs a function as if no transaction enclosed it. */
+export function outsideTransaction<T>(run: () => T): T {
+  return enclosing.getStore() === undefined ? run() : enclosing.run(undefined, run);
 }
 
 /** Refuses what would leave the transaction that the caller is in. */

@@ -25,6 +25,7 @@ export function withReplicas(primary: Driver, replicas: readonly Driver[]): Driv
   return {
     dialect: primary.dialect,
     acquire: (signal) => primary.acquire(signal),
+    checkScript: (text) => primary.checkScript?.(text),
     async execute(query, options) {
       const driver = choose(options);
       try {

@@ -98,11 +98,12 @@ export class Database extends Session implements AsyncDisposable {
    */
   async script(text: string, options?: DeadlineOptions): Promise<void> {
     this.check();
+    if (typeof text === "string") this.#driver.checkScript?.(text);
     await withDeadline(this.#withDefault(checkDeadline("script()", options)), async (signal) => {
       const connection = await this.#driver.acquire(signal);
       this.forgetValues();
       try {
-        await connection.script(text, signal);
+        await connection.script(text, signal, true);
       } finally {
         connection.release();
       }

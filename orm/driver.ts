@@ -55,8 +55,8 @@ export interface DriverConnection {
    * @throws {DatabaseError} Whatever the database reports.
    */
   execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
-  /** Runs several statements that have no parameters. */
-  script(text: string, signal?: AbortSignal): void | Promise<void>;
+  /** Runs several statements that have no parameters. With `isLast`, the release follows. */
+  script(text: string, signal?: AbortSignal, isLast?: boolean): void | Promise<void>;
   /** Like {@linkcode Driver.stream}, in this session and so within its transaction. */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
   /** Starts `COPY … FROM STDIN`, where the database has it. */
@@ -93,6 +93,8 @@ export interface Driver {
    * statements may run between two batches.
    */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+  /** Warns or throws if a script relies on a session that outlasts it. */
+  checkScript?(text: string): void;
   /** Writes a consistent copy of the database to a file, where the driver can. */
   backup?(path: string): Promise<void>;
   /** Waits for those who hold a session, then closes. A second call does nothing. */

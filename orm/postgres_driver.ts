@@ -63,6 +63,11 @@ export class PostgresDriver implements Driver {
     return Promise.resolve(this.#driver.execute(query, options));
   }
 
+  /** Warns or throws if a script relies on a session that outlasts it. */
+  checkScript(text: string): void {
+    this.pool.check(text);
+  }
+
   /** Reads rows a batch at a time, on a session of its own. */
   stream(
     query: CompiledQuery,

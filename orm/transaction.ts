@@ -180,7 +180,7 @@ export class Transaction extends Session {
   async #commit(statement: string): Promise<void> {
     if (this.#signal?.aborted) throw abortedError("The transaction", this.#signal.reason);
     try {
-      await this.#connection.script(statement, this.#signal);
+      await this.#connection.script(statement, this.#signal, this.#depth === 0);
     } catch (error) {
       const isLost = error instanceof DatabaseError && error.code === "connection";
       if (!isLost || this.#depth > 0 || ("sent" in error && !error.sent)) throw error;
@@ -214,7 +214,8 @@ export class Transaction extends Session {
         // An aborted transaction is rolled back when its session is released. An aborted savepoint
         // must be undone here, ahead of the next statement of the transaction that goes on.
         const signal = #signal in outer ? outer.#signal : this.#signal;
-        await untilAborted(this.#connection.script(rollback, signal), this.#signal);
+        const undone = this.#connection.script(rollback, signal, this.#depth === 0);
+        await untilAborted(undone, this.#signal);
       } catch {
         // The database has rolled back by itself; the first error says why.
       }

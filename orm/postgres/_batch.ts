@@ -5,9 +5,11 @@ import {
   type Channel,
   describes,
   isReusable,
+  mayBeStale,
   Operation,
   type QueryResult,
   type ReadSettings,
+  refuseKept,
   RowCollector,
   type Settle,
   Statement,
@@ -121,7 +123,7 @@ export class BatchOperation extends Operation {
     const textOnly = this.#settings.format === "text";
     writeBind(channel, statement.prefix, statement.parameters, values, formats, textOnly);
     writeExecute(channel.writer, "", 0);
-    if (statement.leaves) channel.touch();
+    if (statement.effects.leaves) channel.touch();
   }
 
   #resume(channel: Channel, item: BatchItem): void {
@@ -138,6 +140,7 @@ export class BatchOperation extends Operation {
       writeExecute(writer, "aborted batch", 0);
       writeEmpty(writer, MESSAGE.sync);
     }
+    if (this.#waiting === undefined) channel.writeTrailer(this);
     channel.flush();
   }
 
@@ -185,7 +188,9 @@ export class BatchOperation extends Operation {
       : new PostgresError(fields, this.#queries[this.#at]?.text);
     // The schema may have changed under it.
     const item = this.#items[this.#at];
-    if (item !== undefined) channel.dropStatement(item.statement);
+    if (item?.statement.name && item.collector.read === undefined && mayBeStale(this.#error)) {
+      this.#error = refuseKept(channel, item.statement, this.#error);
+    }
     if (this.#waiting !== undefined) this.#sync(channel);
   }
 
@@ -198,7 +203,7 @@ export class BatchOperation extends Operation {
     if (this.#error !== undefined) throw this.#error;
     const { types } = channel;
     const unknown = [...this.#own.values()].flatMap((statement) => unknownTypes(types, statement));
-    if (unknown.length > 0) await channel.learnTypes(unknown);
+    if (unknown.length > 0) await this.learnResultTypes(channel, unknown);
     return this.#items.map(({ collector, statement, settings }) => {
       if (collector.deferred !== undefined) collector.readDeferred(types, statement, settings);
       if (collector.failure !== undefined) throw collector.failure;

@@ -1,6 +1,7 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
+import { isProxied, refusedSetting, untrackedSettings } from "./_pooler.ts";
 import { type Session, startSession } from "./_startup.ts";
 import { type DialPlain, openTransport, placeOf, TlsError, type Transport } from "./_transport.ts";
 import { ConnectError, PostgresError } from "./errors.ts";
@@ -12,30 +13,47 @@ export interface Login {
   readonly options: ConnectionOptions;
   readonly transport: Transport;
   readonly session: Session;
+  /** The settings that a pooler has refused, or may have ignored. */
+  readonly doubtfulSettings: ReadonlyMap<string, string>;
 }
 
-/** Whether a pooler does not know the setting that the object mapper would like intervals in. */
-function isUnsupportedStyle(error: unknown): boolean {
-  return error instanceof PostgresError &&
-    /^unsupported startup parameter: IntervalStyle/.test(error.message);
-}
-
-/** Tries a server in clear and with TLS, where the mode allows both, as libpq does. */
+/** Logs in, without the settings that a pooler refuses. */
 export async function logIn(
   options: ConnectionOptions,
   signal?: AbortSignal,
   dialPlain?: DialPlain,
 ): Promise<Login> {
-  const { sslMode = "prefer", settings } = options;
+  const settings = { ...options.settings };
+  let mayBePooled = options.prepare === false;
+
+  for (;;) {
+    try {
+      const login = await negotiateTls({ ...options, settings }, signal, dialPlain);
+      mayBePooled ||= isProxied(login.session);
+      return { ...login, doubtfulSettings: untrackedSettings(mayBePooled ? options.settings : {}) };
+    } catch (error) {
+      const name = refusedSetting(error, settings);
+      if (name === undefined) throw error;
+      delete settings[name];
+      mayBePooled = true;
+    }
+  }
+}
+
+type Attempt = Omit<Login, "doubtfulSettings">;
+
+/** Tries a server in clear and with TLS, where the mode allows both, as libpq does. */
+async function negotiateTls(
+  options: ConnectionOptions,
+  signal: AbortSignal | undefined,
+  dialPlain: DialPlain | undefined,
+): Promise<Attempt> {
+  const { sslMode = "prefer" } = options;
   const first = sslMode === "allow" ? "disable" : sslMode;
   const second = sslMode === "allow" ? "prefer" : sslMode === "prefer" ? "disable" : undefined;
   try {
     return await logInOnce({ ...options, sslMode: first }, signal, dialPlain);
   } catch (error) {
-    if (isUnsupportedStyle(error) && settings?.IntervalStyle !== undefined) {
-      const { IntervalStyle: _, ...rest } = settings;
-      return await logIn({ ...options, settings: rest }, signal, dialPlain);
-    }
     const refused = error instanceof PostgresError && error.sqlState === "28000";
     if (second === undefined || !(refused || error instanceof TlsError)) throw error;
     try {
@@ -50,7 +68,7 @@ async function logInOnce(
   options: ConnectionOptions,
   signal: AbortSignal | undefined,
   dialPlain: DialPlain | undefined,
-): Promise<Login> {
+): Promise<Attempt> {
   const { connectTimeoutMs = 10_000 } = options;
   const attempt = new AbortController();
   let transport: Transport | undefined;

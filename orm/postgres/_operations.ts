@@ -1,20 +1,15 @@
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf, malformed, MessageReader, readText } from "./_bytes.ts";
+import { type Effects, effectsOf } from "./_effects.ts";
+import { survivesRetyping } from "./_retyping.ts";
 import { compileRow, type Field, readFields, type RowReader } from "./_rows.ts";
 import { OID, type Reader } from "./_plain_readers.ts";
 import type { MessageWriter } from "./writer.ts";
-import { PostgresError, ProtocolError, type ServerFields } from "./errors.ts";
+import { ConnectionLostError, PostgresError, ProtocolError, type ServerFields } from "./errors.ts";
 import type { IntegerMode } from "./options.ts";
 import type { Types } from "./_plain_types.ts";
 import * as ANSWER from "./_answer_types.ts";
 import * as MESSAGE from "./_message_types.ts";
-
-/**
- * SQL that leaves a setting, a lock or a temporary object in the session without a command tag that
- * says so. The tag of `CREATE TEMP TABLE … AS`, for example, is `SELECT`.
- */
-export const LEAVES =
-  /\b(?:set_config|pg_(?:temp|(?:try_)?advisory_lock(?:_shared)?)|temp(?:orary)?(?=\s)(?<=\b(?:CREATE|REPLACE|GLOBAL|LOCAL|(?<!INSERT\s+)INTO)\s+\w+))\b/i;
 
 /**
  * The result of a statement.
@@ -45,10 +40,7 @@ export class Statement {
   parsed = false;
   /** Whether all of its types are known and cannot change. */
   settled = false;
-  /** When it was last used, in uses of statements. */
-  used = 0;
-  /** Whether it calls a function that may leave something in the session. */
-  readonly leaves: boolean;
+  readonly effects: Readonly<Effects>;
   /** The row reader made last, and what for. */
   #reader: RowReader | undefined;
   #readerFor = "";
@@ -58,7 +50,7 @@ export class Statement {
   constructor(name: string, key: string) {
     this.name = name;
     this.key = key;
-    this.leaves = LEAVES.test(key);
+    this.effects = effectsOf(key.slice(key.indexOf("\0") + 1));
   }
 
   /** The names of the portal (none) and of this statement, as Bind has them. */
@@ -145,16 +137,18 @@ export interface Channel {
   findStatement(key: string): Statement | undefined;
   /** Makes a statement of this key, to be kept; may write messages that drop an older one. */
   makeStatement(key: string): Statement;
-  /** Forgets a statement that the server does not have any more. */
-  dropStatement(statement: Statement): void;
-  /** Forgets all statements, after a change of the schema. */
-  dropStatements(): void;
-  /** The session's `TimeZone`. */
-  readonly timeZone: string;
+  /** Forgets a statement, and tells whether it was kept until now. */
+  dropStatement(statement: Statement): boolean;
+  /** Has all statements parsed again. */
+  noteSchemaChange(): void;
+  /** Keeps no statements from now on. */
+  stopKeeping(): void;
   /** Keeps everything that follows from being sent. */
   block(operation: Operation): void;
   /** Lets it be sent again. */
   unblock(operation: Operation): void;
+  /** Writes the trailer of an operation that had to wait before it could write its Sync. */
+  writeTrailer(operation: Operation): void;
   /** Sends what was written. */
   flush(): void;
   /** Puts an operation before everything that was not sent. */
@@ -181,6 +175,8 @@ export abstract class Operation {
   sent = false;
   /** Whether a signal belongs to it, so that nothing may be sent behind it. */
   cancellable = false;
+  /** An operation to send in the same write, so that a pooler gives it the same session. */
+  trailer: Operation | undefined;
   /** What the caller is told if the server gave up because of the signal. */
   aborted: DatabaseError | undefined;
 
@@ -200,6 +196,26 @@ export abstract class Operation {
 
   /** Calls something once the operation has given its result or error. */
   abstract whenSettled(call: () => void): void;
+
+  /** The error of a server or a pooler that ended the connection while this ran. */
+  fatalError(fields: ServerFields, maybeCommitted: boolean): DatabaseError {
+    if (!maybeCommitted) return this.errorOf(fields);
+    const message = `${fields.message}: the statement may have taken effect`;
+    return new PostgresError({ ...fields, message }, this.text, "unknown_outcome");
+  }
+
+  /** Looks up the types of its rows. It has run by then, which a lost connection must not hide. */
+  protected async learnResultTypes(channel: Channel, oids: readonly number[]): Promise<void> {
+    const inCommit = effectsOf(this.text).steps.includes("commit");
+    const maybeCommitted = inCommit || channel.status === "I";
+    try {
+      await channel.learnTypes(oids);
+    } catch (cause) {
+      if (!maybeCommitted || (cause as DatabaseError).code !== "connection") throw cause;
+      const details = { sent: true, inCommit, maybeCommitted, cause, query: this.text };
+      throw new ConnectionLostError("The connection was lost after the statement ran", details);
+    }
+  }
 
   /** The error of a server that refused it. */
   protected errorOf(fields: ServerFields): DatabaseError {
@@ -435,42 +451,79 @@ export function unknownTypes(types: Types, statement: Statement): number[] {
 
 const MOMENTS: readonly number[] = [OID.date, OID.timestamp, OID.timestamptz];
 
-/** Whether a value sent as this type is still right for a column whose type was widened since. */
-function survivesWidening(channel: Channel, type: number | undefined, value: unknown): boolean {
-  switch (type) {
-    case OID.int4:
-      return (Number(value) | 0) === Number(value);
-    case OID.int2:
-      return Math.abs(Number(value)) < 2 ** 15;
-    case OID.float4:
-      return Math.fround(Number(value)) === Number(value);
-    case OID.date:
-      return typeof value === "string" && value.length === 10;
-    case OID.timestamp:
-    case OID.timestamptz:
-      return /^(?:Etc\/)?(?:UTC|GMT)$/.test(channel.timeZone);
-    default:
-      return true;
-  }
-}
+/** Types from this OID on were created in a schema, and another schema may have its own. */
+const FIRST_USER_OID = 16_384;
 
-/**
- * Whether a described statement may be run with these values. The server keeps the types of its
- * parameters through `ALTER COLUMN … TYPE`, and converts values from them without notice.
- */
+/** Whether a described statement gives, for these values, what a new one would give. */
 export function isReusable(
   channel: Channel,
   statement: Statement,
   values: readonly unknown[],
 ): boolean {
-  statement.settled ||= unknownTypes(channel.types, statement).length === 0;
+  const { effects, parameters = [] } = statement;
+  if (effects.readsClock) return false;
+
   for (let at = 0; at < values.length; at++) {
+    const type = parameters[at]!;
+    if (type >= FIRST_USER_OID) return false;
     const value = values[at];
-    if (value !== null && !survivesWidening(channel, statement.parameters?.[at], value)) {
-      return false;
-    }
+    if (value !== null && !survivesRetyping(type, value) && effects.inferred.has(at)) return false;
   }
-  return statement.settled;
+  return statement.settled ||= unknownTypes(channel.types, statement).length === 0;
+}
+
+/** Returns the text of an object if no other type would spell it differently, else the object. */
+function untyped(types: Types, type: number, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || types.hasSerializers) return value;
+  if (value instanceof Date && MOMENTS.includes(type)) {
+    return types.serialize(OID.timestamptz, value);
+  }
+
+  // As JSON, a list and an empty object could be mistaken for arrays, and the other way around.
+  const isJson = type === OID.json || type === OID.jsonb;
+  const isUnmistakable = Array.isArray(value)
+    ? !isJson && value.length > 0 && value.every((item) => typeof item !== "object")
+    : isJson && value.constructor === Object && Object.keys(value).length > 0;
+  if (!isUnmistakable || type >= FIRST_USER_OID) return value;
+
+  try {
+    return types.serialize(type, value);
+  } catch {
+    // The parameter's present type decides whether the value is refused.
+    return value;
+  }
+}
+
+/** Errors of a Bind that did not occur when its statement was parsed. */
+const OUTDATED = ["42804", "42846", "42883", "42725"];
+const MISSING_STATEMENT = "26000";
+
+/**
+ * Forgets a kept statement whose Bind was refused. If keeping it caused the error, returns one that
+ * says so, with the code on which transactions are retried.
+ */
+export function refuseKept(
+  channel: Channel,
+  statement: Statement,
+  error: PostgresError,
+): PostgresError {
+  const { fields, code, query } = error;
+  const wasKept = channel.dropStatement(statement);
+  let advice: string;
+
+  if (fields.sqlState === MISSING_STATEMENT && statement.parsed) {
+    if (wasKept) channel.stopKeeping();
+    advice = "behind a pooler, set prepare: false, or add pgbouncer=true to the URL";
+  } else if (code === "serialization" || OUTDATED.includes(fields.sqlState)) {
+    channel.noteSchemaChange();
+    advice = "the statement was prepared for another schema; retry, or set prepare: false";
+  } else return error;
+
+  return new PostgresError(
+    { ...fields, message: `${fields.message}: ${advice}` },
+    query,
+    "serialization",
+  );
 }
 
 /** How an operation tells its caller what it came to. */
@@ -500,6 +553,7 @@ export class Settle<T> {
 /** A statement by the extended protocol, in one round trip where its values allow. */
 export class QueryOperation extends Operation {
   readonly text: string;
+  readonly #given: readonly unknown[];
   #values: readonly unknown[];
   readonly #settings: ReadSettings;
   readonly #settle: Settle<QueryResult<unknown>>;
@@ -529,6 +583,7 @@ export class QueryOperation extends Operation {
   ) {
     super();
     this.text = text;
+    this.#given = values;
     this.#values = values;
     this.#settings = settings;
     this.#keep = keep;
@@ -545,7 +600,7 @@ export class QueryOperation extends Operation {
         return this.#startUnprepared(channel, statement);
       }
       this.#statement = statement;
-      if (!keep) this.#parse(writer, statement);
+      if (statement.name === "") this.#parse(writer, statement);
       this.#bind(channel, statement);
       writeEmpty(writer, MESSAGE.sync);
       return true;
@@ -585,15 +640,10 @@ export class QueryOperation extends Operation {
     return true;
   }
 
-  /** Has the server infer the types again; dates go as text, which saves waiting for the description. */
+  /** Has the server infer the types again. Text saves waiting for the description. */
   #startUnprepared(channel: Channel, { parameters = [] }: Statement): boolean {
-    const { types } = channel;
     this.#keep = false;
-    this.#values = this.#values.map((value, at) =>
-      value instanceof Date && MOMENTS.includes(parameters[at]!) && !types.hasSerializers
-        ? types.serialize(OID.timestamptz, value)
-        : value
-    );
+    this.#values = this.#values.map((value, at) => untyped(channel.types, parameters[at]!, value));
     return this.start(channel);
   }
 
@@ -603,7 +653,7 @@ export class QueryOperation extends Operation {
   }
 
   #bind(channel: Channel, statement: Statement): void {
-    if (statement.leaves) channel.touch();
+    if (statement.effects.leaves) channel.touch();
     const settings = this.#blind ? TEXT_SETTINGS[this.#settings.integers] : this.#settings;
     const described = this.#blind ? undefined : statement;
     writeBind(
@@ -688,6 +738,7 @@ export class QueryOperation extends Operation {
       this.#error = error;
     }
     writeEmpty(channel.writer, MESSAGE.sync);
+    channel.writeTrailer(this);
     channel.flush();
     channel.unblock(this);
   }
@@ -707,13 +758,16 @@ export class QueryOperation extends Operation {
     const error = this.#error ?? this.#collector.failure;
     if (error !== undefined) {
       const stale = !this.#parses && !this.#accepted && mayBeStale(error);
-      if (stale && error.code === "serialization") channel.dropStatements();
-      else if (stale || (this.#parses && !statement.parsed)) channel.dropStatement(statement);
-      if (stale && !this.#retried && channel.status === "I") {
+      const failure = stale ? refuseKept(channel, statement, error) : error;
+      if (this.#parses && !statement.parsed) channel.dropStatement(statement);
+
+      const isMisspelt = !this.#accepted && mayBeStale(error) &&
+        this.#values.some((value, at) => !Object.is(value, this.#given[at]));
+      if ((stale || isMisspelt) && !this.#retried && channel.status === "I") {
         this.#restart(channel);
         return;
       }
-      this.#settle.reject(error);
+      this.#settle.reject(failure);
       return;
     }
     if (this.#lookup !== undefined) {
@@ -732,7 +786,7 @@ export class QueryOperation extends Operation {
       return;
     }
     if (this.#collector.deferred !== undefined) {
-      channel.learnTypes(unknownTypes(channel.types, statement)).then(() => {
+      this.learnResultTypes(channel, unknownTypes(channel.types, statement)).then(() => {
         this.#collector.readDeferred(channel.types, statement, this.#settings);
         this.#settle.resolve(this.#collector.result(statement.fields!));
       }).catch((error) => this.#settle.reject(error));
@@ -743,6 +797,8 @@ export class QueryOperation extends Operation {
 
   #restart(channel: Channel): void {
     this.#retried = true;
+    this.#values = this.#given;
+    this.#keep = false;
     this.#statement = undefined;
     this.#error = undefined;
     this.#parses = false;
@@ -770,7 +826,7 @@ const TEXT_SETTINGS: Readonly<Record<IntegerMode, ReadSettings>> = {
 };
 
 /** Whether a refused Bind may be due to a schema or a session that changed since the Parse. */
-function mayBeStale(error: unknown): error is PostgresError {
+export function mayBeStale(error: unknown): error is PostgresError {
   return error instanceof PostgresError && /^(?:0A000|26000|22|42)/.test(error.fields.sqlState);
 }
 
@@ -801,7 +857,7 @@ export class ScriptOperation extends Operation {
   }
 
   start(channel: Channel): boolean {
-    if (LEAVES.test(this.text)) channel.touch();
+    if (effectsOf(this.text).leaves) channel.touch();
     writeQuery(channel.writer, this.text);
     return true;
   }
@@ -860,7 +916,7 @@ export class ScriptOperation extends Operation {
     if (this.#deferred.length === 0) return this.#settle.resolve(this.#results);
     const { types } = channel;
     const unknown = new Set(this.#deferred.flatMap((one) => unknownTypes(types, one.statement)));
-    channel.learnTypes([...unknown]).then(() => {
+    this.learnResultTypes(channel, [...unknown]).then(() => {
       for (const { collector, statement } of this.#deferred) {
         collector.readDeferred(types, statement, this.#settings);
       }

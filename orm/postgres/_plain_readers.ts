@@ -103,6 +103,13 @@ export const OID = {
   date: 1082,
   timestamp: 1114,
   timestamptz: 1184,
+  text: 25,
+  json: 114,
+  bpchar: 1042,
+  varchar: 1043,
+  numeric: 1700,
+  uuid: 2950,
+  jsonb: 3802,
 } as const;
 
 const READERS: Readonly<Record<number, Reader>> = {

@@ -158,7 +158,7 @@ export class CursorOperation extends Operation {
     if (channel.underWay > 0) return false;
     const { statement, settings, values, batchRows } = this.#state;
     const { writer } = channel;
-    if (statement.leaves) channel.touch();
+    if (statement.effects.leaves) channel.touch();
     this.#state.shared = channel.status === "T";
     this.#state.portal = this.#state.shared ? this.#name : "";
     writeParse(writer, "", this.text, settings.parameterTypes);

@@ -9,8 +9,9 @@ import { abortedError, startDeadline, streamWithDeadline } from "../_deadline.ts
 import { BAD_QUERY, DEADLINE_RULES } from "../_options.ts";
 import { inStatementSpan, withStatementSpan } from "../_spans.ts";
 import { DatabaseError } from "../errors.ts";
-import { callListener } from "./_call_listener.ts";
+import { bindListener, callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
+import { courseOf, effectsOf } from "./_effects.ts";
 import { readServerFields } from "./_fields.ts";
 import {
   type Channel,
@@ -20,10 +21,12 @@ import {
   type ReadSettings,
   ScriptOperation,
   Settle,
-  Statement,
-  writeClose,
+  type Statement,
   writeEmpty,
 } from "./_operations.ts";
+import type { LocalSettings } from "./_local_settings.ts";
+import { isProxied, restoreScript } from "./_pooler.ts";
+import { noteSchemaChange, StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
 import {
   type CursorBatch,
@@ -97,19 +100,12 @@ const CANCEL_AGAIN_MS = 200;
 
 const noop = (): void => {};
 
-/** Statements that make a transaction's effects permanent, behind comments and others too. */
-const COMMITS = /(?:^|;)(?:\s|--[^\n]*\n|\/\*[^]*?\*\/)*(?:COMMIT|END|PREPARE\s+TRANSACTION)\b/i;
-/** Statements that change nothing, unless through a function: a SELECT may call one. */
-const READS =
-  /^\s*(?:SHOW|BEGIN|START|ROLLBACK|ABORT|SAVEPOINT|RELEASE|SET|DISCARD|LISTEN|UNLISTEN)\b[^;]*$/i;
+/** Puts a session back into its first state, but for its prepared statements. */
+const RESET = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN *; " +
+  "SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES";
 
-/** The transaction's state that a statement leaves, for statements that begin or end one. */
-function statusAfter(text: string, status: string): string {
-  if (/^\s*(?:BEGIN|START\s+TRANSACTION)\b/i.test(text)) return "T";
-  if (COMMITS.test(text) || /^\s*(?:ROLLBACK(?!\s+TO)|ABORT)\b/i.test(text)) return "I";
-  return status;
-}
-
+/** Tags of commands after which a statement may mean something else. */
+const CHANGES_SCHEMA = /^(?:ALTER|DROP)\b/;
 /** Tags of commands that may leave something in the session. */
 const TOUCHES = /^(?:SET|RESET|LISTEN|LOAD|PREPARE|DECLARE|CREATE TABLE|SELECT INTO|DISCARD)\b/;
 
@@ -169,11 +165,12 @@ export class BasicConnection implements AsyncDisposable {
   /** Lookups of types, which what waits needs: they are sent even where that is kept back. */
   readonly #priority = new Deque<Operation>();
   readonly #underWay = new Deque<Operation>();
-  readonly #statements = new Map<string, Statement>();
+  readonly #statements: StatementCache;
   readonly #channel: MutableChannel;
   readonly #settings: ReadSettings;
   readonly #maxQueued: number;
   readonly #maxMessageBytes: number;
+  readonly #mayBePooled: boolean;
   #start = 0;
   #end = 0;
   #status = "I";
@@ -182,27 +179,56 @@ export class BasicConnection implements AsyncDisposable {
   #writing = false;
   readonly #waitingToWrite: (() => void)[] = [];
   #gate: Promise<void> | undefined;
-  readonly #namePrefix = `s${crypto.getRandomValues(new Uint8Array(9)).toHex()}_`;
-  #statementNumber = 0;
-  #uses = 0;
-  /** Statements that the server still has and that are dropped with the next that is parsed. */
-  readonly #dropped: string[] = [];
-  /** Those of them whose drop is written, with what may yet be refused. */
-  readonly #dropping: string[] = [];
+  #cursorNumber = 0;
+  #keepsStatements: boolean;
+  /** Whether a command of the running operation has completed. */
+  #hasCompleted = false;
   #closing: Promise<void> | undefined;
   #lost: unknown;
   #cancelling: Promise<void> | undefined;
   #fatal: PostgresError | undefined;
   #touched = false;
+  #onNotification: ((notification: Notification) => void) | undefined;
+  #notify: ((notification: Notification) => void) | undefined;
   #ended: () => void = noop;
   #onIdle: () => void = noop;
   /** Settles when the connection has ended, for whatever reason; never rejects. */
   readonly ended: Promise<void>;
-  /** Called with each NOTIFY that arrives. */
-  onNotification: ((notification: Notification) => void) | undefined;
+  /**
+   * The settings that a pooler may not have passed on to the server.
+   *
+   * @internal
+   */
+  readonly doubtfulSettings: ReadonlyMap<string, string>;
+  /**
+   * The settings that each transaction has to make for itself.
+   *
+   * @internal
+   */
+  localSettings: LocalSettings | undefined;
+  /**
+   * The statements that clean the session.
+   *
+   * @internal
+   */
+  readonly resetScript: string;
+  /**
+   * When its pool cleans the session.
+   *
+   * @internal
+   */
+  reset: "auto" | "always" | "never" = "never";
 
   /** @internal */
-  constructor({ options, transport, session }: Login, types: Types) {
+  constructor({ options, transport, session, doubtfulSettings }: Login, types: Types) {
+    const { prepare = true, maxStatements = 256 } = options;
+    const mayBePooled = !prepare || isProxied(session);
+    this.#keepsStatements = !mayBePooled && maxStatements !== 0;
+    this.#statements = new StatementCache(maxStatements);
+    this.doubtfulSettings = doubtfulSettings;
+    this.#mayBePooled = mayBePooled;
+    this.resetScript = mayBePooled ? RESET + restoreScript(session) : RESET;
+
     this.#options = options;
     this.#transport = transport;
     this.#session = session;
@@ -222,14 +248,17 @@ export class BasicConnection implements AsyncDisposable {
     const status = () => this.#status;
     const underWay = () => this.#underWay.length;
     const waiting = () => this.#queue.length;
-    const keepsStatements = this.#options.prepare !== false && this.#options.maxStatements !== 0;
+    // After a SET, names may lead to other tables, and a transaction cannot repeat what fails.
+    const keeps = () => this.#keepsStatements && !(this.#touched && this.#status !== "I");
     const { bytes, parameters } = this.#session;
     return {
       writer: new MessageWriter(),
       types,
       bytes,
       view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
-      keepsStatements,
+      get keepsStatements() {
+        return keeps();
+      },
       get status() {
         return status();
       },
@@ -239,26 +268,12 @@ export class BasicConnection implements AsyncDisposable {
       get waiting() {
         return waiting();
       },
-      get timeZone() {
-        return parameters.get("TimeZone") ?? "";
-      },
-      dropStatements: () => {
-        for (const statement of this.#statements.values()) this.#channel.dropStatement(statement);
-      },
       touch: () => this.#touched = true,
-      findStatement: (key) => {
-        const statement = this.#statements.get(key);
-        if (statement !== undefined) statement.used = ++this.#uses;
-        return statement;
-      },
-      makeStatement: (key) => this.#makeStatement(key),
-      dropStatement: (statement) => {
-        if (this.#statements.get(statement.key) === statement) {
-          this.#statements.delete(statement.key);
-          // The server may still have it, and closing an unknown statement is not an error.
-          if (statement.parsed) this.#dropped.push(statement.name);
-        }
-      },
+      findStatement: (key) => keeps() ? this.#statements.find(key) : undefined,
+      makeStatement: (key) => this.#statements.add(key, this.#channel.writer),
+      dropStatement: (statement) => this.#statements.drop(statement),
+      noteSchemaChange,
+      stopKeeping: () => this.#keepsStatements = false,
       block: (operation) => this.#blocker = operation,
       unblock: (operation) => {
         // One with a signal keeps the rest back until its end.
@@ -266,9 +281,10 @@ export class BasicConnection implements AsyncDisposable {
         this.#blocker = undefined;
         if (this.#queue.length > 0) this.#schedule();
       },
+      writeTrailer: (operation) => this.#writeTrailer(operation),
       flush: () => this.#flush(),
       restart: (operation) => {
-        if (this.#lost !== undefined) return operation.fail(this.#lossOf(operation, "I"));
+        if (this.#lost !== undefined) return operation.fail(this.#lossOf(operation));
         if (operation.aborted !== undefined) return operation.fail(operation.aborted);
         this.#queue.pushFront(operation);
         this.#schedule();
@@ -279,37 +295,29 @@ export class BasicConnection implements AsyncDisposable {
     };
   }
 
-  #makeStatement(key: string): Statement {
-    const { maxStatements = 256 } = this.#options;
-    if (this.#statements.size >= maxStatements) {
-      // The one that was used longest ago; a scan costs less than keeping them in order.
-      let oldest: Statement | undefined;
-      for (const statement of this.#statements.values()) {
-        if (oldest === undefined || statement.used < oldest.used) oldest = statement;
-      }
-      this.#statements.delete(oldest!.key);
-      this.#dropped.push(oldest!.name);
-    }
-    for (const name of this.#dropped) writeClose(this.#channel.writer, "S", name);
-    this.#dropping.push(...this.#dropped.splice(0));
-    const statement = new Statement(this.#nextName(), key);
-    statement.used = ++this.#uses;
-    this.#statements.set(key, statement);
-    return statement;
-  }
-
   /** Runs a query of the catalog ahead of everything that waits. */
   readonly #queryCatalog: CatalogQuery = async (text, parameter) => {
     const { rows } = await new Promise<QueryResult<unknown>>((resolve, reject) => {
       const settings: ReadSettings = { asArray: true, integers: "string", format: "text" };
       const settle = new Settle(resolve, reject);
       const operation = new QueryOperation(text, [parameter], settings, false, settle);
-      if (this.#lost !== undefined) return reject(this.#lossOf(operation, "I"));
+      if (this.#lost !== undefined) return reject(this.#lossOf(operation));
       this.#priority.pushBack(operation);
       this.#schedule();
     });
     return rows as (string | null)[][];
   };
+
+  /** Called with each NOTIFY that arrives. */
+  get onNotification(): ((notification: Notification) => void) | undefined {
+    return this.#onNotification;
+  }
+
+  /** The listener runs in the async context of this assignment. */
+  set onNotification(listener: ((notification: Notification) => void) | undefined) {
+    this.#onNotification = listener;
+    this.#notify = listener && bindListener(listener.bind(this));
+  }
 
   /** The server's settings as it last reported them: `server_version`, `TimeZone` and others. */
   get parameters(): ReadonlyMap<string, string> {
@@ -462,7 +470,7 @@ export class BasicConnection implements AsyncDisposable {
     const statement = await this.describeStatement(text, options);
     options.onColumns?.(statement.fields?.map((field) => field.name) ?? []);
     const state = new CursorState(text, statement, parameters, settings, batchRows);
-    const name = `c${++this.#statementNumber}`;
+    const name = `c${++this.#cursorNumber}`;
     let opening!: CursorOperation;
     let batch = await new Promise<CursorBatch>((resolve, reject) => {
       opening = new CursorOperation(state, name, new Settle(resolve, reject));
@@ -486,6 +494,38 @@ export class BasicConnection implements AsyncDisposable {
       // A transaction that failed or ended has closed it.
       else if (!state.done && this.#status === "T") await later(true).catch(noop);
     }
+  }
+
+  /**
+   * Marks the statement that was just queued as its caller's last, and returns its result. A pooler
+   * hands the session on at once, so a reset that is sent later would clean the wrong one.
+   *
+   * @internal
+   */
+  asLast<T>(result: T): T {
+    if (!this.#mayBePooled || this.reset === "never") return result;
+    const operation = this.#queue.peekBack();
+    if (operation === undefined) return result;
+
+    const { leaves, steps } = effectsOf(operation.text);
+    if (this.reset === "always" || this.#touched || leaves || steps.includes("setting")) {
+      operation.trailer = new ScriptOperation(
+        this.resetScript,
+        this.#settings,
+        new Settle(noop, noop),
+      );
+    }
+    return result;
+  }
+
+  /** Sends an operation's trailer, once the operation has written its Sync. */
+  #writeTrailer(operation: Operation): void {
+    const { trailer } = operation;
+    if (trailer === undefined) return;
+
+    trailer.start(this.#channel);
+    trailer.sent = true;
+    this.#underWay.pushBack(trailer);
   }
 
   /** Ends a cursor outside a transaction that its reader has left half-read. */
@@ -515,6 +555,16 @@ export class BasicConnection implements AsyncDisposable {
     return this.#cancelling;
   }
 
+  /**
+   * Whether a caller's statement or its cancellation is still in progress.
+   *
+   * @internal
+   */
+  get isBusy(): boolean {
+    const trailers = this.#underWay.peekBack()?.text === this.resetScript ? 1 : 0;
+    return this.pending > trailers || this.#cancelling !== undefined;
+  }
+
   get #patienceMs(): number {
     return this.#options.connectTimeoutMs || 10_000;
   }
@@ -529,10 +579,6 @@ export class BasicConnection implements AsyncDisposable {
     if (this.#channel.writer.length < MAX_BATCH_BYTES) return undefined;
     return new Promise((resolve) => this.#waitingToWrite.push(resolve));
   };
-
-  #nextName(): string {
-    return `${this.#namePrefix}${++this.#statementNumber}`;
-  }
 
   /** @internal */
   protected settingsOf(options: QueryOptions): ReadSettings {
@@ -570,7 +616,7 @@ export class BasicConnection implements AsyncDisposable {
     if (this.#closing !== undefined) {
       return reject(new DatabaseError("closed", "The connection is closed"));
     }
-    if (this.#lost !== undefined) return operation.fail(this.#lossOf(operation, "I"));
+    if (this.#lost !== undefined) return operation.fail(this.#lossOf(operation));
     if (this.#queue.length >= this.#maxQueued) {
       return reject(
         new DatabaseError("busy", `${this.#maxQueued} queries wait on the connection already`),
@@ -646,23 +692,29 @@ export class BasicConnection implements AsyncDisposable {
       if (operation === undefined || (this.#blocker !== undefined && queue === this.#queue)) break;
       // Its cancellation would hit whatever runs when it arrives.
       if (operation.cancellable && this.#underWay.length > 0) break;
+      // Whether they are needed depends on the state of the transaction.
+      if (this.localSettings !== undefined && this.#underWay.length > 0) break;
+
       const mark = writer.length;
       try {
+        this.localSettings?.write(writer, operation.text, this.#status);
         if (!operation.start(this.#channel)) {
           writer.length = mark;
           break;
         }
       } catch (error) {
         writer.length = mark;
-        this.#dropped.push(...this.#dropping.splice(0));
+        this.#statements.confirm(false);
         queue.popFront();
         operation.fail(error);
         continue;
       }
-      if (this.#dropping.length > 0) this.#dropping.length = 0;
+      this.#statements.confirm(true);
+      this.localSettings?.confirm(operation.text);
       queue.popFront();
       operation.sent = true;
       this.#underWay.pushBack(operation);
+      if (this.#blocker !== operation) this.#writeTrailer(operation);
       if (operation.cancellable) this.#blocker = operation;
     }
     this.#flush();
@@ -752,7 +804,7 @@ export class BasicConnection implements AsyncDisposable {
       this.#start = next;
       const type = bytes[at]!;
       const operation = this.#underWay.peekFront();
-      if (type === ANSWER.dataRow && operation !== undefined) {
+      if (type === ANSWER.dataRow && operation !== undefined && !this.localSettings?.isPending) {
         operation.handle(this.#channel, type, at + 5, next);
       } else this.#handle(operation, type, at + 5, next);
     }
@@ -772,11 +824,15 @@ export class BasicConnection implements AsyncDisposable {
       case 0x4e: { // N: NoticeResponse
         const fields = readServerFields(new MessageReader(bytes, start, end));
         callListener("onNotice", () => this.#options.onNotice?.(fields));
+        // A commit whose wait for a synchronous standby is cancelled only warns, and then succeeds.
+        if (operation?.aborted && fields.routine === "SyncRepWaitForLSN") throw operation.aborted;
         return;
       }
       case 0x53: { // S: ParameterStatus
         const message = new MessageReader(bytes, start, end);
         const [name, value] = setParameter(this.#session.parameters, message);
+        // Literals were read by the old setting.
+        if (name === "TimeZone" || name === "DateStyle") this.#statements.clear();
         callListener("onParameter", () => this.#options.onParameter?.(name, value));
         return;
       }
@@ -787,7 +843,7 @@ export class BasicConnection implements AsyncDisposable {
         const payload = message.cstring();
         callListener(
           "onNotification",
-          () => this.onNotification?.({ channel, payload, processId }),
+          () => this.#notify?.({ channel, payload, processId }),
         );
         return;
       }
@@ -795,14 +851,21 @@ export class BasicConnection implements AsyncDisposable {
         const fields = readServerFields(new MessageReader(bytes, start, end));
         const fatal = fields.severity === "FATAL" || fields.severity === "PANIC";
         // One without a question announces the end as well.
-        if (fatal || operation === undefined) {
+        // After failed settings, the server skips to a Sync that a script never sends.
+        if (fatal || operation === undefined || this.localSettings?.isPending) {
           throw this.#fatal = new PostgresError(fields, operation?.text);
+        }
+        if (operation.aborted && courseOf(operation.text, this.#status !== "I").mayCommitPartly) {
+          const message = `${operation.aborted.message}, and a part of it may have taken effect`;
+          const { cause, query } = operation.aborted;
+          operation.aborted = new DatabaseError("unknown_outcome", message, { cause, query });
         }
         operation.refused(this.#channel, fields);
         return;
       }
     }
     if (operation === undefined) malformed("a message has no question");
+    if (this.localSettings?.isPending) return this.localSettings.handle(type);
     operation.handle(this.#channel, type, start, end);
     if (type === ANSWER.commandComplete) this.#watchCommand(start, end);
   }
@@ -811,13 +874,16 @@ export class BasicConnection implements AsyncDisposable {
   #finish(operation: Operation): void {
     if (operation.cancellable && this.#blocker === operation) this.#blocker = undefined;
     operation.sent = false;
+    this.#hasCompleted = false;
     operation.ready(this.#channel);
-    if (this.#queue.length > 0) this.#schedule();
+    if (this.#queue.length + this.#priority.length > 0) this.#schedule();
     else if (this.#underWay.length === 0) this.#onIdle();
   }
 
   /** Some commands drop the prepared statements on the server, or leave something in the session. */
   #watchCommand(start: number, end: number): void {
+    this.#hasCompleted = true;
+
     // The most frequent ones are told by a letter: SELECT, UPDATE, INSERT, DELETE.
     const { bytes } = this.#channel;
     const first = bytes[start]!;
@@ -827,6 +893,7 @@ export class BasicConnection implements AsyncDisposable {
     if (first === 0x49 || (first === 0x44 && second === 0x45 && bytes[start + 2] === 0x4c)) return;
     const tag = bytes.latin1Slice(start, end - 1);
     if (tag === "DEALLOCATE ALL" || tag === "DISCARD ALL") this.#statements.clear();
+    if (CHANGES_SCHEMA.test(tag)) noteSchemaChange();
     if (TOUCHES.test(tag)) this.#touched = true;
   }
 
@@ -837,7 +904,7 @@ export class BasicConnection implements AsyncDisposable {
 
   /**
    * Whether a command ran, since this was asked last, that may have left something in the session:
-   * settings, a temporary table, a LISTEN. What functions leave is not seen.
+   * settings, a temporary table, a LISTEN. What triggers and views leave is not seen.
    */
   takeTouched(): boolean {
     const touched = this.#touched;
@@ -851,20 +918,10 @@ export class BasicConnection implements AsyncDisposable {
     this.#lost = this.#fatal ?? reason ?? new ConnectError("The connection is closed");
     this.#transport.close();
     this.#blocker = undefined;
-    let status = this.#status;
-    let first = true;
-    for (let operation; (operation = this.#underWay.popFront()) !== undefined;) {
-      // A FATAL answers the first of them; none of those behind it was run.
-      const fatal = this.#fatal;
-      if (first && fatal !== undefined) {
-        operation.fail(new PostgresError(fatal.fields, operation.text));
-      } else operation.fail(this.#lossOf(operation, status, fatal === undefined));
-      status = statusAfter(operation.text, status);
-      first = false;
-    }
+    this.#failUnderWay();
     for (const queue of [this.#priority, this.#queue]) {
       for (let operation; (operation = queue.popFront()) !== undefined;) {
-        operation.fail(this.#lossOf(operation, "I"));
+        operation.fail(this.#lossOf(operation));
       }
     }
     for (const resolve of this.#waitingToWrite.splice(0)) resolve();
@@ -872,12 +929,31 @@ export class BasicConnection implements AsyncDisposable {
     this.#ended();
   };
 
+  #failUnderWay(): void {
+    // A server's FATAL answers the first operation, and none behind it has run. A pooler's, which is
+    // of class 08, says nothing about what the server has done.
+    let fatal = this.#fatal;
+    const isCertain = fatal !== undefined && fatal.severity !== "PANIC" &&
+      !fatal.fields.sqlState.startsWith("08");
+    let isOpen = this.#status !== "I";
+
+    for (let operation; (operation = this.#underWay.popFront()) !== undefined;) {
+      const course = courseOf(operation.text, isOpen);
+      if (fatal === undefined) {
+        operation.fail(this.#lossOf(operation, course.mayCommit && !isCertain));
+      } else {
+        const isUndone = isCertain && !this.#hasCompleted && !course.mayCommitPartly;
+        operation.fail(operation.fatalError(fatal.fields, course.mayCommit && !isUndone));
+      }
+      isOpen = course.isOpen;
+      fatal = undefined;
+    }
+  }
+
   /** What an operation is told that the connection's end left without an answer. */
-  #lossOf(operation: Operation, status: string, mayHaveRun = true): DatabaseError {
+  #lossOf(operation: Operation, maybeCommitted = false): DatabaseError {
     const { sent, text } = operation;
-    const inCommit = COMMITS.test(text);
-    const maybeCommitted = sent && mayHaveRun &&
-      (inCommit || (status === "I" && !READS.test(text)));
+    const inCommit = effectsOf(text).steps.includes("commit");
     if (operation.aborted !== undefined && !maybeCommitted) return operation.aborted;
 
     const cause = this.#lost;

@@ -7,6 +7,7 @@ import { DatabaseError } from "../errors.ts";
 import { type Operation, type QueryResult, Settle } from "./_operations.ts";
 import type { Field } from "./_rows.ts";
 import { BatchOperation, type BatchQuery } from "./_batch.ts";
+import { bindCallbacks, CONNECTION_CALLBACKS } from "./_call_listener.ts";
 import { CopyBothOperation, CopyOutOperation } from "./_streams.ts";
 import { connectToFirst } from "./_hosts.ts";
 import { type ConnectionOptions, optionsOf } from "./options.ts";
@@ -81,7 +82,8 @@ export class PostgresConnection extends BasicConnection {
     const { signal } = checkOptions("connect()", options, { signal: "signal" }, BAD_QUERY);
     const connect = async (server: ConnectionOptions) =>
       new PostgresConnection(await logIn(server, signal, dial));
-    return await connectToFirst(optionsOf(target), connect, signal);
+    const servers = bindCallbacks(optionsOf(target), CONNECTION_CALLBACKS);
+    return await connectToFirst(servers, connect, signal);
   }
 
   /** The server process' number. */
@@ -176,7 +178,14 @@ export class PostgresConnection extends BasicConnection {
   declare readonly ended: Promise<void>;
 
   /** Called with each NOTIFY that arrives. */
-  declare onNotification: BasicConnection["onNotification"];
+  override get onNotification(): BasicConnection["onNotification"] {
+    return super.onNotification;
+  }
+
+  /** The listener runs in the async context of this assignment. */
+  override set onNotification(listener: BasicConnection["onNotification"]) {
+    super.onNotification = listener;
+  }
 
   /** The server's settings as it last reported them. */
   override get parameters(): ReadonlyMap<string, string> {

@@ -5,10 +5,11 @@ import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { abortedError } from "../_deadline.ts";
 import { AMOUNT } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
-import { callListener } from "./_call_listener.ts";
+import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";
+import { effectsOf } from "./_effects.ts";
 import { hasChangedRole } from "./_hosts.ts";
-import { LEAVES } from "./_operations.ts";
-import type { BatchQuery, PostgresConnection } from "./connection.ts";
+import { LoneStatements } from "./_lone_statements.ts";
+import type { PostgresConnection } from "./connection.ts";
 import {
   checkConnectionOptions,
   CONNECTION_RULES,
@@ -44,13 +45,14 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
   healthCheckAfterMs?: number;
   /**
    * How many queries of callers that wait may be sent together on one connection, if there are more
-   * callers than connections; 16 by default, 1 for none.
+   * callers than connections; 16 by default, 1 for none. A query that waits for a lock holds up
+   * those that were sent behind it.
    */
   pipelining?: number;
   /**
-   * Whether a connection that a caller had to itself is cleaned of settings, temporary tables,
-   * advisory locks and LISTENs: where a command was seen that may have left any (`auto`, the default),
-   * `always` or `never`. A transaction that was left open is always rolled back.
+   * When a connection is cleaned of settings, temporary tables, advisory locks and LISTENs: after a
+   * command or an unknown function that may have left any (`auto`, the default), after each caller
+   * (`always`, which turns pipelining off), or `never`. An open transaction is always rolled back.
    */
   reset?: "auto" | "always" | "never";
   /** Sets a session up before its first use, and again after each reset. If it throws, the connection is closed. */
@@ -107,13 +109,6 @@ export interface PoolStatistics {
   readonly waiting: number;
 }
 
-/** Puts a session back into its first state, but for its prepared statements. */
-const RESET = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN *; " +
-  "SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES";
-
-/** Statements that change the session for whatever is sent behind them. */
-const SETS = /^\s*(?:SET|BEGIN|START)\b/i;
-
 const noop = (): void => {};
 
 /** One connection of a pool. */
@@ -146,6 +141,8 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly #options: PoolOptions<Connection>;
   /** Those of a connection among them. */
   readonly connectionOptions: ConnectionOptions;
+  /** Checks the statements that callers run without a session of their own. */
+  readonly lone: LoneStatements;
   readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
   readonly #max: number;
   readonly #slots = new Set<Slot<Connection>>();
@@ -165,9 +162,11 @@ export class ConnectionPool<Connection extends BasicConnection> {
     options: PoolOptions<Connection>,
     connect: (options: ConnectionOptions) => Promise<Connection>,
   ) {
+    options = bindCallbacks(options, ["onConnect", "onClose", ...CONNECTION_CALLBACKS]);
     this.#options = options;
     this.#connect = connect;
     this.connectionOptions = pickOptions(options, CONNECTION_RULES);
+    this.lone = new LoneStatements(options.reset !== "never");
     this.#max = options.max ?? 10;
   }
 
@@ -225,24 +224,25 @@ export class ConnectionPool<Connection extends BasicConnection> {
 
   /** Runs something on a connection that others may use at the same time. */
   share<T>(
-    queries: string | readonly BatchQuery[],
+    text: string,
     run: (connection: Connection) => Promise<T>,
     signal?: AbortSignal,
   ): Promise<T> {
     const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
     if (slot !== undefined) return this.#runOn(slot, run);
-    const isPrivate = (text: string) => SETS.test(text) || LEAVES.test(text);
-    const alone = Array.isArray(queries)
-      ? queries.some(({ text }) => isPrivate(text))
-      : isPrivate(queries as string);
-    return this.#wait(!alone && signal === undefined, signal).then((other) =>
-      this.#runOn(other, run)
-    );
+
+    // Cancelling a statement may cost its connection.
+    const shares = signal === undefined && !this.#options.queryTimeoutMs &&
+      this.#options.reset !== "always" && effectsOf(text).isShareable;
+    return this.#wait(shares, signal).then((other) => this.#runOn(other, run));
   }
 
   #runOn<T>(slot: Slot<Connection>, run: (connection: Connection) => Promise<T>): Promise<T> {
-    const result = run(slot.connection);
-    const done = () => this.#leave(slot);
+    const result = slot.connection.asLast(run(slot.connection));
+    const done = () => {
+      if (this.#options.reset === "always") outsideTrace(() => this.#clean(slot));
+      else this.#leave(slot);
+    };
     result.then(done, done);
     return result;
   }
@@ -396,6 +396,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   }
 
   async #setUp(connection: Connection): Promise<void> {
+    connection.reset = this.#options.reset ?? "auto";
     await this.#options.onConnect?.(connection);
     connection.takeTouched();
   }
@@ -468,7 +469,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
     let timer = connection.cancelling && limitWait();
     try {
       connection.endCursor();
-      if (connection.pending > 0 || connection.cancelling) {
+      if (connection.isBusy) {
         // The caller released it without waiting for all of its queries.
         await connection.script("SELECT 1", { timeoutMs: 0 }).catch(noop);
       }
@@ -480,8 +481,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
       const touched = connection.takeTouched();
       if (!connection.closed && (reset === "always" || (reset === "auto" && touched))) {
         timer ??= limitWait();
-        // Not as one script: DISCARD must not run in the transaction that a script is.
-        await Promise.all(RESET.split("; ").map((text) => connection.script(text)));
+        await connection.script(connection.resetScript);
         timer.cancel();
         await this.#setUp(connection);
       }

@@ -51,8 +51,11 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
   const pool = new ConnectionPool(merged, connect);
   return poolDriver({
     prepares: merged.prepare !== false,
-    query: (text, values, how) =>
-      pool.share(text, (connection) => connection.query(text, values, how), how?.signal),
+    check: (text) => pool.lone.check(text),
+    query(text, values, how) {
+      pool.lone.check(text);
+      return pool.share(text, (connection) => connection.query(text, values, how), how?.signal);
+    },
     acquire: (signal) => pool.acquire(signal),
     openExtra: () => pool.openExtra(),
     close: () => pool.close(),

@@ -6,7 +6,7 @@ import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { AMOUNT, BAD_QUERY } from "../_options.ts";
 import { quote } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
-import { callListener } from "./_call_listener.ts";
+import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";
 import { RECONNECT_BACKOFF } from "./_hosts.ts";
 import { type Notification, PostgresConnection } from "./connection.ts";
 import { type ConnectionOptions, optionsOf } from "./options.ts";
@@ -106,8 +106,9 @@ export class PostgresListener implements AsyncDisposable {
 
   /** Makes a listener; it connects when it is first used. */
   constructor(target: string | URL | ConnectionOptions, options: ListenerOptions = {}) {
-    this.#options = optionsOf(target);
-    this.#hooks = checkOptions("PostgresListener", options, LISTENER_RULES, BAD_QUERY);
+    this.#options = bindCallbacks(optionsOf(target), CONNECTION_CALLBACKS);
+    const hooks = checkOptions("PostgresListener", options, LISTENER_RULES, BAD_QUERY);
+    this.#hooks = bindCallbacks(hooks, ["onLost", "onRestored"]);
   }
 
   /** The server process that it is connected to; `undefined` while it is not. */

@@ -1,7 +1,13 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { streamWithDeadline, withDeadline } from "../_deadline.ts";
+import {
+  checkDeadline,
+  type DeadlineOptions,
+  startDeadline,
+  streamWithDeadline,
+  withDeadline,
+} from "../_deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
-import { CURSOR_RULES, QUERY_RULES } from "./basic_connection.ts";
+import { checkQuery, CURSOR_RULES, QUERY_RULES } from "./basic_connection.ts";
 import {
   type BatchQuery,
   type CursorOptions,
@@ -34,10 +40,8 @@ export type { PoolOptions, PoolStatistics };
 /**
  * Connections to one database, shared. Callers are served first come, first served.
  *
- * - Statements with timestamp parameters are parsed at each run, unless the session's time zone is
- *   UTC.
- * - A session is reset before the next caller gets it. If a SQL function changes the session's
- *   state, use `reset: "always"` with `acquire()` or `begin()`.
+ * - A session is reset before the next caller gets it, so `BEGIN`, `SET` and advisory locks need
+ *   `begin()` or `acquire()`. If a trigger or a view changes the session, use `reset: "always"`.
  * - A URL that asks for GSSAPI, OAuth, revocation lists or a service file is refused.
  *
  * @example
@@ -98,10 +102,42 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     parameters?: readonly unknown[],
     options?: QueryOptions,
   ): Promise<QueryResult<Row>> {
-    return this.#timed(options, (how) => {
-      const run = (connection: PostgresConnection) => connection.query<Row>(text, parameters, how);
-      return this.#pool.share(text, run, how?.signal);
-    });
+    return this.#refusal(text) ?? this.unchecked.query<Row>(text, parameters, options);
+  }
+
+  /**
+   * Runs statements without {@linkcode check}, for callers that have checked them.
+   *
+   * @internal
+   */
+  readonly unchecked: Pick<Queryable, "query" | "script"> = {
+    query: (text, values, options) =>
+      this.#timed(options, (how) => {
+        return this.#pool.share(text, (connection) =>
+          connection.query(text, values, how), how?.signal);
+      }),
+    script: (text, options) =>
+      this.#timed(options, async (how) => {
+        // A script may leave a transaction or settings behind.
+        await using lease = await this.acquire(how?.signal);
+        return await lease.connection.asLast(lease.script(text, how));
+      }),
+  };
+
+  /** @internal */
+  check(text: string): void {
+    this.#pool.lone.check(text);
+  }
+
+  /** Turns a failed check into a rejection, which spares each query an `async` function. */
+  #refusal(text: string): Promise<never> | undefined {
+    try {
+      checkQuery(text);
+      this.check(text);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    return undefined;
   }
 
   /** Replaces a timeout with a signal, so that it covers the wait for a connection too. */
@@ -120,19 +156,20 @@ export class PostgresPool implements Queryable, AsyncDisposable {
 
   /** Runs several statements without parameters; see {@linkcode PostgresConnection.script}. */
   script(text: string, options: QueryOptions = {}): Promise<QueryResult[]> {
-    return this.#timed(options, async (how) => {
-      // A script may leave a transaction or settings behind.
-      await using lease = await this.acquire(how?.signal);
-      return await lease.script(text, how);
-    });
+    return this.#refusal(text) ?? this.unchecked.script(text, options);
   }
 
   /** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
-  batch(queries: readonly BatchQuery[], options: QueryOptions = {}): Promise<QueryResult[]> {
-    return this.#timed(
+  async batch(queries: readonly BatchQuery[], options: QueryOptions = {}): Promise<QueryResult[]> {
+    // Repeated texts say nothing new, and would make a long batch costly to read.
+    const texts = queries.map(({ text }) => text).filter((text, at, all) => text !== all[at - 1]);
+    const script = texts.join("\n;");
+    this.check(script);
+
+    return await this.#timed(
       options,
       (how) =>
-        this.#pool.share(queries, (connection) => connection.batch(queries, how), how?.signal),
+        this.#pool.share(script, (connection) => connection.batch(queries, how), how?.signal),
     );
   }
 
@@ -162,17 +199,35 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   async copyIn(
     text: string,
     source: AsyncIterable<Uint8Array | string> | Iterable<Uint8Array | string>,
+    options?: DeadlineOptions,
   ): Promise<number> {
-    await using lease = await this.acquire();
-    const { writable, rowCount } = lease.connection.copyIn(text);
-    await ReadableStream.from(source).pipeTo(writable);
-    return await rowCount;
+    return await withDeadline(checkDeadline("copyIn()", options) ?? {}, async (signal) => {
+      await using lease = await this.acquire(signal);
+      const { writable, rowCount } = lease.connection.copyIn(text, { signal });
+      const piped = ReadableStream.from(source).pipeTo(writable);
+      // A source that has stalled does not notice that the copy was aborted.
+      await Promise.race([piped, rowCount.catch(() => signal?.aborted ? undefined : piped)]);
+      return await rowCount;
+    });
   }
 
   /** Copies out of a table; see {@linkcode PostgresConnection.copyOut}. */
-  async copyOut(text: string): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
-    const lease = await this.acquire();
-    const source = lease.connection.copyOut(text).getReader();
+  async copyOut(
+    text: string,
+    options?: DeadlineOptions,
+  ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
+    const { signal, stop } = startDeadline(checkDeadline("copyOut()", options) ?? {});
+    const lease = await this.acquire(signal).catch((error) => {
+      stop();
+      throw error;
+    });
+    const release = () => {
+      stop();
+      return lease.release();
+    };
+
+    const source = lease.connection.copyOut(text, { signal }).getReader();
+    signal?.addEventListener("abort", release);
     return new ReadableStream<Uint8Array<ArrayBuffer>>({
       async pull(controller) {
         try {
@@ -182,11 +237,11 @@ export class PostgresPool implements Queryable, AsyncDisposable {
         } catch (error) {
           controller.error(error);
         }
-        await lease.release();
+        await release();
       },
       async cancel(reason) {
         await source.cancel(reason);
-        await lease.release();
+        await release();
       },
     }, { highWaterMark: 0 });
   }

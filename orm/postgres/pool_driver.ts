@@ -8,6 +8,7 @@ import type {
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
+import { effectsOf } from "./_effects.ts";
 import type { QueryResult } from "./_operations.ts";
 import type { BasicConnection, CursorOptions, QueryOptions } from "./basic_connection.ts";
 import type { Lease, PoolOptions } from "./connection_pool.ts";
@@ -44,6 +45,7 @@ export function toPoolOptions<Connection>(
 interface Pool extends Pick<BasicConnection, "query" | "close"> {
   readonly prepares: boolean;
   acquire(signal?: AbortSignal): Promise<Lease<BasicConnection>>;
+  check(text: string): void;
   openExtra(): Promise<Lease<BasicConnection>>;
 }
 
@@ -70,10 +72,12 @@ export function poolDriver(pool: Pool, dialect: Dialect): Driver {
   return {
     dialect,
     acquire,
+    checkScript: (text) => pool.check(text),
     async execute({ text, parameters }, options) {
       return resultOf(await pool.query<DriverValue[]>(text, parameters, queryOptions(options)));
     },
     async *stream({ text, parameters }, options) {
+      pool.check(text);
       const lease = await pool.acquire(options.signal);
       try {
         yield* lease.connection.cursor<DriverValue[]>(text, parameters, cursorOptions(options));
@@ -132,7 +136,7 @@ export class LeasedConnection implements DriverConnection {
     const how = { ...queryOptions(options), ...this.#overrides };
     const result = await this.connection.query<DriverValue[]>(query.text, query.parameters, how);
     // The server's answer to a COMMIT of a transaction in which a statement failed.
-    if (result.command === "ROLLBACK" && COMMIT.test(query.text)) rolledBack(query.text);
+    if (result.command === "ROLLBACK" && commits(query.text)) rolledBack(query.text);
     return resultOf(result);
   }
 
@@ -147,9 +151,10 @@ export class LeasedConnection implements DriverConnection {
     );
   }
 
-  async script(text: string, signal?: AbortSignal): Promise<void> {
-    const results = await this.connection.script(text, { signal, ...this.#overrides });
-    if (COMMIT.test(text) && results.at(-1)?.command === "ROLLBACK") rolledBack(text);
+  async script(text: string, signal?: AbortSignal, isLast = false): Promise<void> {
+    const running = this.connection.script(text, { signal, ...this.#overrides });
+    const results = await (isLast ? this.connection.asLast(running) : running);
+    if (commits(text) && results.at(-1)?.command === "ROLLBACK") rolledBack(text);
   }
 
   release(): void {
@@ -160,7 +165,9 @@ export class LeasedConnection implements DriverConnection {
   }
 }
 
-const COMMIT = /^\s*COMMIT\b/i;
+function commits(text: string): boolean {
+  return effectsOf(text).steps[0] === "commit";
+}
 
 function rolledBack(query: string): never {
   throw new DatabaseError(

@@ -69,6 +69,11 @@ async function runWithin<T>(
   signal: AbortSignal | undefined,
 ): Promise<T> {
   const transaction = new PostgresTransaction(connection, depth, signal);
+  const end = (text: string) => {
+    const results = connection.script(text, { signal });
+    return depth === 0 ? connection.asLast(results) : results;
+  };
+
   let value: T;
   try {
     value = await untilAborted(run(transaction), signal);
@@ -76,10 +81,10 @@ async function runWithin<T>(
   } catch (error) {
     await transaction.end();
     // Without a connection there is nothing left to roll back. After an abort, the pool does it.
-    if (!connection.closed) await connection.script(rollback, { signal }).catch(noop);
+    if (!connection.closed) await end(rollback).catch(noop);
     throw error;
   }
-  const [result] = await connection.script(commit, { signal });
+  const [result] = await end(commit);
   if (result?.command === "ROLLBACK") {
     // A statement failed, and the function swallowed the error: the server says so only here.
     throw new PostgresError({

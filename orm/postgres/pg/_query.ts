@@ -141,7 +141,7 @@ function toPgResult(
 
 /** Like `pg`, it sends a query without a name and values as a script. */
 async function send<Row>(
-  target: Queryable,
+  target: Pick<Queryable, "query" | "script">,
   query: PgQuery,
   context: AdapterContext,
 ): Promise<PgResult<Row>> {
@@ -160,7 +160,7 @@ async function send<Row>(
 
 /** Runs a query. As in `pg`, a timeout ends only the wait, and the statement goes on. */
 export function runQuery<Row>(
-  target: Queryable,
+  target: Pick<Queryable, "query" | "script">,
   query: PgQuery,
   context: AdapterContext,
 ): Promise<PgResult<Row>> {

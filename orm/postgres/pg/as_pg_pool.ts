@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
-import { statementsIn } from "../../_statements.ts";
 import { DatabaseError } from "../../errors.ts";
+import { type Leftover, LoneStatements } from "../_lone_statements.ts";
 import { PostgresPool } from "../pool.ts";
 import { AdapterContext } from "./_adapter_context.ts";
 import { Checkouts } from "./_checkouts.ts";
@@ -9,51 +9,41 @@ import type { PgModule, PgPool } from "./types.ts";
 
 /** A statement that opens a transaction, with no other statement behind it. */
 const ONLY_BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b[^;]*(?:;\s*)?$/i;
-const BEGINS = /^(?:BEGIN|START)\b/i;
-const BEGINS_OR_ENDS =
-  /^(?:BEGIN|START|COMMIT|END|ABORT|PREPARE\s+TRANSACTION|ROLLBACK(?![^]*\bTO\b))\b/i;
-const SETS_SESSION = /^(?:SET|LISTEN)\b/i;
-const LOCKS_SESSION = /\bpg_(?:try_)?advisory_lock(?:_shared)?\s*\(/i;
-/** Spares most queries the cost of being split into statements. */
-const MAY_OUTLAST = /(?:^|[;\n]|\*\/)\s*(?:BEGIN|START|SET|LISTEN)\b/i;
+
+const WARNINGS: Readonly<Record<Leftover, [feature: string, advice: string]>> = {
+  transaction: ["a transaction across pool.query()", "it was rolled back; call connect()"],
+  setting: ["SET or LISTEN in pool.query()", "it ends with the query; call connect()"],
+  lock: ["an advisory lock in pool.query()", "it ends with the query; call connect()"],
+};
 
 function refuse(message: string): never {
   throw new DatabaseError("bad_query", message);
 }
 
 /** Objects to what a pool's query would leave in its session, since the pool cleans that. */
-function checkSelfContained(text: string, context: AdapterContext): void {
-  if (LOCKS_SESSION.test(text)) {
-    context.warn("an advisory lock in pool.query()", "it ends with the query; call connect()");
-  }
-  if (!MAY_OUTLAST.test(text)) return;
+function checkSelfContained(text: string, statements: LoneStatements): void {
   // The statements that follow would run on other connections, and each commit by itself.
   if (ONLY_BEGINS.test(text)) {
     refuse(
       "Cannot begin a transaction on a pool: call connect(), or give Drizzle asPgPool(pool, pg)",
     );
   }
-
-  const statements = statementsIn(text, "postgres").map((statement) => statement.text);
-  if (BEGINS.test(statements.findLast((statement) => BEGINS_OR_ENDS.test(statement)) ?? "")) {
-    context.warn("a transaction across pool.query()", "it was rolled back; call connect()");
-  } else if (SETS_SESSION.test(statements.at(-1) ?? "")) {
-    context.warn("SET or LISTEN in pool.query()", "it ends with the query; call connect()");
-  }
+  statements.check(text);
 }
 
 /** The members of `pg.Pool`, for an object that emits its events. */
 function membersOf(pool: PostgresPool, events: EventEmitter, context: AdapterContext): object {
   const checkouts = new Checkouts(pool, events, context);
+  const statements = new LoneStatements(true, (leftover) => context.warn(...WARNINGS[leftover]));
   const state = { ending: false, ended: false };
 
   async function run(args: readonly unknown[]): Promise<unknown> {
     const query = queryOf(args, context);
-    checkSelfContained(query.text, context);
+    checkSelfContained(query.text, statements);
     context.checkDefaults();
     // Without a client of its own, a query may share a connection with others.
     const needsClient = events.eventNames().length > 0 || query.query_timeout !== undefined;
-    if (!needsClient) return await runQuery(pool, query, context);
+    if (!needsClient) return await runQuery(pool.unchecked, query, context);
 
     const client = await checkouts.take();
     try {
@@ -123,7 +113,7 @@ function inertOptions(options: object, context: AdapterContext): object {
  * - A `SET` or an advisory lock lasts until its connection is released. Put lasting settings in the pool's `settings`.
  *   A listener of `connect` works too, but runs again after each such reset, following a `remove`.
  * - A transaction needs `connect()`. `pool.query("BEGIN")` is refused, and any other query that
- *   leaves a transaction open is rolled back with a warning.
+ *   leaves a transaction open is rolled back with a warning. After a write, its `ROLLBACK` throws.
  * - `query_timeout` works. With the second argument, so do `pg.defaults.query_timeout` and
  *   `parseInputDatesAsUTC`. The other defaults and `pool.options` have no effect: the connections
  *   are those of the `PostgresPool`.

@@ -1,0 +1,236 @@
+/** Tells from the tokens of SQL what it may do to its transaction and its session. */
+import { commentEnd, Nesting, tokenPattern } from "../_statements.ts";
+import { KEYWORDS, READING_FUNCTIONS, WRITING_FUNCTIONS } from "./_known_calls.ts";
+
+/**
+ * The role of one statement:
+ *
+ * - `begin`, `commit`, `rollback`, and `mode` for `SET TRANSACTION`;
+ * - `setting`: only changes the session, as `SET` and `LISTEN` do;
+ * - `inert`: another command that stores nothing, such as `SHOW` or `SAVEPOINT`;
+ * - `read`: a query that shows no sign of writing;
+ * - `procedure`: may commit by itself before it ends;
+ * - `write`: everything else.
+ */
+export type Step =
+  | "begin"
+  | "commit"
+  | "rollback"
+  | "mode"
+  | "setting"
+  | "inert"
+  | "read"
+  | "procedure"
+  | "write";
+
+/** The effects of a statement or a script. Those of triggers, views and operators are not seen. */
+export interface Effects {
+  readonly steps: Step[];
+  /** Whether it is known to leave its session alone. */
+  isShareable: boolean;
+  /** Whether it may leave something in the session without a command tag that says so. */
+  leaves: boolean;
+  /** Whether it takes an advisory lock for the session, and does not release it. */
+  locks: boolean;
+  /** Whether it ends with a plain `SELECT set_config(…)`. */
+  configures: boolean;
+  /** Whether it has a literal such as `'now'`, whose value is fixed when it is parsed. */
+  readsClock: boolean;
+  /** The indexes of the parameters without a cast, whose types the server infers. */
+  readonly inferred: Set<number>;
+}
+
+const STEPS: ReadonlyMap<string, Step> = new Map([
+  ["begin", "begin"],
+  ["start", "begin"],
+  ["commit", "commit"],
+  ["end", "commit"],
+  ["rollback", "rollback"],
+  ["abort", "rollback"],
+  ["set", "setting"],
+  ["listen", "setting"],
+  ["show", "inert"],
+  ["savepoint", "inert"],
+  ["release", "inert"],
+  ["reset", "inert"],
+  ["discard", "inert"],
+  ["unlisten", "inert"],
+  ["call", "procedure"],
+  ["do", "procedure"],
+]);
+
+const READS = ["select", "with", "values", "table", "("];
+const WRITES = ["insert", "update", "delete", "merge"];
+/** Other commands that evaluate a query. */
+const EVALUATES = ["explain", "copy", "declare"];
+/** After these, a name and a parenthesis are a table or a type rather than a call. */
+const BEFORE_NAME = ["into", "as", "with", "recursive", "copy", ")"];
+const BEFORE_TEMPORARY = ["create", "replace", "global", "local"];
+
+const NAME = /^["\p{L}_]/u;
+const SESSION_LOCK = /^"?pg_(?:try_)?advisory_lock(?:_shared)?"?$/;
+const CLOCK_LITERAL = /^'\s*(?:now|today|tomorrow|yesterday)\b/;
+/** PostgreSQL cuts names at 63 bytes, and only the start of a literal matters here. */
+const MAX_TOKEN_LENGTH = 66;
+
+/** Yields each statement's tokens in lower case, without comments. */
+function* tokenize(text: string): Generator<string[]> {
+  const pattern = tokenPattern("postgres");
+  let nesting = new Nesting(true);
+  let words: string[] = [];
+
+  for (let match; (match = pattern.exec(text)) !== null;) {
+    const word = match[0].slice(0, MAX_TOKEN_LENGTH).toLowerCase();
+    if (word.startsWith("--")) continue;
+
+    if (word === "/*") {
+      const end = commentEnd(text, pattern.lastIndex);
+      if (end < 0) break;
+      pattern.lastIndex = end;
+    } else if (nesting.take(word.toUpperCase())) {
+      if (words.length > 0) yield words;
+      words = [];
+      nesting = new Nesting(true);
+    } else words.push(word);
+  }
+
+  if (words.length > 0) yield words;
+}
+
+/** Returns the functions that a query calls. Those outside `pg_catalog` keep their schema. */
+function callsIn(words: readonly string[]): string[] {
+  const calls: string[] = [];
+  for (let at = 1; at < words.length; at++) {
+    const word = words[at]!;
+    if (words[at + 1] !== "(" || !NAME.test(word)) continue;
+
+    const schema = words[at - 1] === "." ? words[at - 2] : undefined;
+    const start = schema === undefined ? at : at - 2;
+    // The first field of a select follows the parenthesis of `DISTINCT ON`.
+    const isField = words[start - 1] === ")" && words.includes("distinct");
+    if (BEFORE_NAME.includes(words[start - 1]!) && !isField) continue;
+
+    if (schema !== undefined && schema !== "pg_catalog") calls.push(`${schema}.${word}`);
+    else if (!KEYWORDS.has(word)) calls.push(word);
+  }
+  return calls;
+}
+
+function stepOf(words: readonly string[], calls: readonly string[]): Step {
+  const [first = "", second] = words;
+  if (second === "transaction" && first === "set") return "mode";
+  if (second === "transaction" && first === "prepare") return "commit";
+  if (second === "prepared" && (first === "commit" || first === "rollback")) return "write";
+  if (first === "rollback" && words.includes("to")) return "inert";
+  if (!READS.includes(first)) {
+    return STEPS.get(first) ?? (words.includes("concurrently") ? "procedure" : "write");
+  }
+
+  if (words.some((word) => word === "into" || WRITES.includes(word))) return "write";
+  return calls.every((name) => READING_FUNCTIONS.has(name)) ? "read" : "write";
+}
+
+/** Whether the word at an index creates a temporary object or changes a setting. */
+function leavesState(word: string, at: number, words: readonly string[]): boolean {
+  switch (word.replaceAll('"', "")) {
+    case "set_config":
+    case "pg_temp":
+      return true;
+    case "pg_settings":
+      return words.includes("update");
+    case "temp":
+    case "temporary":
+      return BEFORE_TEMPORARY.includes(words[at - 1]!) ||
+        (words[at - 1] === "into" && !WRITES.includes(words[at - 2]!));
+    default:
+      return SESSION_LOCK.test(word);
+  }
+}
+
+function addStatement(effects: Effects, words: readonly string[]): void {
+  const first = words[0]!;
+  const isQuery = READS.includes(first) || WRITES.includes(first);
+  const calls = isQuery || EVALUATES.includes(first) ? callsIn(words) : [];
+
+  const step = stepOf(words, calls);
+  effects.steps.push(step);
+  const ends = step === "commit" || step === "rollback";
+  if (ends && words.at(-1) === "chain" && words.at(-2) === "and") effects.steps.push("begin");
+
+  const runsUnknownCode = first === "call" || first === "do" || first === "execute" ||
+    calls.some((name) => !READING_FUNCTIONS.has(name) && !WRITING_FUNCTIONS.has(name));
+  effects.leaves ||= runsUnknownCode || words.some(leavesState);
+  effects.isShareable &&= (isQuery || first === "show") && !effects.leaves;
+
+  for (const name of calls) {
+    if (SESSION_LOCK.test(name)) effects.locks = true;
+    else if (name.startsWith("pg_advisory_unlock")) effects.locks = false;
+  }
+  effects.configures = first === "select" && calls[0] === "set_config" && !words.includes("from");
+
+  words.forEach((word, at) => {
+    const isCast = words[at + 2] === ":" || (words[at + 2] === "as" && words[at - 2] === "cast");
+    if (word === "$" && !isCast) effects.inferred.add(Number(words[at + 1]) - 1);
+    effects.readsClock ||= CLOCK_LITERAL.test(word);
+  });
+}
+
+const MAX_KNOWN_TEXTS = 2_000;
+const MAX_KNOWN_CHARACTERS = 2_000_000;
+const known = new Map<string, Readonly<Effects>>();
+let knownCharacters = 0;
+
+/** Returns the effects of a statement or a script. Recent texts are remembered. */
+export function effectsOf(text: string): Readonly<Effects> {
+  const found = known.get(text);
+  if (found !== undefined) return found;
+
+  const effects: Effects = {
+    steps: [],
+    isShareable: true,
+    leaves: false,
+    locks: false,
+    configures: false,
+    readsClock: false,
+    inferred: new Set(),
+  };
+  for (const words of tokenize(text)) addStatement(effects, words);
+
+  knownCharacters += text.length;
+  if (known.size < MAX_KNOWN_TEXTS && knownCharacters <= MAX_KNOWN_CHARACTERS) {
+    known.set(text, effects);
+  } else {
+    known.clear();
+    knownCharacters = 0;
+  }
+  return effects;
+}
+
+/** The course of the transaction through a statement or a script. */
+export interface Course {
+  /** Whether a transaction is open afterwards. */
+  isOpen: boolean;
+  /** Whether it may make a change permanent. A query may call a view that writes. */
+  mayCommit: boolean;
+  /** Whether it may have done so even if it fails. */
+  mayCommitPartly: boolean;
+}
+
+/** Follows a text that starts inside a transaction, or outside of one. */
+export function courseOf(text: string, isOpen: boolean): Course {
+  const { steps } = effectsOf(text);
+  const course = { isOpen, mayCommit: false, mayCommitPartly: false };
+
+  steps.forEach((step, at) => {
+    if (step === "begin" || step === "rollback") course.isOpen = step === "begin";
+    else if (step === "commit") {
+      course.isOpen = false;
+      course.mayCommit = true;
+      course.mayCommitPartly ||= at < steps.length - 1;
+    } else if (!course.isOpen && (step === "read" || step === "write" || step === "procedure")) {
+      course.mayCommit = true;
+      course.mayCommitPartly ||= step === "procedure";
+    }
+  });
+  return course;
+}

@@ -1,0 +1,70 @@
+/** Recognizes a pooler, and the settings that it may keep from the server. */
+import { quoteText } from "../_sql_tokens.ts";
+import type { Session } from "./_startup.ts";
+import { PostgresError } from "./errors.ts";
+
+type Settings = Readonly<Record<string, string>>;
+
+/** The limit of Linux, which is above those of macOS and the BSDs. */
+const MAX_PROCESS_ID = 2 ** 22;
+
+/** The settings that PgBouncer carries from session to session for each client. */
+const TRACKED = [
+  "application_name",
+  "client_encoding",
+  "DateStyle",
+  "standard_conforming_strings",
+  "TimeZone",
+];
+
+/**
+ * Whether something other than the server has answered the login. A pooler makes up a random process
+ * ID, which no process could have in 999 of 1,000 cases. Otherwise a missing statement reveals it.
+ */
+export function isProxied({ processId }: Session): boolean {
+  return processId < 0 || processId > MAX_PROCESS_ID;
+}
+
+/** Behind a pooler, `RESET ALL` also undoes the login's settings. These statements restore them. */
+export function restoreScript({ parameters }: Session): string {
+  return TRACKED.filter((name) => parameters.has(name))
+    .map((name) => `; SET ${name} = ${quoteText(parameters.get(name)!)}`)
+    .join("");
+}
+
+/** One argument of the setting `options`: `-c name=value` or `--name=value`. */
+const OPTION = /(?:^|\s)(?:-c\s*|--)(?<name>[^\s=]+)=(?<value>(?:\\.|[^\s\\])*)/gs;
+
+/** Returns the setting for which a pooler refused the login, if it can be made later instead. */
+export function refusedSetting(error: unknown, settings: Settings): string | undefined {
+  if (!(error instanceof PostgresError)) return undefined;
+
+  // PgBouncer has one SQLSTATE for all of its errors.
+  const name = /^unsupported startup parameter(?:: | in )([\w.]+)/.exec(error.message)?.[1];
+  if (name === undefined || name === "replication" || !Object.hasOwn(settings, name)) {
+    return undefined;
+  }
+  const hasOtherFlags = name === "options" && settings.options!.replace(OPTION, "").trim() !== "";
+  return hasOtherFlags ? undefined : name;
+}
+
+/** Returns the settings that may not have reached the server, by their names in lower case. */
+export function untrackedSettings({ options = "", ...named }: Settings = {}): Map<string, string> {
+  const settings = new Map<string, string>();
+  if (named.replication !== undefined) return settings;
+
+  for (const { groups } of options.matchAll(OPTION)) {
+    const name = groups!.name!.replaceAll("-", "_").toLowerCase();
+    settings.set(name, groups!.value!.replace(/\\(.)/gs, "$1"));
+  }
+
+  for (const [given, value] of Object.entries(named)) {
+    const name = given.toLowerCase();
+    // The ORM asks for this style, but reads the server's default too.
+    const isOptional = name === "intervalstyle" && value === "iso_8601";
+    if (isOptional || TRACKED.some((tracked) => tracked.toLowerCase() === name)) {
+      settings.delete(name);
+    } else settings.set(name, String(value));
+  }
+  return settings;
+}

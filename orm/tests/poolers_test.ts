@@ -1,0 +1,101 @@
+// @ts-nocheck: tests need no type annotations
+/** Statements, settings and errors behind PgBouncer. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { DatabaseError, open, sql } from "../mod.ts";
+import { directAndPooledTest, outcomeOf, pooledTest } from "../postgres/_test_pooled.ts";
+import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
+import { PostgresPool } from "../postgres/mod.ts";
+
+/** Options under which the pooler seems to send this process ID. */
+function withProcessId(url, processId) {
+  const socket = async () => {
+    const connection = await Deno.connect({ hostname: "127.0.0.1", port: +new URL(url).port });
+    return {
+      async read(into) {
+        const count = await connection.read(into);
+        const at = String.fromCharCode(...into.subarray(0, count)).indexOf("K\0\0\0\x0c");
+        if (at >= 0) new DataView(into.buffer, into.byteOffset).setInt32(at + 5, processId);
+        return count;
+      },
+      write: (bytes) => connection.write(bytes),
+      close: () => connection.close(),
+    };
+  };
+  return { socket };
+}
+
+for (const [kind, processId] of [["recognized", -1], ["unrecognized", 7]]) {
+  pooledTest(`no statement is mistaken for another if the pooler is ${kind}`, async (url) => {
+    using _clock = new StoppedClock();
+    await using a = new PostgresPool(url, withProcessId(url, processId));
+    await using b = new PostgresPool(url, withProcessId(url, processId));
+    await a.script(`CREATE TABLE users AS SELECT generate_series(1, 3) AS id;
+      CREATE TABLE tokens AS TABLE users`);
+    const deleteUser = (id) => b.begin((tx) => tx.query("DELETE FROM users WHERE id = $1", [id]));
+
+    await a.begin(async (tx) => {
+      await tx.query("DELETE FROM tokens WHERE id = $1", [1]);
+      await deleteUser(1);
+    });
+    // This occupies the session that has b's statement.
+    await a.begin(async () => {
+      if (processId > 0) await assertRejects(() => deleteUser(2), DatabaseError, "prepare: false");
+      await deleteUser(2);
+    });
+
+    assertEquals((await a.query("TABLE users")).rows, [{ id: 3 }]);
+    assertEquals((await a.query("TABLE tokens")).rows, [{ id: 2 }, { id: 3 }]);
+  });
+}
+
+async function checkSettings(url) {
+  const pooled = `${url}&pgbouncer=true`;
+  await using plain = open(`${pooled}&schema=public`);
+  await plain.script("CREATE SCHEMA s; CREATE TABLE s.t (n int); CREATE TABLE t (n int)");
+  await plain.script("CREATE INDEX CONCURRENTLY ON t (n)");
+
+  for (const parameter of ["schema=s", "options=-c%20search_path%3Ds"]) {
+    await using db = open(`${pooled}&${parameter}`);
+    const insert = sql`INSERT INTO t VALUES (length(${Uint8Array.of(1)}::bytea)) RETURNING n`;
+    await Promise.all([db.run(insert), db.run(insert), db.script("INSERT INTO t VALUES (1)")]);
+    await Array.fromAsync(db.queryStream(insert));
+    await db.transaction(async (tx) => {
+      await assertRejects(() => tx.transaction((inner) => inner.run(sql`SELECT 1 / 0`)));
+      await tx.run(insert);
+    }, { isolation: "serializable" });
+  }
+
+  await using reader = open(pooled, { readOnly: true });
+  const write = (session) => session.run(sql`DELETE FROM s.t`);
+  await assertRejects(() => write(reader), DatabaseError, "read-only");
+  await assertRejects(() => reader.transaction(write), DatabaseError, "read-only");
+  await assertRejects(() => reader.script("COMMIT; DELETE FROM s.t"), DatabaseError);
+
+  await using hasty = open(pooled, { postgres: { settings: { statement_timeout: "200" } } });
+  await assertRejects(() => hasty.run(sql`SELECT pg_sleep(600)`), DatabaseError, "timeout");
+
+  const counts = sql`SELECT (SELECT count(*) FROM s.t) AS s, (SELECT count(*) FROM t) AS public`;
+  assertEquals(await plain.query(counts), [{ s: 10, public: 0 }]);
+}
+
+directAndPooledTest("a connection's settings hold for it alone", checkSettings);
+pooledTest("settings that the pooler ignores still hold", checkSettings, {
+  ignore_startup_parameters: "search_path,options,default_transaction_read_only,statement_timeout",
+});
+
+pooledTest("a reset keeps the connection's time zone", async (url) => {
+  const settings = { TimeZone: "Asia/Tokyo" };
+  await using pool = new PostgresPool(url, { max: 1, prepare: false, settings });
+  await pool.begin((tx) => tx.query("SET LOCAL app.tenant = 'a'"));
+  assertEquals((await pool.query("SHOW TimeZone")).rows, [settings]);
+});
+
+pooledTest("a pooler's error does not hide that a write may happen", async (url, directUrl) => {
+  await using gate = await Gate.close(directUrl);
+  await gate.connection.script("CREATE TABLE t (n int)");
+  await using pool = new PostgresPool(url, { max: 1 });
+
+  const writes = [`INSERT INTO t SELECT 1 FROM (${WAITS}) AS waited`, "INSERT INTO t VALUES (2)"];
+  const outcomes = await Promise.all(writes.map((text) => outcomeOf(pool.query(text))));
+  assertEquals(outcomes, ["unknown_outcome", "unknown_outcome"]);
+}, { query_timeout: "0.5" });

@@ -1,0 +1,209 @@
+// @ts-nocheck: tests need no type annotations
+/** Callers that share a pool get what they would get alone. */
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { stub } from "@std/testing/mock";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { until } from "../../_internal/testing/until.ts";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
+import { DatabaseError, open, raw, sql } from "../mod.ts";
+import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
+import { outcomeOf } from "../postgres/_test_pooled.ts";
+import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
+import { postgres } from "../postgres/database.ts";
+import { asPgPool, PostgresConnection, PostgresListener, PostgresPool } from "../postgres/mod.ts";
+
+serverTest("`BEGIN`, `SET` and locks on a pool warn, and a late `ROLLBACK` throws", async () => {
+  const url = await cluster.createDatabase();
+  await using db = open(url);
+  await using small = postgres(url);
+  await using pool = new PostgresPool(url);
+  const adapter = asPgPool(pool);
+  await db.script("CREATE TABLE w (n int)");
+
+  const ways = [
+    (text) => db.script(text),
+    (text) => small.run(raw(text)),
+    (text) => pool.query(text),
+    (text) => adapter.query(text),
+  ];
+  for (const run of ways) {
+    using warnings = collectWarnings();
+    using _log = stub(console, "warn", (line) => warnings.messages.push(line));
+    await run("SELECT 'BEGIN; pg_advisory_lock(1)', pg_advisory_xact_lock(1)");
+    await run("ROLLBACK");
+    assertEquals(warnings.messages, []);
+
+    for (const text of ["/* job */ BEGIN", "TABLE w", "ROLLBACK"]) await run(text);
+    for (const text of ["/* job */ BEGIN", "DELETE FROM w", "COMMIT", "ROLLBACK"]) await run(text);
+    for (const text of ["/* job */ BEGIN", "INSERT INTO w VALUES (1)"]) await run(text);
+    await assertRejects(() => run("ROLLBACK"), DatabaseError, "Cannot roll back");
+
+    await run("SET ROLE postgres");
+    await run("SELECT pg_try_advisory_lock(42)");
+    const subjects = warnings.messages.map((message) => /rolled back|SET|lock/.exec(message)[0]);
+    assertEquals(subjects, ["rolled back", "SET", "lock"]);
+  }
+});
+
+serverTest("a `BEGIN` behind a comment does not take in another caller's insert", async () => {
+  using _warnings = collectWarnings();
+  await using db = open(await cluster.createDatabase(), { maxConnections: 1 });
+  await db.script("CREATE TABLE w (n int)");
+  await Promise.all([
+    db.ping(),
+    db.run(sql`/* job */ BEGIN`),
+    db.run(sql`INSERT INTO w VALUES (7)`),
+  ]);
+  assertEquals(await db.query(sql`TABLE w`), [{ n: 7 }]);
+});
+
+serverTest("settings that functions and views make do not reach the next caller", async () => {
+  const url = await cluster.createDatabase();
+  await using auto = open(url, { maxConnections: 1 });
+  await using always = open(url, { maxConnections: 1, postgres: { reset: "always" } });
+  await auto.script(`
+    CREATE FUNCTION enter() RETURNS text LANGUAGE sql AS $$ SELECT set_config('app.t', 'A', false) $$;
+    CREATE VIEW entering AS SELECT enter()`);
+
+  const read = sql`SELECT current_setting('app.t', true) AS tenant`;
+  for (const [db, enter] of [[auto, sql`SELECT enter()`], [always, sql`TABLE entering`]]) {
+    assertEquals((await Promise.all([db.run(enter), db.query(read)]))[1], [{ tenant: "" }]);
+    await db.transaction((tx) => tx.run(enter));
+    assertEquals(await db.query(read), [{ tenant: "" }]);
+  }
+});
+
+serverTest("tenants with a schema each do not share prepared statements", async () => {
+  await using db = open(await cluster.createDatabase(), { maxConnections: 1 });
+  for (const name of ["a", "b"]) {
+    await db.script(`CREATE SCHEMA ${name}; CREATE TYPE ${name}.st AS ENUM ('${name}');
+      CREATE TABLE ${name}.e (s ${name}.st)`);
+  }
+
+  for (const name of ["a", "b", "a", "b"]) {
+    await db.transaction(async (tx) => {
+      await tx.run(sql`SELECT set_config('search_path', ${name}, true)`);
+      await tx.run(sql`INSERT INTO e VALUES (${name})`);
+      assertEquals(await tx.query(sql`SELECT DISTINCT s FROM e`), [{ s: name }]);
+    });
+  }
+});
+
+/** Changes the schema without a command tag that says so, like another program. */
+const alterUnseen = (pool, change) => pool.script(`DO $$ BEGIN ALTER TABLE ${change}; END $$`);
+
+postgresTest("a cached statement stores what a new one stores after a retype", async () => {
+  using _clock = new StoppedClock();
+  await using pool = new PostgresPool(await cluster.createDatabase(), { max: 1 });
+  const cases = [
+    ["int", "text", "01067", "01067"],
+    ["timestamp", "timestamptz", "2024-03-01T10:00:00+02:00", "2024-03-01 08:00:00+00"],
+    ["float8", "numeric", "12345678901234567.89", "12345678901234567.89"],
+    ["jsonb", "json", { b: 1, a: 2 }, '{"b":1,"a":2}'],
+    ["int[]", "jsonb", [1], "[1]"],
+    ["int[]", "jsonb", [], "[]"],
+    ["text", "text[]", ["a"], "{a}"],
+  ];
+
+  for (const [at, [from, to, value, stored]] of cases.entries()) {
+    const insert = `INSERT INTO t${at} VALUES ($1) RETURNING v::text`;
+    await pool.script(`CREATE TABLE t${at} (v ${from})`);
+    await pool.query(insert, [null]);
+    await alterUnseen(pool, `t${at} ALTER v TYPE ${to} USING NULL`);
+    assertEquals((await pool.query(insert, [value])).rows, [{ v: stored }], `${from} to ${to}`);
+  }
+});
+
+postgresTest("an outdated statement names the option, and expires by itself", async () => {
+  using clock = new StoppedClock();
+  await using pool = new PostgresPool(await cluster.createDatabase(), { max: 1 });
+  await pool.script("CREATE TABLE t (v text)");
+  const read = () => pool.begin((tx) => tx.query("TABLE t"));
+  await read();
+
+  await alterUnseen(pool, "t ALTER v TYPE varchar(500)");
+  assertEquals((await assertRejects(read, DatabaseError, "prepare: false")).code, "serialization");
+  assertEquals(await outcomeOf(read()), "ok");
+
+  await alterUnseen(pool, "t ALTER v TYPE text");
+  clock.advance(1_001);
+  assertEquals(await outcomeOf(read()), "ok");
+
+  await pool.script("ALTER TABLE t ADD w int");
+  assertEquals(await outcomeOf(read()), "ok");
+});
+
+postgresTest("an interrupted script does not hide what it has committed", async () => {
+  const url = await cluster.createDatabase();
+  await using gate = await Gate.close(url);
+  await using pool = new PostgresPool(url);
+  const terminate = "SELECT pg_terminate_backend(pid) FROM pg_locks WHERE NOT granted";
+
+  for (
+    const stop of [(controller) => controller.abort(), () => gate.connection.script(terminate)]
+  ) {
+    for (const text of [`COMMIT; ${WAITS}`, `DO $$ BEGIN COMMIT; PERFORM (${WAITS}); END $$`]) {
+      const controller = new AbortController();
+      const failure = pool.script(text, { signal: controller.signal }).catch((error) => error);
+      await gate.untilWaiting();
+      await stop(controller);
+
+      const { code, message } = await failure;
+      assertEquals(code, "unknown_outcome", text);
+      assertStringIncludes(message, "may have taken effect");
+      await gate.untilWaiting(0);
+    }
+  }
+});
+
+postgresTest("a commit that no synchronous standby has confirmed is not a success", async () => {
+  const server = await cluster.startOther();
+  try {
+    await using pool = new PostgresPool(cluster.url, { port: server.port });
+    await pool.script("ALTER SYSTEM SET synchronous_standby_names = 'absent'");
+    await pool.script("SELECT pg_reload_conf()");
+    await until(async () => {
+      const { rows } = await pool.query("SHOW synchronous_standby_names", [], { asArray: true });
+      return rows[0][0] === "absent";
+    });
+    // The checkpointer is the process that turns the waits on.
+    await pool.script("CHECKPOINT");
+
+    const controller = new AbortController();
+    const outcome = outcomeOf(pool.script("CREATE TABLE t ()", { signal: controller.signal }));
+    const waiting = "SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+    await until(async () => (await pool.query(waiting)).rowCount === 1);
+    controller.abort();
+    assertEquals(await outcome, "unknown_outcome");
+  } finally {
+    await server.stop();
+  }
+}, { needsPrivate: true, needsReplication: true });
+
+serverTest("callbacks run in the async context that registered them", async () => {
+  const user = new AsyncLocalStorage();
+  const seen = new Set();
+  const listeners = (...names) =>
+    Object.fromEntries(
+      names.map((name) => [name, () => void seen.add(`${name} ${user.getStore()}`)]),
+    );
+
+  await using connection = await user.run("opener", () => PostgresConnection.connect(cluster.url));
+  const [pool, listener] = user.run("owner", () => {
+    Object.assign(connection, listeners("onNotification"));
+    return [
+      new PostgresPool(cluster.url, listeners("onConnect", "onNotice", "onParameter", "onClose")),
+      new PostgresListener(cluster.url, listeners("onLost", "onRestored")),
+    ];
+  });
+
+  await user.run("guest", async () => {
+    await connection.script("LISTEN a; NOTIFY a");
+    await listener.listen("a").ready;
+    await pool.script(`SELECT pg_terminate_backend(${listener.processId}); COMMIT`);
+    await pool.close();
+    await until(() => seen.size >= 7);
+    await listener.close();
+  });
+  assertEquals([...seen].filter((line) => !line.endsWith(" owner")), []);
+});
