@@ -5,7 +5,7 @@
  */
 import type { AsyncResource } from "node:async_hooks";
 import { builtIn } from "./built_in.ts";
-import { isDeno, isWorkerd } from "./runtime.ts";
+import { isWorkerd } from "./runtime.ts";
 
 /** The stores of every `AsyncLocalStorage` at one moment. */
 export interface AsyncContext {
@@ -16,19 +16,59 @@ export interface AsyncContext {
 const RESOURCE_TYPE = "groundwork";
 const NO_CONTEXT: AsyncContext = { run: (work) => work() };
 
-/** `null` if the runtime has no contexts to restore. */
-let Resource: typeof AsyncResource | null | undefined;
-/** Node.js before 24, or with a flag, keeps the store of `enterWith()` on the running resource. */
-let isResourceMutable = false;
+/** Deno's access to the value that V8 carries across `await`. */
+interface DenoCore {
+  getAsyncContext(): unknown;
+  setAsyncContext(frame: unknown): void;
+}
 
-/** On Node.js, `AsyncLocalStorage.snapshot()` takes 50 times as long as a resource. */
-class CapturedContext implements AsyncContext {
-  readonly #resource = new Resource!(RESOURCE_TYPE);
+/** Deno's `AsyncResource` adds over a microsecond to these calls. */
+class FrameContext implements AsyncContext {
+  readonly #core: DenoCore;
+  readonly #frame: unknown;
+
+  constructor(core: DenoCore) {
+    this.#core = core;
+    this.#frame = core.getAsyncContext();
+  }
 
   run<Result>(work: () => Result): Result {
-    if (!isResourceMutable) return this.#resource.runInAsyncScope(work);
-    return this.#resource.runInAsyncScope(() => new Resource!(RESOURCE_TYPE).runInAsyncScope(work));
+    const outer = this.#core.getAsyncContext();
+    this.#core.setAsyncContext(this.#frame);
+    try {
+      return work();
+    } finally {
+      this.#core.setAsyncContext(outer);
+    }
   }
+}
+
+/** On Node.js, `AsyncLocalStorage.snapshot()` takes 50 times as long as a resource. */
+class ResourceContext implements AsyncContext {
+  readonly #Resource: typeof AsyncResource;
+  readonly #resource: AsyncResource;
+
+  constructor(Resource: typeof AsyncResource) {
+    this.#Resource = Resource;
+    this.#resource = new Resource(RESOURCE_TYPE);
+  }
+
+  run<Result>(work: () => Result): Result {
+    // Before Node.js 24, `enterWith()` writes into the running resource, so each run gets its own.
+    const runApart = () => new this.#Resource(RESOURCE_TYPE).runInAsyncScope(work);
+    return this.#resource.runInAsyncScope(runApart);
+  }
+}
+
+let capture: (() => AsyncContext) | undefined;
+
+function chooseCapture(): () => AsyncContext {
+  const deno = globalThis.Deno;
+  const core = deno && Reflect.get(deno, Reflect.get(deno, "internal"))?.core;
+  if (core?.getAsyncContext && core.setAsyncContext) return () => new FrameContext(core);
+
+  const Resource = isWorkerd() ? undefined : builtIn("node:async_hooks")?.AsyncResource;
+  return Resource === undefined ? () => NO_CONTEXT : () => new ResourceContext(Resource);
 }
 
 /**
@@ -36,11 +76,7 @@ class CapturedContext implements AsyncContext {
  * another's, so on both `run()` only calls its function.
  */
 export function captureContext(): AsyncContext {
-  if (Resource === undefined) {
-    Resource = isWorkerd() ? null : builtIn("node:async_hooks")?.AsyncResource ?? null;
-    isResourceMutable = !isDeno();
-  }
-  return Resource === null ? NO_CONTEXT : new CapturedContext();
+  return (capture ??= chooseCapture())();
 }
 
 /** Returns a function that calls `callback` in the present context, whoever calls it. */
@@ -49,4 +85,10 @@ export function bindContext<Args extends unknown[], Result>(
 ): (...args: Args) => Result {
   const context = captureContext();
   return (...args) => context.run(() => callback(...args));
+}
+
+/** Returns a controller whose listeners run in the present context, whoever aborts it. */
+export function boundAbortController(): AbortController {
+  const controller = new AbortController();
+  return { signal: controller.signal, abort: bindContext((reason) => controller.abort(reason)) };
 }
