@@ -65,6 +65,10 @@ function parse(text: string | null | undefined): Kept | undefined {
     : undefined;
 }
 
+function hasExpired({ at }: Kept, ttlMs: number): boolean {
+  return at + ttlMs < callerClock.now();
+}
+
 /** Applies the differences between `before` and `after` to `current`. */
 function merge(before: Content, after: Content, current: Content): Content {
   const merged: Content = { values: Object.create(null), flashes: Object.create(null) };
@@ -154,7 +158,8 @@ export function inStore(store: SessionStore, ttlMs: number, isShared: boolean): 
       if (!/^[\w-]{32}$/.test(id)) return undefined;
       const text = await store.get(id);
       const kept = parse(text);
-      if (kept === undefined) return undefined;
+      // A store may ignore the TTL, as a `Map` does.
+      if (kept === undefined || hasExpired(kept, ttlMs)) return undefined;
 
       return {
         content: kept.content,
@@ -197,7 +202,7 @@ export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
       const bytes = decodeBase64Loosely(signed);
       const text = decodeUtf8Loosely(bytes, 0, bytes.length);
       const kept = parse(text);
-      if (kept === undefined || kept.at + ttlMs < callerClock.now()) return undefined;
+      if (kept === undefined || hasExpired(kept, ttlMs)) return undefined;
 
       const id = kept.id ?? hashOf(text);
       const latest = { at: kept.at, text };

@@ -60,7 +60,8 @@ export interface SessionOptions {
    */
   store?: SessionStore | SessionDatabase | SessionCache | SessionRedisClient;
   /**
-   * How long a session lives after it was last used, in milliseconds.
+   * How long a session lives after it was last used, in milliseconds. It may end up to 1% sooner,
+   * which saves a write for most requests.
    *
    * @default {604800000}
    */
@@ -85,6 +86,8 @@ type SessionOf<Values extends object> = string extends keyof Values
   : Session<Values>;
 
 const DAY_MS = 86_400_000;
+/** An unchanged session is written again after this share of its TTL, not for each request. */
+const RENEWAL_SHARE = 0.01;
 
 /** The sessions on which `destroy()` was called: what they hold now owes nothing to the old one. */
 const destroyed = new WeakSet<object>();
@@ -417,8 +420,8 @@ export function session<Values extends object = Record<string, unknown>>(
       return;
     }
 
-    // One that is in use is written again after half of its life.
-    const isOld = found !== undefined && callerClock.now() - found.writtenAtMs > ttlMs / 2;
+    const isOld = found !== undefined &&
+      callerClock.now() - found.writtenAtMs > ttlMs * RENEWAL_SHARE;
     if (state === "same" && !isOld) return;
 
     // Values may have been changed in place since they were set.
