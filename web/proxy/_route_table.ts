@@ -1,4 +1,5 @@
 /** The routes of one configuration, and the choice among them. */
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { HttpError, normalizePath } from "../internal.ts";
 import type { Call } from "./_call.ts";
 import type { Environment } from "./_environment.ts";
@@ -29,6 +30,10 @@ function lenient(path: string): string {
     .replace(/[/\\]+/g, "/").toLowerCase();
 }
 
+function refuses({ respond }: Route["settings"]): boolean {
+  return respond !== undefined && respond.status >= 400;
+}
+
 export class RouteTable {
   /** For responses that belong to no route. */
   readonly responseHeaders: FieldChanges;
@@ -52,7 +57,7 @@ export class RouteTable {
     }).sort((a, b) => bySpecificity([a.host, a.path], [b.host, b.path]));
     this.#hasHosts = this.#rows.some(({ host }) => host !== "");
     this.#hasGuardedPaths = this.#rows.some(({ path }) => path !== "") &&
-      routes.some(({ settings }) => settings.basicAuth || settings.rateLimit);
+      routes.some(({ settings }) => settings.basicAuth || settings.rateLimit || refuses(settings));
   }
 
   /**
@@ -65,7 +70,29 @@ export class RouteTable {
     const routes = routesOf(options).map((settings) =>
       inRoute(settings.name, () => new Route(settings, environment, guards))
     );
-    return new RouteTable(routes, guards, new FieldChanges("response", options.responseHeaders));
+    const table = new RouteTable(
+      routes,
+      guards,
+      new FieldChanges("response", options.responseHeaders),
+    );
+    table.#warnOfDroppedLogins();
+    return table;
+  }
+
+  /** Routes do not nest, so a longer path takes its requests out of a shorter one's login. */
+  #warnOfDroppedLogins(): void {
+    for (const { host, path, route } of this.#rows) {
+      if (route.settings.basicAuth !== undefined || refuses(route.settings)) continue;
+      const outer = this.#rows.find((row) =>
+        row.host === host && row.path !== path && isBelow(path, row.path)
+      )?.route;
+      if (!outer?.settings.basicAuth) continue;
+
+      warnOnce("GROUNDWORK_IDLE_GUARD")(
+        `The route ${route.name} does not inherit the basicAuth of ${outer.name}. ` +
+          "Repeat it there, or write basicAuth: false.",
+      );
+    }
   }
 
   named(name: string): Route | undefined {
@@ -89,7 +116,10 @@ export class RouteTable {
     const own = route.settings;
     const sent = lenient(own.preservePath ? call.rawPath : call.path);
     for (const path of [sent, normalizePath(sent)]) {
-      const { basicAuth, rateLimit } = this.find(hostname, path, "lenientPath")?.settings ?? own;
+      const other = this.find(hostname, path, "lenientPath") ?? route;
+      if (refuses(other.settings)) return other;
+
+      const { basicAuth, rateLimit } = other.settings;
       if (
         (basicAuth && basicAuth !== own.basicAuth) || (rateLimit && rateLimit !== own.rateLimit)
       ) {
