@@ -1,4 +1,5 @@
 /** Tells a client that left from a response that was sent: `Deno.serve` aborts a request's signal for both. */
+import { boundAbortController } from "../_internal/async_context.ts";
 import { isStreaming, markStreaming } from "./_headers.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import { readResponse } from "./server/http1_response.ts";
@@ -10,7 +11,7 @@ export function isOfDenoServe(info: ConnectionInfo): boolean {
 
 /** Follows a request's signal until there is a response, and from then on the response's body. */
 export class DisconnectWatch {
-  readonly #controller = new AbortController();
+  readonly #controller = boundAbortController();
   #followed: AbortSignal | undefined;
   #hasResponse = false;
 

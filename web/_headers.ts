@@ -78,8 +78,20 @@ export function markStreaming<Body extends ReadableStream>(body: Body): Body {
 }
 
 /** Whether a body was marked. */
-export function isStreaming(body: ReadableStream): boolean {
-  return BODIES_OF_STREAMS.has(body);
+export function isStreaming(body: unknown): boolean {
+  return body instanceof ReadableStream && BODIES_OF_STREAMS.has(body);
+}
+
+const FINITE_BODIES = new WeakSet<ReadableStream>();
+
+/** Marks a stream that is sure to end although its length is unknown, so middleware may wait. */
+export function markFinite(body: ReadableStream): void {
+  FINITE_BODIES.add(body);
+}
+
+/** Whether a body was marked as sure to end. */
+export function isFiniteStream(body: unknown): boolean {
+  return body instanceof ReadableStream && FINITE_BODIES.has(body);
 }
 
 /** A response with the same status and headers, its own to change, and another body. */

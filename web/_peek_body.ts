@@ -1,5 +1,8 @@
 import { concat } from "@std/bytes";
-import { deadline } from "../_internal/time.ts";
+import { systemClock, type Timer } from "../_internal/time.ts";
+import { markStreaming } from "./_headers.ts";
+
+const encoder = new TextEncoder();
 
 /** The beginning of a body, and a body that still has all of it. */
 export interface PeekedBody {
@@ -10,39 +13,49 @@ export interface PeekedBody {
 }
 
 /**
- * Reads a body until it ends or at least `bytes` of it are there. With `eager`, it stops where
- * the body does not end at once: the rest of a slow body is not waited for.
+ * Reads a body until it ends or at least `minBytes` of it are there. It waits for the first
+ * `awaitedChunks`, and then takes only what comes within one turn of the event loop.
  */
 export async function peekBody(
-  source: ReadableStream<Uint8Array>,
+  source: string | Uint8Array | ReadableStream<Uint8Array>,
   minBytes: number,
-  eager = false,
+  awaitedChunks = Infinity,
 ): Promise<PeekedBody> {
+  if (!(source instanceof ReadableStream)) {
+    const bytes = typeof source === "string"
+      ? encoder.encode(source)
+      : source as PeekedBody["bytes"];
+    return { bytes, isComplete: true, body: bytes };
+  }
+
   const reader = source.getReader();
   const chunks: Uint8Array[] = [];
-  let size = 0;
-  let pending: Promise<ReadableStreamReadResult<Uint8Array>> | undefined;
-  while (size < minBytes) {
-    pending = reader.read();
-    const result = eager && chunks.length > 0 ? await raceWithTurn(pending) : await pending;
-    if (result === undefined) break;
-    pending = undefined;
-    if (result.done) {
-      const bytes = concat(chunks);
-      return { bytes, isComplete: true, body: bytes };
+  const late = Promise.withResolvers<void>();
+  let timer: Timer | undefined;
+  try {
+    for (let size = 0; size < minBytes; size += chunks.at(-1)!.byteLength) {
+      if (chunks.length === awaitedChunks) timer = systemClock.after(0, late.resolve);
+      const reading = reader.read();
+      const result = await Promise.race([reading, late.promise]);
+      if (!result) {
+        const body = markStreaming(resume(reader, chunks, reading));
+        return { bytes: concat(chunks), isComplete: false, body };
+      }
+
+      if (result.done) {
+        const bytes = concat(chunks);
+        return { bytes, isComplete: true, body: bytes };
+      }
+      chunks.push(result.value);
     }
-    chunks.push(result.value);
-    size += result.value.byteLength;
+    return { bytes: concat(chunks), isComplete: false, body: resume(reader, chunks, undefined) };
+  } finally {
+    timer?.cancel();
   }
-  return { bytes: concat(chunks), isComplete: false, body: resume(reader, chunks, pending) };
 }
 
-/** Resolves to undefined if the promise does not settle within a turn of the event loop. */
-function raceWithTurn<T>(promise: Promise<T>): Promise<T | undefined> {
-  return deadline(promise, 0, () => undefined);
-}
-
-function resume(
+/** Returns a stream of the chunks that were read, of the read under way, and of the rest. */
+export function resume(
   reader: ReadableStreamDefaultReader<Uint8Array>,
   chunks: Uint8Array[],
   pending: Promise<ReadableStreamReadResult<Uint8Array>> | undefined,

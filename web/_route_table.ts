@@ -29,6 +29,13 @@ export interface PassingRoute extends Scope {
   readonly middleware: readonly Middleware[];
 }
 
+/** A function that was registered as middleware, or that may have been meant as one. */
+export interface UsedMiddleware extends Scope {
+  readonly given: Middleware;
+  /** What stands for it in the routes that follow. A route's handler has none. */
+  readonly entry?: Middleware;
+}
+
 /** Whether a scope includes a method; that of `GET` includes `HEAD`. */
 export function includesMethod({ method }: Scope, asked: string): boolean {
   return method === "*" || method === asked || (method === "GET" && asked === "HEAD");
@@ -45,6 +52,8 @@ export interface RouteTable {
   /** The groups, for requests below them that match no route. */
   readonly groups: { readonly prefix: string; readonly middleware: () => Middleware[] }[];
   readonly passing: PassingRoute[];
+  /** The middleware that has not been compared with the routes yet. */
+  readonly unchecked: UsedMiddleware[];
   onError?: (error: unknown, context: Context) => Response | Promise<Response>;
   /** Whether `route()` has copied the routes, so that a later change would be lost. */
   isJoined?: boolean;
@@ -58,6 +67,12 @@ export const scopes: WeakMap<Middleware, Scope & { inner: Middleware }> = new We
 
 /** The joined applications with an error handler that a request has entered, the innermost first. */
 export const entered: WeakMap<Context, readonly RouteTable[]> = new WeakMap();
+
+/** Warns of middleware that misses its routes. Called once the routes are complete. */
+export function checkMiddleware(table: RouteTable): void {
+  const used = table.unchecked.splice(0);
+  table.features.warnOfIdleGuards?.(used, table);
+}
 
 /** Throws if a change of the table would not reach the application that it is joined to. */
 export function checkNotJoined(table: RouteTable, action: string): void {

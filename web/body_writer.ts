@@ -1,3 +1,8 @@
+import { stopIterator } from "../_internal/sync/stop_iterator.ts";
+import { bindContext, boundAbortController } from "../_internal/async_context.ts";
+import { abortable } from "../_internal/sync/abortable.ts";
+import { bindStream, markBound } from "./request/bound_stream.ts";
+
 /** How many bytes wait for a slow reader before {@linkcode BodyWriter.write} does not resolve. */
 export const MAX_BUFFERED_BYTES = 64 * 1024;
 
@@ -12,6 +17,11 @@ export type StreamSource =
   | ReadableStream<Uint8Array>
   | AsyncIterable<string | Uint8Array>
   | ((writer: BodyWriter) => void | Promise<void>);
+
+/** Anything but bytes is left for the reader to refuse. */
+function copyOf(chunk: Uint8Array): Uint8Array {
+  return chunk instanceof Uint8Array ? new Uint8Array(chunk) : chunk;
+}
 
 /** Internals of a {@linkcode BodyWriter} that its stream drives. */
 interface Pipe {
@@ -57,8 +67,8 @@ export class BodyWriter {
   }
 
   /**
-   * Sends a chunk; text goes as UTF-8. Resolves when the next one may be written. The bytes belong
-   * to the stream from then on.
+   * Sends a chunk; text goes as UTF-8. Resolves when the next one may be written. The bytes are
+   * copied, so their buffer can be filled again.
    *
    * @throws The reason of {@linkcode signal} if the client is gone. A producer may let it pass.
    *
@@ -76,7 +86,7 @@ export class BodyWriter {
    */
   async write(chunk: string | Uint8Array): Promise<void> {
     this.#abort.signal.throwIfAborted();
-    const bytes = typeof chunk === "string" ? encoder.encode(chunk) : chunk;
+    const bytes = typeof chunk === "string" ? encoder.encode(chunk) : copyOf(chunk);
     if (bytes.byteLength === 0) return;
     this.#chunks++;
     const { controller } = this.#pipe;
@@ -109,22 +119,18 @@ export async function forEachUntilAborted<T>(
   use: (value: T) => Promise<void>,
 ): Promise<void> {
   const iterator = source[Symbol.asyncIterator]();
-  let onAbort = () => {};
-  const aborted = new Promise<never>((_, reject) => onAbort = () => reject(signal.reason));
-  signal.addEventListener("abort", onAbort, { once: true });
+  let pending: Promise<IteratorResult<T>> | undefined;
   try {
     while (true) {
       signal.throwIfAborted();
-      const next = await Promise.race([iterator.next(), aborted]);
+      pending = Promise.resolve(iterator.next());
+      const next = await abortable(pending, signal);
       if (next.done) return;
       await use(next.value);
     }
   } catch (error) {
-    // Not awaited: a stuck iterator must not keep the stream. What it throws has no one to go to.
-    iterator.return?.()?.then(undefined, () => {});
+    stopIterator(iterator, pending);
     throw error;
-  } finally {
-    signal.removeEventListener("abort", onAbort);
   }
 }
 
@@ -139,7 +145,7 @@ export function bodyFrom(
   onError: (error: unknown) => void,
   closing?: AbortSignal,
 ): ReadableStream<Uint8Array> {
-  const abort = new AbortController();
+  const abort = boundAbortController();
   const pipe: Pipe = { controller: undefined!, wake: () => {}, drained: undefined };
   const stop = (reason: unknown) => {
     abort.abort(reason);
@@ -152,7 +158,7 @@ export function bodyFrom(
     stop(closing!.reason);
     pipe.controller.close();
   };
-  const run = async () => {
+  const run = bindContext(async () => {
     try {
       if (closing?.aborted) onClosing();
       else if (!clientSignal.aborted) await produce(new BodyWriter(abort, pipe));
@@ -166,9 +172,10 @@ export function bodyFrom(
       clientSignal.removeEventListener("abort", onClientAbort);
       closing?.removeEventListener("abort", onClosing);
     }
-  };
+  });
+
   let isStarted = false;
-  return new ReadableStream<Uint8Array>({
+  const body = new ReadableStream<Uint8Array>({
     start(controller) {
       pipe.controller = controller;
     },
@@ -186,6 +193,7 @@ export function bodyFrom(
       stop(reason ?? new DOMException("The client closed the connection", "AbortError"));
     },
   }, { highWaterMark: 0, size: (chunk) => chunk.byteLength });
+  return markBound(body);
 }
 
 /** Makes a body from anything that can be streamed. */
@@ -194,7 +202,7 @@ export function bodyFromSource(
   clientSignal: AbortSignal,
   onError: (error: unknown) => void,
 ): ReadableStream<Uint8Array> {
-  if (source instanceof ReadableStream) return source;
+  if (source instanceof ReadableStream) return bindStream(source);
   if (typeof source === "function") return bodyFrom(source, clientSignal, onError);
   return bodyFrom(
     (writer) => forEachUntilAborted(source, writer.signal, (chunk) => writer.write(chunk)),

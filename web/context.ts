@@ -1,4 +1,4 @@
-import { isForeign, ownResponse } from "./_decoded_response.ts";
+import { isForeign } from "./_decoded_response.ts";
 import type { DisconnectWatch } from "./_disconnect.ts";
 import { addValue, isSharedField } from "./_headers.ts";
 import { type DeclaredJson, jsonText } from "./_json_text.ts";
@@ -16,6 +16,8 @@ import { TAKES_TEXT, TextResponse } from "./request/text_response.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
+import { copyResponse } from "./request/copy_response.ts";
+import { bindUnlessNative } from "./request/bound_stream.ts";
 
 /**
  * Headers of a response, as a plain record: the cheapest form.
@@ -67,7 +69,8 @@ export interface ContextHost {
 export type MiddlewareResult = Response | void | Promise<Response | void>;
 
 /**
- * Runs the rest of the chain and resolves to its response. May be called once.
+ * Runs the rest of the chain and resolves to this request's copy of its response.
+ * May be called once.
  *
  * @category Application
  */
@@ -197,6 +200,12 @@ const TEXT = contentType("text/plain;charset=UTF-8");
 const HTML = contentType("text/html; charset=utf-8");
 const JSON_TYPE = contentType("application/json");
 
+/**
+ * The request whose cookies each response has. A middleware may keep what `next()` gave it, and
+ * return that to other users after an outer layer has added a session.
+ */
+const cookieOwners = new WeakMap<Response, object>();
+
 /** Throws only when a binding is read, since Hono's middleware tests for names with `in`. */
 const NO_BINDINGS: Bindings = new Proxy(Object.freeze({}), {
   get() {
@@ -237,11 +246,15 @@ export class Context<
 > {
   readonly #host: ContextHost;
   #request: Request;
+  /** This request's own copy of the response, unless it needed none and has been handed over. */
   #response: Response | undefined;
+  /** The value of `c.res = …`, which its maker may change until the response is next needed. */
+  #assigned: Response | undefined;
+  #isHandedOver = false;
   #draft: Response | undefined;
   /** All headers that were set on the context, in order: each response in turn gets them. */
   #staged: StagedHeader[] | undefined;
-  /** The response whose copy took its place, as its own headers cannot be changed. */
+  /** The response that `#response` is a copy of. */
   #copied: Response | undefined;
   #variables: Partial<Variables> | undefined;
   #search: URLSearchParams | undefined;
@@ -249,6 +262,8 @@ export class Context<
   #cookies: Map<string, string> | undefined;
   #deadline: Deadline | undefined;
   #disconnect: DisconnectWatch | undefined;
+  /** Stands for this request in `cookieOwners`, which must not keep the request alive. */
+  #identity: object | undefined;
   #status = 200;
   #failure: { readonly error: unknown } | undefined;
 
@@ -339,10 +354,12 @@ export class Context<
    * headers the response gets, as if {@linkcode Context.header} had set them.
    */
   get res(): Response {
+    this.#takeAssigned();
     return this.#response ?? (this.#draft ??= new Response());
   }
 
   set res(response: Response | undefined) {
+    this.#takeAssigned();
     if (response === undefined) {
       this.#response = this.#copied = undefined;
       return;
@@ -352,9 +369,14 @@ export class Context<
       const fields = stagedOf(this.#response).filter(({ name }) =>
         name === "content-location" || !describesBody(name)
       );
-      response = withHeaders(response, fields, setEarly);
+      response = withHeaders(copyResponse(response), fields, setEarly);
     }
-    this.accept(response);
+    this.#takeDraft();
+    this.#assigned = response;
+  }
+
+  #takeAssigned(): void {
+    if (this.#assigned !== undefined) this.accept(this.#assigned);
   }
 
   /** Treats the headers of the draft as set on the context. */
@@ -398,7 +420,7 @@ export class Context<
 
   /**
    * Lets work go on after the response, also on a host that would stop it there. Its failure is logged.
-   * The shutdown of `serve()` does not wait for it.
+   * A graceful shutdown of `serve()` waits for it, within `shutdownTimeoutMs`.
    *
    * @example
    * ```ts
@@ -418,6 +440,7 @@ export class Context<
   waitUntil(work: Promise<unknown>): void {
     const logged = Promise.resolve(work).catch((error) => this.#host.reportError(error, this));
     this.info.executionCtx?.waitUntil(logged);
+    this.info.waitUntil?.(logged);
   }
 
   /** @deprecated Use {@linkcode Context.hasRes}. Hono's middleware knows it by this name. */
@@ -450,7 +473,7 @@ export class Context<
 
   /** Whether there is a response to read. */
   get hasRes(): boolean {
-    return this.#response !== undefined;
+    return this.#response !== undefined || this.#assigned !== undefined;
   }
 
   /**
@@ -552,6 +575,7 @@ export class Context<
     const isSecure = this.info.secure ?? this.#request.url.startsWith("https:");
     const cookie = jar.format(name, value, options, isSecure, this.#host);
 
+    this.#takeAssigned();
     const start = cookie.slice(0, cookie.indexOf("=") + 1);
     const stays = (header: StagedHeader) =>
       header.name !== "set-cookie" || !header.value.startsWith(start);
@@ -689,6 +713,7 @@ export class Context<
     mode: HeaderMode | { append?: boolean } = "set",
   ): void {
     bound(this).#takeDraft();
+    this.#takeAssigned();
     if (value === undefined) {
       this.#unstage(name);
       return this.#change([], name);
@@ -704,9 +729,14 @@ export class Context<
   /** Removes a header from the response, if there is one yet, and then puts others on it. */
   #change(added: readonly StagedHeader[], removed?: string): void {
     const response = this.#response;
-    if (response === undefined) return;
+    if (response === undefined || this.#isHandedOver) return;
     this.#response = withHeaders(response, added, setLate, removed);
     if (this.#response !== response) this.#copied = response;
+    this.#noteCookies(added);
+  }
+
+  #noteCookies(added: readonly StagedHeader[]): void {
+    if (added.some(isCookie)) cookieOwners.set(this.#response!, this.#identity ??= {});
   }
 
   /** Forgets the values that were set for a header. */
@@ -743,6 +773,7 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): Response {
+    if (body instanceof ReadableStream) body = bindUnlessNative(body);
     return bound(this).#answer(body as BodyInit | null, status, undefined, headers);
   }
 
@@ -1005,7 +1036,18 @@ export class Context<
    * @internal
    */
   handOver(response: Response): Response {
-    return this.#disconnect === undefined ? response : this.#disconnect.watch(response);
+    const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.hasRes ||
+      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
+    let final = needsCopy ? this.accept(response) : response;
+    // Another application may pass this one on, cookies included.
+    if (this.#identity !== undefined) {
+      final = copyResponse(final);
+      cookieOwners.delete(final);
+    }
+
+    this.#response = final;
+    this.#isHandedOver = true;
+    return this.#disconnect === undefined ? final : this.#disconnect.watch(final);
   }
 
   /** When the response is due, in epoch milliseconds, or `undefined`. */
@@ -1032,26 +1074,34 @@ export class Context<
   errorResponse(error: unknown): Promise<Response> {
     this.#takeDraft();
     // The response that an outer layer may have had is void, but not what the layers had set.
-    this.#response = this.#copied = undefined;
+    this.#response = this.#copied = this.#assigned = undefined;
     this.#staged = this.#staged?.filter(fitsError);
     this.#failure = { error };
     return this.#host.errorResponse(error, this);
   }
 
-  /** Makes a response the current one, with the headers that were set on the context. */
+  /** Makes a copy of a response the current one, with the headers that were set on the context. */
   accept(response: Response): Response {
+    this.#assigned = undefined;
     this.#takeDraft();
     const before = this.#response;
     if (response === before) return response;
-    // A layer that kept what next() gave it: the copy has all that was set since.
+    // A layer that kept the original: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
-    const own = isForeign(response) ? ownResponse(response) : response;
-    if (this.#staged === undefined) return this.#response = own;
+
+    const copy = copyResponse(response);
+    const owner = cookieOwners.get(response);
+    if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
+    this.#copied = response;
+    if (this.#staged === undefined) return this.#response = copy;
+
     // One that takes another's place describes its own body.
     const staged = before === undefined
       ? this.#staged
       : this.#staged.filter(({ name }) => !describesBody(name));
-    return this.#response = withHeaders(own, staged, setEarly);
+    this.#response = withHeaders(copy, staged, setEarly);
+    this.#noteCookies(staged);
+    return this.#response;
   }
 
   /** The value that was set for a header, which overrides a helper's default. */
@@ -1169,7 +1219,7 @@ function setLate(headers: Headers, { name, value, mode }: StagedHeader): void {
   }
 }
 
-/** Puts headers on a response; one whose headers cannot be changed, such as a redirect, gets copied. */
+/** Puts headers on a response; an upgrade whose headers cannot be changed gets copied. */
 function withHeaders(
   response: Response,
   staged: readonly StagedHeader[],
@@ -1186,13 +1236,16 @@ function withHeaders(
     return change(response);
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    // Not possible for a network error, whose status is 0: the copy throws.
     return change(new Response(response.body, response));
   }
 }
 
 function stagedOf({ headers }: Response): StagedHeader[] {
   return Array.from(headers, ([name, value]) => ({ name, value, mode: "set" }));
+}
+
+function isCookie({ name }: StagedHeader): boolean {
+  return name.length === "set-cookie".length && name.toLowerCase() === "set-cookie";
 }
 
 function toCookieHeader(value: string): StagedHeader {

@@ -67,6 +67,8 @@ export interface ConnectionInfo {
   readonly completed?: Promise<void>;
   /** The fields after a chunked body; resolves empty where there are none, rejects with the body. */
   readonly trailers?: Promise<Headers>;
+  /** Makes a graceful shutdown wait for work that outlives the response. Its failure is logged. */
+  waitUntil?(work: Promise<unknown>): void;
   /** Sends 103 Early Hints (RFC 8297), usually `Link` fields, before the response. */
   earlyHints?(headers: HeadersInit): Promise<void>;
   /**
@@ -147,6 +149,8 @@ export interface ProtocolHost {
   requestStarted(): void;
   /** Once for each request, when its response was sent or given up. */
   requestEnded(): void;
+  /** Makes a graceful shutdown wait for work that outlives its response. */
+  waitUntil?(work: Promise<unknown>): void;
 }
 
 /**

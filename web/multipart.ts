@@ -14,6 +14,7 @@ import { checkLimits, checkOptions, truthy } from "../_internal/options.ts";
 import { absolutePath, renamePatiently } from "../_internal/disk/file_names.ts";
 import { hexDigit, trimBlanks } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
+import { cancellableBody } from "./request/cancellable_body.ts";
 
 const SAVE_RULES = { overwrite: truthy } as const;
 
@@ -387,7 +388,7 @@ export async function* readMultipart(
   const boundary = match?.[1] ?? match?.[2];
   if (boundary === undefined) bad("its type has no boundary");
   if (source.body === null) bad("there is no body");
-  const splitter = new Splitter(source.body, boundary);
+  const splitter = new Splitter(cancellableBody(source.body, type), boundary);
   let isFinished = false;
   try {
     // The preamble before the first boundary is ignored.

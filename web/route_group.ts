@@ -4,6 +4,7 @@ import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./_compose.ts";
 import { markMounted } from "./_mount.ts";
 import {
+  checkMiddleware,
   checkNotJoined,
   entered,
   includesMethod,
@@ -267,10 +268,13 @@ export class RouteGroup<
     if (middleware.length === 0 || middleware.some((entry) => typeof entry !== "function")) {
       throw new TypeError("Cannot use a middleware that is not a function");
     }
-    if (typeof first !== "string") this.#middleware.push(first, ...rest);
-    else {
-      const scope = { method: "*", pattern: join(this.#prefix, first) };
-      this.#middleware.push(...rest.map((entry) => onlyFor(this.#table.features, scope, entry)));
+
+    const entries = typeof first === "string" ? this.#scoped("*", first, rest) : middleware;
+    for (const entry of entries) {
+      const { method = "*", pattern = `${this.#prefix}/*`, inner = entry } = scopes.get(entry) ??
+        {};
+      this.#middleware.push(entry);
+      this.#table.unchecked.push({ method, pattern, given: inner, entry });
     }
     return this;
   }
@@ -344,6 +348,7 @@ export class RouteGroup<
     const outer = this.chainOfMiddleware();
     if (table.onError !== undefined) outer.push(entering(table));
     const hasRoutes = table.router.routes.length > 0;
+    if (hasRoutes) checkMiddleware(table);
     const moved = new Map<Middleware, Middleware>();
     const move = (middleware: Middleware): Middleware => {
       const scope = scopes.get(middleware) ??
@@ -428,6 +433,17 @@ export class RouteGroup<
     return [...outer, ...this.#middleware];
   }
 
+  /** Limits middleware to a method and a pattern. */
+  #scoped(method: string, pattern: string, middleware: readonly Middleware[]): Middleware[] {
+    const patterns = [join(this.#prefix, pattern)];
+    // In the group `/a`, a route "b" is `/ab`. A guard "b" is more likely meant for `/a/b`.
+    if (this.#prefix !== "" && /^[\w:]/.test(pattern)) patterns.push(`${this.#prefix}/${pattern}`);
+
+    return patterns.flatMap((full) =>
+      middleware.map((entry) => onlyFor(this.#table.features, { method, pattern: full }, entry))
+    );
+  }
+
   #add(method: string, pattern: string, handlers: readonly Registered[]): this {
     if (typeof pattern !== "string") {
       throw new TypeError(
@@ -448,18 +464,14 @@ export class RouteGroup<
     }
     if (handler.length >= 2 && !readsRest(handler)) {
       // As a route it would lose against more specific ones, which it may be meant to guard.
-      const scope = { method, pattern: full };
-      this.use(
-        ...(handlers.flat() as Middleware[]).map((entry) =>
-          onlyFor(this.#table.features, scope, entry)
-        ),
-      );
-      this.#registerPassing(scope, this.chainOfMiddleware());
+      this.use(...this.#scoped(method, pattern, handlers.flat() as Middleware[]));
+      this.#registerPassing({ method, pattern: full }, this.chainOfMiddleware());
       return this;
     }
 
     const last = readsRest(handler) ? withRestOfRoute(handler) : handler;
     this.#register(method, full, middleware, last);
+    if (full.includes("*")) this.#table.unchecked.push({ method, pattern: full, given: handler });
     return this;
   }
 

@@ -1,3 +1,4 @@
+import { captureContext } from "../../_internal/async_context.ts";
 import { reportCallback } from "../_callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { PATH_RULES } from "../_options.ts";
@@ -5,6 +6,7 @@ import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../_compose.ts";
 import { linkToMount } from "../_mount.ts";
 import {
+  checkMiddleware,
   checkNotJoined,
   type Endpoint,
   entered,
@@ -30,7 +32,7 @@ import type {
 import { toBodyError } from "../_body_error.ts";
 import { RouteSet } from "../_route_set.ts";
 import type { Features } from "../features/features.ts";
-import { connectionOf } from "../request/connection_of.ts";
+import { connectionOf, testConnection } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import type { Params, RouteMatch, RouterOptions } from "../router.ts";
@@ -121,14 +123,23 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       options = checkOptions<CoreAppOptions>("CoreApp", options, RULES);
     }
     const router = new RouteSet<Endpoint>(options, features?.compilerFor?.(options.matcher));
-    const table: RouteTable = { router, features: features ?? {}, groups: [], passing: [] };
+    const table: RouteTable = {
+      router,
+      features: features ?? {},
+      groups: [],
+      passing: [],
+      unchecked: [],
+    };
     super(table, "", undefined);
     this.#router = router;
     this.#table = table;
     this.#options = options;
-    this.fetch = ownHandler<CoreApp["fetch"]>((request, info, executionCtx) =>
-      this.#handle(request, connectionOf(request, info, executionCtx))
-    );
+    this.fetch = ownHandler<CoreApp["fetch"]>((request, info, executionCtx) => {
+      const connection = connectionOf(request, info, executionCtx);
+      // Our own servers, which give a local address, have made a context for the request already.
+      if ("localAddr" in connection) return this.#handle(request, connection);
+      return captureContext().run(() => this.#handle(request, connection));
+    });
   }
 
   /** The routes in the order of registration. */
@@ -195,7 +206,8 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   }
 
   /**
-   * Makes a request of the application without a server: for tests. `env` becomes `c.env`.
+   * Makes a request of the application without a server: for tests. `env` becomes `c.env`. Without
+   * it, the client's address is 127.0.0.1.
    *
    * @throws {TypeError} If the path and the options make no valid request.
    *
@@ -218,7 +230,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     const request = input instanceof Request
       ? markCopy(new Request(input, init), input)
       : new Request(new URL(input, "http://localhost"), init);
-    return await this.fetch(request, env, executionCtx);
+    return await this.fetch(request, env ?? testConnection(input, executionCtx), executionCtx);
   }
 
   /** Logs an error that became a 500 or broke a stream. */
@@ -260,6 +272,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
 
   #handle(received: Request, connection: ConnectionInfo): Response | Promise<Response> {
     const { features } = this.#table;
+    if (this.#table.unchecked.length > 0) checkMiddleware(this.#table);
     const [asked, info] = features.forwarded?.(received, connection) ?? [received, connection];
     const rawPath = pathOf(asked.url);
     const path = normalizePath(rawPath);
@@ -397,7 +410,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   }
 
   #finish(result: Response, context: Context): Response | Promise<Response> {
-    const response = context.handOver(context.accept(responseOf(context, result)));
+    const response = context.handOver(responseOf(context, result));
     context.clearDeadline();
     const { finishUpgrade, headOf } = this.#table.features;
     if (response.status === 101) return finishUpgrade?.(context, response) ?? response;

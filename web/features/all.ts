@@ -14,6 +14,8 @@ import { closerDeadline } from "./deadline.ts";
 import type { Features } from "./features.ts";
 import { FORMS } from "./forms.ts";
 import { STREAMING } from "./streaming.ts";
+import { bodyOf } from "../server/http1_response.ts";
+import { warnOfIdleGuards } from "./idle_guards.ts";
 
 /** All but those that depend on an application's options. */
 export const ALL_FEATURES: Features = {
@@ -25,6 +27,7 @@ export const ALL_FEATURES: Features = {
   keepBody: asLazyRequest,
   withUrl,
   markReplacement,
+  warnOfIdleGuards,
   finishUpgrade: (c, response) => isMounted(c) ? response : finishUpgrade(c.lazyReq, response),
 
   async file(path, options, { request, chosen }) {
@@ -65,7 +68,7 @@ const MAX_HEAD_BYTES = 1024 * 1024;
 
 /** The same headers without the body, and the body's length where it is there at once. */
 async function measuredHead(response: Response): Promise<Response> {
-  const peeked = await peekBody(response.body!, MAX_HEAD_BYTES, true);
+  const peeked = await peekBody(bodyOf(response)!, MAX_HEAD_BYTES, 0);
   const head = new Response(null, response);
   if (peeked.isComplete) head.headers.set("content-length", String(peeked.bytes.byteLength));
   else if (peeked.body instanceof ReadableStream) peeked.body.cancel().catch(() => {});

@@ -4,6 +4,7 @@
  */
 import type { DisconnectWatch } from "../_disconnect.ts";
 import type { Compile } from "../_route_set.ts";
+import type { RouteTable, UsedMiddleware } from "../_route_table.ts";
 import type { ParseBodyOptions, ParsedBody } from "../app_request.ts";
 import type { StreamSource } from "../body_writer.ts";
 import type { Context, ContextHost, Middleware, RouteHandler } from "../context.ts";
@@ -74,6 +75,7 @@ export interface Features {
   withUrl?(request: Request, url: string): Request;
   markReplacement?(request: Request, replaced: Request): void;
   watchDisconnect?(info: ConnectionInfo): DisconnectWatch | undefined;
+  warnOfIdleGuards?(used: readonly UsedMiddleware[], table: RouteTable): void;
   /** Is told of each request that has found its route. */
   onRoute?(context: Context): void;
   finishUpgrade?(context: Context, response: Response): Response;

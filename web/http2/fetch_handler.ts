@@ -1,4 +1,5 @@
 /** Lets a fetch-style handler respond on a stream. */
+import { bindContext } from "../../_internal/async_context.ts";
 import type { ConnectionInfo, Handler, ProtocolHost, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { LazyRequest } from "../server/http1_request.ts";
@@ -9,6 +10,8 @@ import type { Addresses, ExchangeLimits, ExchangeStream } from "./exchange_strea
 import { hasValidUrl } from "./message.ts";
 import type { Http2Request } from "./stream.ts";
 import { Tunnel } from "./tunnel.ts";
+import { markUpgrade } from "../request/copy_response.ts";
+import { mayHideWholeBody, recoverWholeBody } from "../server/hidden_body.ts";
 
 const encoder = new TextEncoder();
 const EMPTY = new Uint8Array(0);
@@ -68,6 +71,10 @@ export class FetchExchange implements ConnectionInfo {
     return this.#source.trailers;
   }
 
+  waitUntil(work: Promise<unknown>): void {
+    this.#host.waitUntil?.(work);
+  }
+
   // deno-lint-ignore require-await -- failures are rejections, as over HTTP/1
   async earlyHints(headers: HeadersInit): Promise<void> {
     if (this.#hasResponded) throw new TypeError("Cannot send early hints after the response began");
@@ -75,15 +82,15 @@ export class FetchExchange implements ConnectionInfo {
   }
 
   sendTrailers(trailers: () => HeadersInit | Promise<HeadersInit>): void {
-    this.#makeTrailers = trailers;
+    this.#makeTrailers = bindContext(trailers);
   }
 
   upgrade(headers: HeadersInit, take: Upgrade["take"]): Response {
     if (this.#stream.request.method !== "CONNECT") {
       throw new TypeError("Cannot upgrade a connection whose client did not ask for it");
     }
-    const response = new Response(null, { headers });
-    this.#upgrade = { response, take };
+    const response = markUpgrade(new Response(null, { headers }));
+    this.#upgrade = { response, take: bindContext(take) };
     return response;
   }
 
@@ -106,7 +113,10 @@ export class FetchExchange implements ConnectionInfo {
         response = await host.onError(error, request);
         checkResponse(response);
       }
-      const sending = this.#send(readResponse(response));
+
+      const outgoing = readResponse(response);
+      if (mayHideWholeBody(outgoing.body)) outgoing.body = await recoverWholeBody(outgoing.body);
+      const sending = this.#send(outgoing);
       if (sending !== undefined) await sending;
       this.#stream.discard();
       this.#completed?.resolve();
@@ -183,7 +193,7 @@ export class FetchExchange implements ConnectionInfo {
   async #sendStream(body: ReadableStream<Uint8Array>): Promise<void> {
     const stream = this.#stream;
     const reader = body.getReader();
-    const onAbort = () => void reader.cancel(stream.error).catch(() => {});
+    const onAbort = bindContext(() => void reader.cancel(stream.error).catch(() => {}));
     stream.signal.addEventListener("abort", onAbort, { once: true });
     try {
       while (true) {

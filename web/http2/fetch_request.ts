@@ -1,4 +1,5 @@
 /** A stream's request as `LazyRequest` reads it. */
+import { boundAbortController } from "../../_internal/async_context.ts";
 import { HttpError } from "../http_error.ts";
 import { realRequest, wholeBody } from "../server/body_source.ts";
 import type { RequestSource } from "../server/http1_request.ts";
@@ -18,6 +19,7 @@ export class FetchRequest implements RequestSource {
   bodyError: unknown;
   readonly #stream: ExchangeStream;
   readonly #limits: ExchangeLimits;
+  #signal: AbortSignal | undefined;
   #bodyBytes = 0;
   #trailers: PromiseWithResolvers<Headers> | undefined;
 
@@ -32,11 +34,17 @@ export class FetchRequest implements RequestSource {
   }
 
   get signal(): AbortSignal {
-    return this.#stream.signal;
+    if (this.#signal === undefined) {
+      // The stream's own signal aborts in the connection's async context.
+      const controller = boundAbortController();
+      this.#signal = controller.signal;
+      this.onAbort((reason) => controller.abort(reason));
+    }
+    return this.#signal;
   }
 
   onAbort(listener: (reason: unknown) => void): void {
-    const { signal } = this;
+    const { signal } = this.#stream;
     if (signal.aborted) listener(signal.reason);
     else signal.addEventListener("abort", () => listener(signal.reason));
   }

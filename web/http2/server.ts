@@ -1,4 +1,5 @@
 import { decodeBase64Url } from "@std/encoding";
+import { captureContext } from "../../_internal/async_context.ts";
 import { reportCallback, unawaited } from "../_callbacks.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
@@ -81,6 +82,8 @@ class Owner implements ConnectionOwner {
   readonly #bytes: ByteStream;
   readonly #host: ProtocolHost;
   readonly #onStream: Http2Options["onStream"];
+  /** The server's async context, in which each request starts. */
+  readonly #context = captureContext();
   /** Handlers that run, those of cancelled streams too. */
   #running = 0;
 
@@ -99,6 +102,10 @@ class Owner implements ConnectionOwner {
     }
     // A client that cancels its requests must not get more handlers running than one that waits.
     if (this.#running >= this.limits.streams) return stream.cancel("refused_stream");
+    this.#context.run(() => this.#start(stream));
+  }
+
+  #start(stream: StreamCore): void {
     this.#running++;
     this.#host.requestStarted();
     const ended = () => {

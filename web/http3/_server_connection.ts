@@ -1,4 +1,5 @@
 /** A server's connection: hands requests to the handler, and shuts down without losing one. */
+import { captureContext } from "../../_internal/async_context.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { ProtocolHost } from "../handler.ts";
 import type { Addresses } from "../http2/exchange_stream.ts";
@@ -18,6 +19,8 @@ const SLOW_BYTES_PER_MS = 125;
 const MAX_LINGER_MS = 30_000;
 
 export class ServerConnection extends Connection {
+  /** The server's async context, in which each request starts. */
+  readonly #context = captureContext();
   readonly #host: ProtocolHost;
   readonly #addresses: Addresses;
   /** Handlers that run, those of cancelled requests too. */
@@ -71,7 +74,7 @@ export class ServerConnection extends Connection {
     this.#running++;
     host.requestStarted();
     const exchange = new FetchExchange(stream, this.#addresses, host, this.limits);
-    await exchange.run(handlerFor(stream.request, host));
+    await this.#context.run(() => exchange.run(handlerFor(stream.request, host)));
     this.#running--;
     host.requestEnded();
     if (stream.error?.remote) this.#countReset();

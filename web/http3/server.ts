@@ -1,3 +1,4 @@
+import { captureContext } from "../../_internal/async_context.ts";
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { QuicHost, QuicListener, QuicProtocol } from "../handler.ts";
@@ -43,6 +44,7 @@ class Http3Listener implements QuicListener {
   readonly #limits: Http3Limits;
   readonly #endpoint: Endpoint;
   readonly #connections = new Set<ServerConnection>();
+  readonly #context = outsideTrace(captureContext);
   #handshakes = 0;
 
   constructor(host: QuicHost, limits: Http3Limits, announcedPort: number) {
@@ -57,7 +59,9 @@ class Http3Listener implements QuicListener {
 
   setCertificate({ cert, key }: { cert: string; key: string }): void {
     const options = { ...transportOf(this.#limits, true), cert, key, alpnProtocols: ["h3"] };
-    outsideTrace(() => this.#endpoint.listen(options, (incoming) => void this.#serve(incoming)));
+    const accept = (incoming: Deno.QuicIncoming) =>
+      this.#context.run(() => void this.#serve(incoming));
+    outsideTrace(() => this.#endpoint.listen(options, accept));
   }
 
   async #serve(incoming: Deno.QuicIncoming): Promise<void> {

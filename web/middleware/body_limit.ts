@@ -4,6 +4,7 @@ import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { bodyFailures } from "../request/kept_body.ts";
 import { withEffects } from "./effects.ts";
+import { cancellableBody } from "../request/cancellable_body.ts";
 
 const RULES: OptionRules<BodyLimitOptions> = { maxBytes: whole(0) };
 const POLICY = {
@@ -60,7 +61,8 @@ export function bodyLimit(options: BodyLimitOptions): Middleware {
     const limited = new Request(req.url, {
       method: req.method,
       headers: req.headers,
-      body: req.body.pipeThrough(limitStream(maxBytes, refuse)),
+      body: cancellableBody(req.body, req.headers.get("content-type"))
+        .pipeThrough(limitStream(maxBytes, refuse)),
       signal: req.signal,
       cf: Reflect.get(req, "cf"),
       // Node.js takes a stream only with this.

@@ -8,9 +8,11 @@ import {
   oneOf,
   type OptionRules,
 } from "../../_internal/options.ts";
-import { addVary, isStreaming, withBody } from "../_headers.ts";
+import { addVary, isStreaming, markFinite, markStreaming, withBody } from "../_headers.ts";
 import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
+import { bodyOf } from "../server/http1_response.ts";
+import { markBound } from "../request/bound_stream.ts";
 
 const ENCODING = oneOf("br", "gzip", "deflate");
 
@@ -62,6 +64,9 @@ const BROTLI = { params: { [BROTLI_PARAM_QUALITY]: 4 } };
 /** A body that is there at once is compressed in one go up to this size; it blocks for about 1 ms. */
 const MAX_SYNC_BYTES = 64 * 1024;
 
+/** How far a stream is read, as long as it has data at hand, to see whether it ends. */
+const MAX_PEEKED_BYTES = 1024 * 1024;
+
 const COMPRESSIBLE =
   /^(?:text\/(?!event-stream)|application\/(?:[^;\s]+\+)?(?:json|xml|javascript|wasm|x-ndjson|manifest)|image\/(?:svg\+xml|bmp|x-icon|vnd\.microsoft\.icon)|font\/(?:ttf|otf))/i;
 
@@ -107,33 +112,45 @@ export function compress(options: CompressOptions = {}): Middleware {
       if (encoding !== undefined) weakenTag(unchanged.headers);
       return unchanged;
     }
-    if (!isCompressible(response, c.method)) return response;
-    const varied = withBody(response, response.body);
-    addVary(varied.headers, "Accept-Encoding");
-    const length = varied.headers.get("content-length");
+    const source = bodyOf(response);
+    if ((source === null && c.method !== "HEAD") || !isCompressible(response)) return response;
+
+    addVary(response.headers, "Accept-Encoding");
+    const length = response.headers.get("content-length");
     if (encoding === undefined || (length !== null && Number(length) < thresholdBytes)) {
-      return varied;
+      return response;
     }
-    if (varied.body === null) {
+    if (source === null) {
       // HEAD from a handler that made no body: what GET would say, without the length.
-      markCompressed(varied.headers, encoding);
-      return varied;
+      const head = withBody(response, null);
+      markCompressed(head.headers, encoding);
+      return head;
     }
-    const isStream = isStreaming(response.body!);
-    const peeked = isStream
-      ? { bytes: undefined, isComplete: false, body: varied.body }
-      : await peekBody(varied.body, Math.max(thresholdBytes, MAX_SYNC_BYTES + 1), true);
+
+    // A stream without a length may stay silent for long, and its headers must not wait.
+    const awaitedChunks = length === null ? 0 : 1;
+    const peeked = isStreaming(source)
+      ? { bytes: undefined, isComplete: false, body: response.body }
+      : await peekBody(source, Math.max(thresholdBytes, MAX_PEEKED_BYTES), awaitedChunks);
     if (peeked.isComplete && peeked.bytes!.byteLength < thresholdBytes) {
-      return withBody(varied, peeked.body);
+      return source instanceof ReadableStream ? withBody(response, peeked.body) : response;
     }
+
+    const isStream = isStreaming(source) || (length === null && isStreaming(peeked.body));
     if (zlib === undefined || isWorkerd()) {
-      return compressByHost(withBody(varied, peeked.body), encoding, isStream);
+      return compressByHost(withBody(response, peeked.body), encoding, isStream);
     }
 
     const compressed = peeked.isComplete && peeked.bytes!.byteLength <= MAX_SYNC_BYTES
       ? compressBytes(zlib, encoding, peeked.bytes!)
       : compressStream(zlib, encoding, new Response(peeked.body).body!);
-    const answer = withBody(varied, compressed);
+    if (compressed instanceof ReadableStream) {
+      markBound(compressed);
+      if (isStream) markStreaming(compressed);
+      else if (peeked.isComplete || length !== null) markFinite(compressed);
+    }
+
+    const answer = withBody(response, compressed);
     markCompressed(answer.headers, encoding);
     if (compressed instanceof Uint8Array) {
       answer.headers.set("content-length", String(compressed.byteLength));
@@ -172,10 +189,8 @@ function weakenTag(headers: Headers): void {
   if (tag !== null && !tag.startsWith("W/")) headers.set("etag", `W/${tag}`);
 }
 
-function isCompressible(response: Response, method: string): boolean {
-  const { headers, status } = response;
-  if ((response.body === null && method !== "HEAD") || status === 206 || status < 200) return false;
-  if (status === 204) return false;
+function isCompressible({ headers, status }: Response): boolean {
+  if (status < 200 || status === 204 || status === 206) return false;
   if (headers.has("content-encoding") || headers.has("content-range")) return false;
   if (/(?:^|[, \t])no-transform(?:$|[, \t])/i.test(headers.get("cache-control") ?? "")) {
     return false;

@@ -1,10 +1,11 @@
 import { builtIn } from "../../_internal/built_in.ts";
 import { toBase64Url } from "../../_internal/bytes/base64.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
-import { dropBody, isStreaming, trimBlanks, withBody } from "../_headers.ts";
+import { dropBody, isFiniteStream, isStreaming, trimBlanks, withBody } from "../_headers.ts";
 import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { type Effects, withEffects } from "./effects.ts";
+import { bodyOf } from "../server/http1_response.ts";
 
 const EFFECTS: Effects = {
   statuses: [304],
@@ -41,7 +42,8 @@ export interface EtagOptions {
 /**
  * Tags answers to `GET` and `HEAD` that have status 200 with a hash of their body, and answers 304
  * where the client has it already (`If-None-Match`, RFC 9110 section 13.1.2, compared weakly). A
- * tag that a handler set is used as it is. Streams and larger bodies pass untagged.
+ * tag that a handler set is used as it is. Larger bodies pass untagged, and so do streams that
+ * neither end at once nor have a `Content-Length`.
  *
  * @example Usage
  * ```ts
@@ -69,12 +71,17 @@ export function etag(options: EtagOptions = {}): Middleware {
     if ((c.method !== "GET" && c.method !== "HEAD") || response.status !== 200) return response;
     let tag = response.headers.get("etag");
     if (tag === null) {
-      if (response.body === null || isStreaming(response.body)) return response;
+      const source = bodyOf(response);
+      if (source === null || isStreaming(source) || isEventStream(response)) return response;
       const length = response.headers.get("content-length");
       if (length !== null && Number(length) > maxBytes) return response;
-      const { bytes, isComplete, body } = await peekBody(response.body, maxBytes + 1);
-      response = withBody(response, body);
-      if (!isComplete) return response;
+
+      // A stream without a length may never end.
+      const awaitedChunks = length !== null || isFiniteStream(source) ? Infinity : 0;
+      const { bytes, isComplete, body } = await peekBody(source, maxBytes + 1, awaitedChunks);
+      if (source instanceof ReadableStream) response = withBody(response, body);
+      if (!isComplete || bytes.length > maxBytes) return response;
+
       const digest = nodeCrypto?.createHash("sha256").update(bytes).digest("base64url") ??
         toBase64Url(new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)));
       const hash = digest.slice(0, 27);
@@ -91,6 +98,10 @@ export function etag(options: EtagOptions = {}): Middleware {
     }
     return notModified;
   });
+}
+
+function isEventStream({ headers }: Response): boolean {
+  return /^text\/event-stream/i.test(headers.get("content-type") ?? "");
 }
 
 /** Whether one tag of a list is the tag, strong or weak (RFC 9110 section 8.8.3.2). */

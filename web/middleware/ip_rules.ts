@@ -1,3 +1,4 @@
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { IpRanges } from "../_ip_ranges.ts";
@@ -7,6 +8,8 @@ import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<IpRulesOptions> = { allow: LIST, deny: LIST };
+const NO_ADDRESS = "Cannot use ipRules(): this host does not tell the client's address. " +
+  "A wrapper must pass on both arguments: app.fetch(request, info)";
 const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyList: "deny" } };
 
 /**
@@ -50,12 +53,17 @@ export function ipRules(options: IpRulesOptions): Middleware {
   }
   const allow = options.allow && new IpRanges("ipRules()", options.allow);
   const deny = new IpRanges("ipRules()", options.deny ?? []);
+  // Such rules still admit a bare `app.fetch(request)`, as in a test.
+  const deniesOnlyRemote = allow === undefined && !deny.has("127.0.0.1");
+  const warn = warnOnce("GROUNDWORK_UNKNOWN_ADDRESS");
+
   return withEffects<Middleware>({ statuses: [403] }, (c, next) => {
     const { remoteAddr } = c.info;
     // A client on a Unix socket has no address, so it matches no allowed range.
     const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
-    if (address === UNKNOWN_ADDRESS && c.info.env !== undefined) {
-      throw new TypeError("Cannot use ipRules(): this host does not tell the client's address");
+    if (address === UNKNOWN_ADDRESS) {
+      if (c.info.env !== undefined || !deniesOnlyRemote) throw new TypeError(NO_ADDRESS);
+      warn(NO_ADDRESS);
     }
     if (deny.has(address) || (allow !== undefined && !allow.has(address))) throw new HttpError(403);
     return next();

@@ -1,5 +1,6 @@
 /** The connection of a request, from whatever its host passes to a fetch handler. */
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
+import { servedConnectionOf } from "../_request_link.ts";
 
 /** The address of a client whose host does not tell it. It must not pass for a local one. */
 export const UNKNOWN_ADDRESS = "0.0.0.0";
@@ -14,30 +15,55 @@ export function connectionOf(
   executionCtx: ExecutionContext | undefined,
 ): ConnectionInfo {
   if (typeof env !== "object" || env === null) {
-    return executionCtx ? { ...IN_PROCESS, executionCtx } : IN_PROCESS;
+    return new HostConnection(request, undefined, executionCtx);
   }
   return "remoteAddr" in env
     ? env as ConnectionInfo
     : new HostConnection(request, env, executionCtx);
 }
 
+/** The connection of `app.request()`: a local one, unless it passes on a client's request. */
+export function testConnection(
+  input: string | URL | Request,
+  executionCtx: ExecutionContext | undefined,
+): ConnectionInfo {
+  if (input instanceof Request && servedConnectionOf(input) !== undefined) {
+    return new HostConnection(input, undefined, executionCtx);
+  }
+  return executionCtx ? { ...IN_PROCESS, executionCtx } : IN_PROCESS;
+}
+
 class HostConnection implements ConnectionInfo {
   readonly #request: Request;
-  readonly env: Bindings;
+  /** Known if a wrapper has passed on the request, but not the second argument. */
+  readonly #served: ConnectionInfo | undefined;
+  readonly env: Bindings | undefined;
   readonly executionCtx: ExecutionContext | undefined;
 
-  constructor(request: Request, env: Bindings, executionCtx: ExecutionContext | undefined) {
+  constructor(
+    request: Request,
+    env: Bindings | undefined,
+    executionCtx: ExecutionContext | undefined,
+  ) {
     this.#request = request;
+    const served = servedConnectionOf(request);
+    // A request that is used again and again must not build a chain.
+    this.#served = served instanceof HostConnection && served.env === env ? served.#served : served;
     this.env = env;
     this.executionCtx = executionCtx;
   }
 
-  get remoteAddr(): Deno.NetAddr {
+  waitUntil(work: Promise<unknown>): void {
+    this.#served?.waitUntil?.(work);
+  }
+
+  get remoteAddr(): Deno.Addr {
     const request = this.#request;
     // Bun passes its server. Only on Cloudflare is the header not the client's own.
     const address = (request as { cf?: object }).cf
       ? request.headers.get("cf-connecting-ip")
-      : this.env.requestIP?.(request)?.address;
+      : this.env?.requestIP?.(request)?.address;
+    if (!address && this.#served !== undefined) return this.#served.remoteAddr;
     return { transport: "tcp", hostname: address ?? UNKNOWN_ADDRESS, port: 0 };
   }
 }

@@ -1,6 +1,7 @@
 /** Passing a request to other people's code, which needs one that the platform accepts. */
 import { forOthers, isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
+import { linkConnection } from "../_request_link.ts";
 
 /** Calls a handler. One that is not ours gets the platform's request, and the host's own arguments. */
 export function callHandler(
@@ -11,6 +12,8 @@ export function callHandler(
   const owner = typeof handler === "function" ? undefined : handler;
   const respond = typeof handler === "function" ? handler : handler.fetch;
   if (isOwnHandler(respond)) return respond(request, info);
-  if (info.env === undefined) return respond.call(owner, forOthers(request), info);
-  return Reflect.apply(respond, owner, [forOthers(request), info.env, info.executionCtx]);
+
+  const given = linkConnection(forOthers(request), info);
+  if (info.env === undefined) return respond.call(owner, given, info);
+  return Reflect.apply(respond, owner, [given, info.env, info.executionCtx]);
 }

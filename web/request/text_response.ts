@@ -48,6 +48,14 @@ export class TextResponse {
     return { text: response.#text, contentType: response.#contentType, headers: response.#headers };
   }
 
+  /** Returns a copy of a stand-in whose body is untouched. */
+  static copy(response: Response): Response | undefined {
+    if (!(#text in response) || response.#real !== undefined) return undefined;
+    const copy = new TextResponse(response.#text, response.#status, response.#contentType);
+    copy.#headers = response.#headers && new Headers(response.#headers);
+    return copy as unknown as Response;
+  }
+
   /** Returns the platform's response, with the headers that the stand-in has now. */
   static real(response: TextResponse): Response {
     const real = response.#real ??= new Response(response.#text, {

@@ -1,5 +1,6 @@
 /** One HTTP/1 connection: reads requests in order, has them handled, writes the responses in order. */
 import { Buffer } from "node:buffer";
+import { type AsyncContext, bindContext } from "../../_internal/async_context.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { Handler, ProtocolHandler, ProtocolHost } from "../handler.ts";
@@ -25,12 +26,15 @@ import { batchIo } from "./io_batch.ts";
 import { isReported } from "../_logged_errors.ts";
 import { type CoarseClock, TICK_MS } from "./_server_clock.ts";
 import { TakenStream } from "./taken_stream.ts";
-import { Turns } from "./turn.ts";
+import { settlesSoon, Turns } from "./turn.ts";
 import type { TrustedProxies } from "../_trusted_proxies.ts";
+import { mayHideWholeBody, recoverWholeBody } from "./hidden_body.ts";
 
 /** The server, as a connection sees it. */
 export interface ConnectionHost extends Omit<ProtocolHost, "clock"> {
   readonly limits: Http1Limits;
+  /** The async context in which each request starts. */
+  readonly context: AsyncContext;
   /** Whether the server is shutting down: responses then end their connections. */
   readonly draining: boolean;
   /** The time and the `Date` field of a moment ago: looked up now and then, not for each request. */
@@ -50,8 +54,6 @@ type Phase = "idle" | "head" | "handling" | "body" | "writing" | "lingering" | "
 const COPY_BODY_BYTES = 8_192;
 /** How long what a client still sends is read and dropped after a response that ends the connection. */
 const LINGER_MS = 1_000;
-/** Turns of the microtask queue that middleware, or a stream with data at hand, takes at most. */
-const MICROTASK_TURNS = 32;
 /** The rate of a body is judged after this much waiting. */
 const RATE_GRACE_MS = 5_000;
 /** When a client that ended its half is asked whether it still reads, in milliseconds after that. */
@@ -79,7 +81,7 @@ export class Http1Connection implements Wire {
   /** Cleared if more input is served before the batch runs. */
   #isAwaitDue = false;
   #exchange: Exchange | undefined;
-  #streaming: ReadableStreamDefaultReader<Uint8Array> | undefined;
+  #cancelStream: ((reason: unknown) => Promise<void>) | undefined;
   /** A streamed response waits for its next chunk: what it has sent ends with a whole one. */
   #isBetweenChunks = false;
   #halfClosedAtMs = 0;
@@ -129,7 +131,7 @@ export class Http1Connection implements Wire {
     this.#output.stop(reason);
     this.#exchange?.disconnect(reason);
     // Wakes a streamed response whose source is silent.
-    this.#streaming?.cancel(reason).catch(() => {});
+    this.#cancelStream?.(reason).catch(() => {});
     this.#closed.resolve();
   }
 
@@ -207,7 +209,7 @@ export class Http1Connection implements Wire {
       const { head } = this.#parser;
       this.#parser.next();
       host.requestStarted();
-      const keep = this.#handle(head);
+      const keep = host.context.run(() => this.#handle(head));
       if (keep === PENDING || !this.#ended(keep)) return;
       if (++inARow >= this.limits.pipelinedRequests) {
         // Others get their turn.
@@ -489,14 +491,22 @@ export class Http1Connection implements Wire {
       if (unusable !== undefined) throw new TypeError(unusable);
       const outgoing = readResponse(response);
       exchange.answered = true;
-      if (!(outgoing.body instanceof ReadableStream)) {
-        const keep = this.#answerWhole(exchange, outgoing, outgoing.body);
-        if (keep !== undefined) return keep;
-      }
-      return this.#answerLong(exchange, request, outgoing);
+      if (!mayHideWholeBody(outgoing.body)) return this.#send(exchange, request, outgoing);
+
+      return recoverWholeBody(outgoing.body)
+        .then((body) => this.#send(exchange, request, { ...outgoing, body }))
+        .catch((error) => this.#breakOff(error, exchange, request));
     } catch (error) {
       return this.#breakOff(error, exchange, request);
     }
+  }
+
+  #send(exchange: Exchange, request: Request, outgoing: Outgoing): boolean | Promise<boolean> {
+    const { body } = outgoing;
+    const keep = body instanceof ReadableStream
+      ? undefined
+      : this.#answerWhole(exchange, outgoing, body);
+    return keep ?? this.#answerLong(exchange, request, outgoing);
   }
 
   /** A response that fits the output; undefined where it does not, or more has to be done. */
@@ -609,7 +619,7 @@ export class Http1Connection implements Wire {
   ): Promise<void> {
     const output = this.#output;
     const reader = body.getReader();
-    this.#streaming = reader;
+    this.#cancelStream = bindContext((reason) => reader.cancel(reason));
     const borrow = borrowFrom(body);
     let sent = 0;
     try {
@@ -650,11 +660,11 @@ export class Http1Connection implements Wire {
       throw error;
     } finally {
       this.#isBetweenChunks = false;
-      this.#streaming = undefined;
+      this.#cancelStream = undefined;
     }
   }
 
-  /** Puts a chunk without waiting, if it fits. On Node.js 24 and Bun, every body comes as a stream. */
+  /** Puts a chunk without waiting, if it fits. */
   #putChunk(bytes: Uint8Array): boolean {
     const output = this.#output;
     const sizeLine = `${bytes.length.toString(16)}\r\n`;
@@ -794,13 +804,4 @@ function whyUnusable(response: unknown): string | undefined {
   return response.status < 200
     ? `Cannot send a response with status ${response.status}: use info.upgrade() or earlyHints()`
     : undefined;
-}
-
-/** Whether a promise settles without input from outside, in a few turns of the microtask queue. */
-async function settlesSoon(promise: Promise<unknown>): Promise<boolean> {
-  let settled = false;
-  const settle = () => void (settled = true);
-  promise.then(settle, settle);
-  for (let turn = 0; turn < MICROTASK_TURNS && !settled; turn++) await undefined;
-  return settled;
 }

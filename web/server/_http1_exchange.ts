@@ -1,4 +1,5 @@
 /** One request and its response on an HTTP/1 connection: the body's reading end, and what handlers ask. */
+import { bindContext } from "../../_internal/async_context.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
@@ -10,6 +11,7 @@ import { ChunkDecoder, type RequestHead } from "./http1_parser.ts";
 import type { RequestSource } from "./http1_request.ts";
 import { LazySignal } from "./lazy_signal.ts";
 import type { Forwarded, TrustedProxies } from "../_trusted_proxies.ts";
+import { markUpgrade } from "../request/copy_response.ts";
 
 /** The connection as an exchange sees it: the bytes that have arrived, and a way to wait for more. */
 export interface Wire {
@@ -19,6 +21,7 @@ export interface Wire {
   readonly host: {
     readonly signal: AbortSignal;
     readonly trustedProxies?: TrustedProxies | undefined;
+    waitUntil?(work: Promise<unknown>): void;
   };
   readonly input: Input;
   /** Waits for more bytes of a body; false at the end of the input. */
@@ -406,6 +409,10 @@ export class ExchangeInfo implements ConnectionInfo {
     return this.#exchange.trailers;
   }
 
+  waitUntil(work: Promise<unknown>): void {
+    this.#exchange.wire.host.waitUntil?.(work);
+  }
+
   async earlyHints(headers: HeadersInit): Promise<void> {
     const exchange = this.#exchange;
     if (exchange.answered) throw new TypeError("Cannot send early hints after the answer began");
@@ -415,7 +422,7 @@ export class ExchangeInfo implements ConnectionInfo {
   }
 
   sendTrailers(trailers: () => HeadersInit | Promise<HeadersInit>): void {
-    this.#exchange.makeTrailers = trailers;
+    this.#exchange.makeTrailers = bindContext(trailers);
   }
 
   upgrade(
@@ -428,8 +435,8 @@ export class ExchangeInfo implements ConnectionInfo {
       throw new TypeError("Cannot upgrade a connection whose client did not ask for it");
     }
     // Fields that middleware adds to the response, such as cookies, are sent too.
-    const response = new Response(null, { headers });
-    exchange.upgraded = { response, headers: response.headers, take };
+    const response = markUpgrade(new Response(null, { headers }));
+    exchange.upgraded = { response, headers: response.headers, take: bindContext(take) };
     return response;
   }
 }

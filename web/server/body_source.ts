@@ -1,6 +1,7 @@
 /** What the requests of HTTP/1, HTTP/2 and HTTP/3 do with a body that arrives in chunks. */
 import { concat } from "@std/bytes";
 import type { RequestSource } from "./http1_request.ts";
+import { markBound } from "../request/bound_stream.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -38,7 +39,7 @@ type LendingStream = ReadableStream<Uint8Array> & { [LENDER]?: Lender };
 
 /** As {@linkcode streamOf}. A server that gets the stream untouched sends the pieces without copying them. */
 export function lendingStreamOf(source: Lender): ReadableStream<Uint8Array> {
-  const stream: LendingStream = streamOf(source);
+  const stream: LendingStream = markBound(streamOf(source));
   stream[LENDER] = source;
   return stream;
 }

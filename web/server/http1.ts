@@ -40,7 +40,7 @@ export interface ServeOptions {
   /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_HTTP1_LIMITS}. */
   limits?: Partial<Http1Limits>;
   /**
-   * How long a shutdown waits for requests that run, in milliseconds.
+   * How long a shutdown waits for running requests and their `waitUntil()`, in milliseconds.
    *
    * @default {10000}
    */
@@ -349,7 +349,7 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
   readonly port: number;
   /** The address on this machine, such as `http://127.0.0.1:8000`; empty for a Unix socket. */
   readonly url: string;
-  /** Resolves when the last connection has ended after a shutdown. */
+  /** Resolves after a shutdown, when all connections and the work of `waitUntil()` have ended. */
   readonly finished: Promise<void>;
   readonly #listener: Listener;
   readonly #host: HttpHost;
@@ -393,7 +393,8 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
   /**
    * Shuts down gracefully. It closes the port and tells the handlers (`info.closing`), answers what
    * still comes on idle connections for a tenth of a second, and lets running requests finish with
-   * `Connection: close`. After `shutdownTimeoutMs` it cuts off the rest.
+   * `Connection: close`. It also waits for the work of `waitUntil()`. After `shutdownTimeoutMs` it
+   * cuts off the rest.
    *
    * @returns A promise that resolves with {@linkcode HttpServer.finished}.
    *

@@ -185,13 +185,13 @@ function findShortcuts(): Shortcuts {
   return { deno, writesSlots, nodeState };
 }
 
-/** Finds the whole body of a response of Node.js, so that it can be sent with its length. */
+/** Finds the whole body behind an unread stream, so that it can be sent with its length. */
 function wholeBody(
   response: Response,
-  nodeState: symbol | undefined,
+  slot: symbol | undefined,
 ): string | Uint8Array | undefined {
-  if (nodeState === undefined || response.body?.locked) return undefined;
-  const state = (response as unknown as Slots)[nodeState];
+  if (slot === undefined || response.body?.locked) return undefined;
+  const state = (response as unknown as Slots)[slot];
   const { source, length } = (state as { body?: { source?: unknown; length?: unknown } }).body ??
     {};
   // Reading a clone takes the bytes away.
@@ -221,8 +221,21 @@ export function readResponse(response: Response): Outgoing {
     if (fast !== undefined) return fast;
   }
   const outgoing = readPublic(response);
-  outgoing.body = wholeBody(response, nodeState) ?? outgoing.body;
+  outgoing.body = wholeBody(response, deno?.inner ?? nodeState) ?? outgoing.body;
   return outgoing;
+}
+
+/** Whether this runtime's responses give their text or bytes back only as a stream. */
+export function hidesWholeBodies(): boolean {
+  const { deno, nodeState } = shortcuts ??= findShortcuts();
+  return deno === undefined && nodeState === undefined;
+}
+
+/** Returns a response's body. Unlike `response.body`, it avoids making a stream of a whole one. */
+export function bodyOf(response: Response): Outgoing["body"] {
+  const unread = TextResponse.unread(response);
+  if (unread !== undefined) return unread.text;
+  return hidesWholeBodies() ? response.body : readResponse(response).body;
 }
 
 function putFields(response: Response, fields: Outgoing["fields"], { inner }: Symbols): Response {

@@ -1,5 +1,7 @@
 /** Serves connections from any source: limits, deadlines, counts and the shutdown. */
-import { type Clock, sleep, systemClock, type Timer } from "../../_internal/time.ts";
+import { outsideTrace } from "../../_internal/trace/active_trace.ts";
+import { type AsyncContext, captureContext } from "../../_internal/async_context.ts";
+import { type Clock, deadline, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { completeNumericLimits, LIST } from "../_options.ts";
 import type { OptionRules } from "../../_internal/options.ts";
 import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
@@ -26,6 +28,7 @@ import { isReported } from "../_logged_errors.ts";
 import { CoarseClock, TICK_MS } from "./_server_clock.ts";
 import { TakenStream } from "./taken_stream.ts";
 import { TrustedProxies } from "../_trusted_proxies.ts";
+import { reportCallback } from "../_callbacks.ts";
 
 /** The rules of `ServeConnectionOptions`. */
 export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {
@@ -90,7 +93,8 @@ export class HttpHost implements ConnectionHost {
   readonly http2: ProtocolHandler | undefined;
   readonly connect: Handler | undefined;
   readonly trustedProxies: TrustedProxies | undefined;
-  /** Resolves when the last connection has ended after a shutdown. */
+  readonly context: AsyncContext = outsideTrace(captureContext);
+  /** Resolves when a shutdown has seen the last connection and all background work end. */
   readonly finished: Promise<void>;
   draining = false;
   readonly #application: Handler;
@@ -105,8 +109,11 @@ export class HttpHost implements ConnectionHost {
   readonly #perAddress = new Map<string, number>();
   readonly #warnedAtMs = new Map<string, number>();
   readonly #done = Promise.withResolvers<void>();
+  readonly #backgroundWork = new Set<Promise<unknown>>();
   #ticker: Timer | undefined;
   #deadlineMs = Infinity;
+  /** Set in a shutdown, once idle connections have had their last turn. */
+  #closesIdle = false;
   #active = 0;
   #requests = 0;
   #refused = 0;
@@ -137,7 +144,9 @@ export class HttpHost implements ConnectionHost {
       : new TrustedProxies(options.trustedProxies);
     this.#log = options.log;
     this.#onError = options.onError;
-    this.finished = this.#done.promise.then(() => this.#quic?.close());
+    this.finished = this.#done.promise
+      .then(() => this.#awaitBackgroundWork())
+      .then(() => this.#quic?.close());
   }
 
   get signal(): AbortSignal {
@@ -161,6 +170,7 @@ export class HttpHost implements ConnectionHost {
       onError: (error, request) => this.onError(error, request),
       requestStarted: () => this.requestStarted(),
       requestEnded: () => this.requestEnded(),
+      waitUntil: (work) => this.waitUntil(work),
     };
   }
 
@@ -209,6 +219,25 @@ export class HttpHost implements ConnectionHost {
 
   requestEnded(): void {
     this.#active--;
+  }
+
+  waitUntil(work: Promise<unknown>): void {
+    const watched: Promise<unknown> = Promise.resolve(work)
+      .catch(reportCallback("waitUntil"))
+      .finally(() => this.#backgroundWork.delete(watched));
+    this.#backgroundWork.add(watched);
+  }
+
+  /** Waits for the work of `waitUntil()`, which may add more, until the shutdown's deadline. */
+  async #awaitBackgroundWork(): Promise<void> {
+    const work = this.#backgroundWork;
+    while (work.size > 0) {
+      const leftMs = this.#deadlineMs - this.#time.monotonic();
+      if (leftMs <= 0) {
+        return this.warn("the shutdown timed out on the work of waitUntil()", { tasks: work.size });
+      }
+      await deadline(Promise.all(work), leftMs, () => {}, this.#time);
+    }
   }
 
   stats(): HttpServerStats {
@@ -266,7 +295,7 @@ export class HttpHost implements ConnectionHost {
     const leave = this.#admit(stream.remoteAddr);
     if (leave === undefined) return refuse(stream);
     try {
-      await this.#run(stream);
+      await this.context.run(() => this.#run(stream));
     } finally {
       leave();
     }
@@ -341,7 +370,7 @@ export class HttpHost implements ConnectionHost {
     for (const connection of this.#connections) {
       // Input that arrived meanwhile has not been read yet.
       if (lateMs > LATE_MS) connection.postpone(lateMs);
-      if (isOver || (this.#deadlineMs < Infinity && connection.idle)) connection.close();
+      if (isOver || (this.#closesIdle && connection.idle)) connection.close();
       else connection.expire(nowMs);
     }
   }
@@ -361,6 +390,7 @@ export class HttpHost implements ConnectionHost {
         await sleep(isPatient ? LAST_TURN_MS : 0);
       }
       this.#deadlineMs = this.#time.monotonic() + this.#shutdownTimeoutMs;
+      this.#closesIdle = true;
       for (const connection of this.#connections) if (connection.idle) connection.close();
       this.#finishIfEmpty();
     }
@@ -368,8 +398,7 @@ export class HttpHost implements ConnectionHost {
   }
 
   #finishIfEmpty(): void {
-    // The deadline is set once idle connections have had their last turn.
-    if (this.#deadlineMs < Infinity && this.#connections.size === 0) this.#done.resolve();
+    if (this.#closesIdle && this.#connections.size === 0) this.#done.resolve();
   }
 
   #hasIdle(): boolean {

@@ -1,4 +1,5 @@
 /** Cancellation for the package's own listeners, which makes an `AbortSignal` only on demand. */
+import { boundAbortController } from "../../_internal/async_context.ts";
 
 type Listener = () => void;
 
@@ -12,7 +13,7 @@ export class LazySignal {
   /** The platform's signal, which aborts together with this one. */
   get native(): AbortSignal {
     if (this.#controller === undefined) {
-      this.#controller = new AbortController();
+      this.#controller = boundAbortController();
       if (this.aborted) this.#controller.abort(this.reason);
     }
     return this.#controller.signal;

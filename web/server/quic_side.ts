@@ -3,8 +3,8 @@ import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { loadCertificates, type ServerTls } from "../../_internal/net/server_tls.ts";
-import { withBody } from "../_headers.ts";
 import type { Handler, QuicHost, QuicListener, QuicProtocol } from "../handler.ts";
+import { copyResponse } from "../request/copy_response.ts";
 
 const MAX_KNOWN_HOSTS = 1_024;
 
@@ -89,15 +89,10 @@ export class QuicSide {
     if (!(response instanceof Response) || response.status < 200) return response;
     // Any other value is likely an upstream's, about its own ports.
     if (response.headers.get("alt-svc") === "clear") return response;
-    const { altSvc } = this.#listener!;
-    try {
-      response.headers.set("alt-svc", altSvc);
-    } catch {
-      // Those of `fetch()` and `Response.redirect()` are immutable.
-      response = withBody(response, response.body);
-      response.headers.set("alt-svc", altSvc);
-    }
-    return response;
+
+    const copy = copyResponse(response);
+    copy.headers.set("alt-svc", this.#listener!.altSvc);
+    return copy;
   }
 
   async close(): Promise<void> {

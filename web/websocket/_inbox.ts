@@ -1,4 +1,6 @@
 /** Received messages, on their way to a listener or a reader. */
+import { bindContext } from "../../_internal/async_context.ts";
+import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import type { WebSocketMessage } from "./protocol.ts";
 
 /** Beyond either, the connection is not read until the application takes a message. */
@@ -67,7 +69,7 @@ export class Inbox {
 
   listen(listener: Listener): void {
     this.#startReading();
-    this.#listener = listener;
+    this.#listener = outsideTrace(() => bindContext(listener));
     this.#callWithQueued();
   }
 

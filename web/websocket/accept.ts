@@ -1,4 +1,5 @@
 /** The server's half of the opening handshake: RFC 6455, section 4.2. */
+import { bindContext } from "../../_internal/async_context.ts";
 import { unawaited } from "../_callbacks.ts";
 import { LIMITS } from "../_options.ts";
 import {
@@ -84,17 +85,18 @@ export class WebSocketAcceptor {
     const refusal = this.#refusalOf(request, field);
     if (refusal !== undefined) return refusal.toResponse();
     const offered = field("sec-websocket-protocol").split(",").map(trimBlanks);
+    const report = this.#options.onError ?? onError;
     const terms: Terms = {
       isServer: true,
       protocol: this.#options.protocols?.find((name) => offered.includes(name)) ?? "",
       compression: this.#compression &&
         acceptOffer(this.#compression, field("sec-websocket-extensions")),
       limits: this.#limits,
-      onError: this.#options.onError ?? onError,
+      onError: report && bindContext(report),
     };
     if (info.upgrade === undefined) {
       this.#checkForDeno();
-      return acceptInDeno(request, info, terms, onOpen);
+      return acceptInDeno(request, info, terms, bindContext(onOpen));
     }
 
     const headers = new Headers({ upgrade: "websocket" });

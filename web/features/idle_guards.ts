@@ -1,0 +1,118 @@
+/** Finds middleware that is accepted, but does not run for the routes that it seems to guard. */
+import { warnOnce } from "../../_internal/warn_once.ts";
+import { type RouteTable, type Scope, scopes, type UsedMiddleware } from "../_route_table.ts";
+import { readsRest } from "../_wildcard_path.ts";
+import { effectsOf } from "../middleware/effects.ts";
+
+type Route = RouteTable["router"]["routes"][number];
+
+/** Parameters that `length` does not count: a rest parameter, or a default for the second. */
+const HIDDEN_PARAMETER = /^[\w\s$]*\(\s*(?:(?:[\w$]+\s*,\s*)?\.\.\.|[\w$]+\s*,\s*[\w$]+\s*=)/;
+
+export function warnOfIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
+  const { routes } = table.router;
+  // Static files are served without a route, so the middleware before them needs none.
+  const lastServing = used.findLastIndex(({ given, entry }) => entry && readsRest(given));
+
+  for (const [index, use] of used.entries()) {
+    const isPassingRoute = table.passing.some(({ pattern }) => pattern === use.pattern);
+    let problem: string | undefined;
+    if (use.entry === undefined) problem = takenForHandler(use, routes);
+    else {
+      if (!isPassingRoute) problem = missesRoutesBelow(use, routes);
+      if (index > lastServing) problem ??= neverRuns(use, routes, isPassingRoute);
+    }
+
+    if (problem !== undefined) warnOnce("GROUNDWORK_IDLE_GUARD")(problem);
+  }
+}
+
+function takenForHandler(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
+  if (!HIDDEN_PARAMETER.test(String(use.given))) return undefined;
+
+  // A fallback is usually registered after the routes that it overlaps, and a guard before them.
+  const position = routes.findIndex(({ pattern }) => pattern === use.pattern);
+  const missed = routes.slice(position + 1).find((route) => overlaps(use, route));
+  return missed &&
+    `The function for "${use.pattern}" does not declare (c, next), so it is a handler and ` +
+      `does not run for ${nameOf(missed)}. If it is middleware, register it with use().`;
+}
+
+function missesRoutesBelow(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
+  if (use.pattern.includes("*")) return undefined;
+
+  const prefix = use.pattern.replace(/\/?$/, "/");
+  const below = routes.filter(({ pattern }) =>
+    pattern !== prefix && withoutNames(pattern).startsWith(withoutNames(prefix))
+  );
+  const covers = (route: Route) => !route.pattern.includes("*") && runsFor(use, route);
+  // The source is compared, since two calls such as `cors()` give two functions.
+  const isRepeated = (route: Route) =>
+    route.value.middleware.map((entry) => scopes.get(entry))
+      .some((scope) =>
+        scope?.pattern === `${prefix}*` && String(scope.inner) === String(use.given)
+      );
+  if (below.length === 0 || below.some((route) => covers(route) || isRepeated(route))) {
+    return undefined;
+  }
+
+  return `The middleware for "${use.pattern}" does not run for ${nameOf(below[0]!)}. ` +
+    `Write "${prefix}*" to include the paths below, or list the middleware in its one route.`;
+}
+
+function neverRuns(
+  use: UsedMiddleware,
+  routes: readonly Route[],
+  isPassingRoute: boolean,
+): string | undefined {
+  // The same function may also guard other paths, which says nothing about these.
+  const matching = routes.filter((route) => overlaps(use, route));
+  const judged = matching.length > 0 ? matching : routes;
+  if (routes.length === 0 || judged.some((route) => runsFor(use, route))) return undefined;
+
+  // A program's own middleware may be there to respond where no route does.
+  const [earlier] = matching;
+  const seemsLate = earlier !== undefined && use.given.length >= 2 && !isPassingRoute;
+  if (!seemsLate && !isGuard(use.given)) return undefined;
+
+  const reason = earlier ? `register it before ${nameOf(earlier)}` : "none matches its pattern";
+  return `The middleware for "${use.pattern}" runs for no route: ${reason}.`;
+}
+
+/** Whether a middleware is one of ours that refuses clients. */
+function isGuard(middleware: object): boolean {
+  const { statuses = [], every = [], some = [] } = effectsOf(middleware) ?? {};
+  return statuses.some((status) => status === 401 || status === 403 || status === 429) ||
+    [...every, ...some].some(isGuard);
+}
+
+/** Whether the function runs for some requests of a route, under this pattern or another. */
+function runsFor({ given }: UsedMiddleware, route: Route): boolean {
+  return route.value.middleware.some((entry) => {
+    const scope = scopes.get(entry);
+    return scope === undefined ? entry === given : scope.inner === given && overlaps(scope, route);
+  });
+}
+
+/** Whether a request may match both. A segment with a parameter is taken to match any other. */
+function overlaps(first: Scope, second: Scope): boolean {
+  if (first.method !== second.method && first.method !== "*" && second.method !== "*") return false;
+
+  const left = first.pattern.split("/").filter(Boolean);
+  const right = second.pattern.split("/").filter(Boolean);
+  for (let index = 0; index < Math.max(left.length, right.length); index++) {
+    const pair = [left[index], right[index]];
+    if (pair.some((segment) => /[*?{]/.test(segment ?? ""))) return true;
+    if (pair.includes(undefined)) return false;
+    if (pair[0] !== pair[1] && !pair.some((segment) => segment!.includes(":"))) return false;
+  }
+  return true;
+}
+
+function withoutNames(pattern: string): string {
+  return pattern.replace(/:\w+/g, ":");
+}
+
+function nameOf({ method, pattern }: Route): string {
+  return `${method === "*" ? "ALL" : method} ${pattern}`;
+}

@@ -1,0 +1,64 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
+import { App, bearerAuth, cors, every } from "../mod.ts";
+
+const auth = bearerAuth({ token: "secret" });
+const custom = (c, next) => auth(c, next);
+const ok = (c) => c.text("in");
+const child = () => new App().get("/", ok).get("/x", ok);
+
+async function warningsOf(define) {
+  using warnings = collectWarnings();
+  const app = new App();
+  define(app);
+  await app.request("/");
+  await app.request("/");
+  return warnings.messages;
+}
+
+Deno.test("a guard that misses its routes gets one warning", async () => {
+  const cases = [
+    [(app) => app.use("/admin", auth).route("/admin", child()), 'Write "/admin/*"'],
+    [(app) => app.use("/admin", auth).mount("/admin", child()), 'Write "/admin/*"'],
+    [(app) => app.use("/a/*", cors()).use("/a", auth).get("/a/x", ok), 'Write "/a/*"'],
+    [(app) => app.use("/t/:id", custom).get("/t/:team/x", ok), 'Write "/t/:id/*"'],
+    [(app) => app.use("/", auth).get("/x", ok), 'Write "/*"'],
+    [(app) => app.all("/a/*", (...all) => auth(...all)).get("/a/x", ok), "with use()"],
+    [(app) => app.all("/a/*", (c, next = ok) => auth(c, next)).get("/a/x", ok), "with use()"],
+    [(app) => app.get("/a/x", ok).use("/a/*", custom), "before GET /a/x"],
+    [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/b", auth, ok), "before GET /a/x"],
+    [(app) => app.get("/x", ok).use(every(auth)), "before GET /x"],
+    [(app) => app.get("/a/x", ok).group("/a").use(auth), "before GET /a/x"],
+    [(app) => app.route("/a", child().use(auth)), "before GET /"],
+    [(app) => app.use("/admn/*", auth).get("/admin/x", ok), "none matches"],
+  ];
+  for (const [define, advice] of cases) {
+    const messages = await warningsOf(define);
+    assertEquals(messages.length, 1, String(define));
+    assertStringIncludes(messages[0], advice);
+  }
+});
+
+Deno.test("middleware that is in its place gets no warning", async () => {
+  const cases = [
+    (app) => app.use("/admin/*", auth).route("/admin", child()),
+    (app) => app.use("/a", cors()).use("/a/*", cors()).route("/a", child()),
+    (app) => app.use("/metrics", auth).get("/metrics", ok).get("/*", ok),
+    (app) => app.get("/login", ok).use(auth).get("/x", ok),
+    (app) => app.post("/users", auth).post("/users", ok).get("/users/:id", ok),
+    (app) => app.get("/x", ok).use(ok),
+    (app) => app.get("/x", ok).all("/*", (...all) => ok(...all)),
+    (app) => app.route("/a", new App().use(auth)).get("/a/x", ok),
+    (app) => app.group("/admin").use("x", auth).get("/x", ok),
+  ];
+  for (const define of cases) assertEquals(await warningsOf(define), [], String(define));
+});
+
+Deno.test("a group's guard without a leading slash covers both readings", async () => {
+  for (const method of ["use", "get"]) {
+    const app = new App();
+    app.group("/admin")[method]("x", auth).get("/x", ok).get("x", ok);
+    for (const path of ["/admin/x", "/adminx"]) assertEquals((await app.request(path)).status, 401);
+  }
+});

@@ -1,0 +1,43 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals } from "@std/assert";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
+import { App, ipRules, methodOverride } from "../mod.ts";
+
+const STRANGER = { remoteAddr: { transport: "tcp", hostname: "192.0.2.9", port: 1 } };
+const request = (headers) => new Request("http://localhost/", { headers });
+
+function createApp(rules) {
+  return new App({ logError() {} }).use(ipRules(rules)).get("/", (c) => c.text("in"));
+}
+
+Deno.test("a wrapper that passes on only the request keeps its address", async () => {
+  const app = createApp({ allow: ["127.0.0.1"] });
+  const outerApps = [
+    new App().mount("/", (given) => app.fetch(given)),
+    new App().mount("/", (given) => app.request(given)),
+    new App().all("/*", (c) => app.fetch(c.req)),
+  ];
+
+  for (const outer of outerApps) {
+    assertEquals((await outer.fetch(request(), STRANGER)).status, 403);
+    assertEquals((await outer.request("/")).status, 200);
+  }
+});
+
+Deno.test("an unknown address is neither a local one nor a trusted proxy", async () => {
+  for (const rules of [{ allow: ["127.0.0.1"] }, { deny: ["loopback"] }]) {
+    assertEquals((await createApp(rules).fetch(request())).status, 500);
+    assertEquals((await methodOverride(createApp(rules).fetch)(request())).status, 500);
+  }
+
+  const app = new App({ trustedProxies: ["loopback"] })
+    .get("/", (c) => c.text(c.info.remoteAddr.hostname));
+  const response = await app.fetch(request({ "x-forwarded-for": "10.0.0.1" }));
+  assertEquals(await response.text(), "0.0.0.0");
+});
+
+Deno.test("rules that only deny remote addresses warn that they cannot judge an unknown one", async () => {
+  using warnings = collectWarnings();
+  const response = await createApp({ deny: ["192.0.2.9"] }).fetch(request());
+  assertEquals([response.status, warnings.messages.length], [200, 1]);
+});

@@ -1,0 +1,52 @@
+/**
+ * A handler may return the same response to many users, from a constant or a cache. So a request's
+ * headers go on a copy, and never on the object that a handler gave.
+ */
+import { isDecoded, ownResponse } from "../_decoded_response.ts";
+import { bodyOf, readResponse, withCheckedFields } from "../server/http1_response.ts";
+import { bindUnlessNative } from "./bound_stream.ts";
+import { TextResponse } from "./text_response.ts";
+
+const upgrades = new WeakSet<Response>();
+
+/** Marks a response that stands for one connection's upgrade, and that its server must get back. */
+export function markUpgrade(response: Response): Response {
+  upgrades.add(response);
+  return response;
+}
+
+/**
+ * Returns a response with headers of its own. A whole body stays whole, and a program's stream is
+ * bound to the present async context. An upgrade cannot be shared, so it is returned as it is.
+ *
+ * @throws {TypeError} If the body has been read.
+ */
+export function copyResponse(response: Response): Response {
+  if (response.status === 101 || upgrades.has(response)) return response;
+  const copy = TextResponse.copy(response) ?? copyPlatformResponse(response);
+
+  // Handlers may leave notes for their middleware on a response.
+  for (const name of Object.keys(response)) Reflect.set(copy, name, Reflect.get(response, name));
+  return copy;
+}
+
+function copyPlatformResponse(response: Response): Response {
+  if (isDecoded(response)) return ownResponse(response);
+
+  // Bun fills in the type of a file only while its body is untouched.
+  if ("Bun" in globalThis) void response.headers;
+  const body = bodyOf(response);
+  if (body instanceof ReadableStream) {
+    return new Response(bindUnlessNative(body), response);
+  }
+  if (body === null) return new Response(null, response);
+
+  const { status, statusText, fields, memo } = readResponse(response);
+  if (memo !== undefined) {
+    return new Response(body as BodyInit, { status, headers: { "content-type": fields[0]![1] } });
+  }
+
+  const copy = new Response(body as BodyInit, { status, statusText });
+  copy.headers.delete("content-type");
+  return withCheckedFields(copy, fields);
+}

@@ -1,0 +1,82 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { App, HttpClient, serve, session } from "../mod.ts";
+
+/** Logs in whoever sends a name. */
+function createApp() {
+  return new App().use(session({ keys: ["sixteen characters"] }), (c, next) => {
+    if (c.query("name")) c.get("session").set("user", c.query("name"));
+    return next();
+  });
+}
+
+async function cookiesOfAdaAndGuest(app) {
+  const responses = [await app.request("/?name=ada"), await app.request("/")];
+  return responses.map(({ headers }) => headers.getSetCookie().length);
+}
+
+Deno.test("a constant response is never changed, however it is given", async () => {
+  const constant = new Response(null, { status: 204, headers: { "x-own": "1" } });
+  const reject = () => Promise.reject(constant);
+  const apps = [
+    createApp().get("/", () => constant),
+    createApp().get("/", reject),
+    createApp().get("/", (c) => void (c.res = constant)),
+    createApp().use(() => constant),
+    createApp().notFound(() => constant),
+    createApp().mount("/", () => constant),
+    createApp().onError(() => constant).get("/", () => Promise.reject(new Error())),
+  ];
+
+  for (const app of apps) {
+    assertEquals(await cookiesOfAdaAndGuest(app), [1, 0]);
+    assertEquals([...constant.headers], [["x-own", "1"]]);
+  }
+});
+
+Deno.test("a response that middleware keeps from `next()` passes on no cookie", async () => {
+  let kept;
+  const app = createApp().use((_c, next) => kept ??= next()).get("/", (c) => c.body(null, 204));
+
+  assertEquals(await cookiesOfAdaAndGuest(app), [1, 0]);
+  const outer = new App().use((_c, next) => next()).mount("/", app);
+  assertEquals(await cookiesOfAdaAndGuest(outer), [1, 0]);
+});
+
+Deno.test("a header that is set after the response has left changes no constant", async () => {
+  const constant = new Response(null);
+  let context;
+  const app = new App().get("/", (c) => {
+    context = c;
+    return constant;
+  });
+
+  await app.request("/");
+  context.setCookie("late", "1");
+  assertEquals([...constant.headers], []);
+});
+
+Deno.test("middleware sees a handler's notes, and may change a response it has assigned", async () => {
+  const app = new App().use(async (c, next) => {
+    const { note } = await next();
+    const replacement = new Response("new");
+    c.res = replacement;
+    replacement.headers.set("x-note", note);
+  }).get("/", (c) => Object.assign(c.text("old"), { note: "kept" }));
+
+  assertEquals((await app.request("/")).headers.get("x-note"), "kept");
+});
+
+ifAllowed.test("a cached `c.json()` reaches a guest without the previous user's cookie", async () => {
+  let cached;
+  await using server = serve({ port: 0 }, createApp().get("/", (c) => cached ??= c.json([1])));
+  await using client = new HttpClient();
+
+  const seen = [];
+  for (const [method, query] of [["GET", "?name=ada"], ["HEAD", ""], ["GET", ""]]) {
+    const response = await client.request(`${server.url}/${query}`, { method });
+    seen.push([response.headers.has("set-cookie"), await response.text()]);
+  }
+  assertEquals(seen, [[true, "[1]"], [false, ""], [false, "[1]"]]);
+});
