@@ -1,4 +1,10 @@
 /** Runs the calls of a server, whichever way they came: schemas, interceptors, deadlines and errors. */
+import {
+  type AsyncContext,
+  bindContext,
+  boundAbortController,
+  captureContext,
+} from "../_internal/async_context.ts";
 import { callSafely } from "../_internal/call_safely.ts";
 import { isInternalFailure } from "../_internal/is_internal_failure.ts";
 import type { Clock } from "../_internal/time.ts";
@@ -76,6 +82,8 @@ export class ServerCall implements RpcContext, Deadline {
   methodError: unknown;
   /** The failure of a schema or an interceptor that is not for the client. */
   hiddenError: unknown;
+  /** The async context that the interceptors gave the method, for the code of its result. */
+  asyncContext: AsyncContext | undefined;
   readonly #request: Request | undefined;
   #controller: AbortController | undefined;
   #endings: StreamEnd[] | undefined;
@@ -110,7 +118,7 @@ export class ServerCall implements RpcContext, Deadline {
   }
 
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
+    this.#controller ??= boundAbortController();
     if (this.ended) this.#controller.abort();
     return this.#controller.signal;
   }
@@ -131,7 +139,11 @@ export class ServerCall implements RpcContext, Deadline {
     // An interceptor may have waited beyond the end of the call.
     if (this.ended) this.signal.throwIfAborted();
     this.started = true;
-    return inCall(this, () => run.apply(target, this.args));
+    return inCall(this, () => {
+      const result = run.apply(target, this.args);
+      if (typeof result === "object") this.asyncContext = captureContext();
+      return result;
+    });
   }
 
   /** Runs the method for an interceptor, and notes its error. */
@@ -149,7 +161,7 @@ export class ServerCall implements RpcContext, Deadline {
   /** Calls back when the stream that the method returned has ended. */
   whenEnded(callback: StreamEnd): void {
     if (this.ended) callback(true, this.signal.reason);
-    else (this.#endings ??= []).push(callback);
+    else (this.#endings ??= []).push(bindContext(callback));
   }
 
   /** Runs the callbacks of `whenEnded()`, once. */
@@ -180,6 +192,8 @@ export abstract class CallRunner {
   protected idle: PromiseWithResolvers<void> | undefined;
   /** When the last method returned, which is when the next of a batch begins: reading the clock costs 5 % of a call. */
   #endedMs = 0;
+  /** Each call starts here: in the server's async context, or in that of its own HTTP request. */
+  readonly #context = captureContext();
 
   constructor(host: ServerHost, remoteAddr: Deno.Addr | undefined) {
     this.host = host;
@@ -209,9 +223,8 @@ export abstract class CallRunner {
 
   /** Runs a call whose arguments are complete. */
   protected start(call: ServerCall, bound: BoundMethod): void {
-    if (this.host.tracer === undefined && call.metadata.traceparent === undefined) {
-      this.#invoke(call, bound);
-    } else this.#invokeInSpan(call, bound);
+    const isTraced = this.host.tracer !== undefined || call.metadata.traceparent !== undefined;
+    this.#context.run(() => isTraced ? this.#invokeInSpan(call, bound) : this.#invoke(call, bound));
   }
 
   #invokeInSpan(call: ServerCall, bound: BoundMethod): void {

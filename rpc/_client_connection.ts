@@ -1,4 +1,5 @@
 import { Deque } from "@std/data-structures/deque";
+import { bindContext } from "../_internal/async_context.ts";
 import { pickOptions } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import type { Span } from "../_internal/trace/span.ts";
@@ -98,7 +99,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   readonly #pending = new Map<number, Pending>();
   /** Calls that wait for a place or for their arguments. */
   readonly #unsent = new Map<number, Pending>();
-  readonly #queue = new Deque<{ pending: Pending; args: unknown[]; target: Target | undefined }>();
+  readonly #queue = new Deque<{ pending: Pending; send: () => void }>();
   #sendingQueued = false;
   #lastId = 0;
   #sent = 0;
@@ -260,7 +261,12 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       );
     } else {
       this.#unsent.set(pending.call.id, pending);
-      this.#queue.pushBack({ pending, args: copyArguments(args, [this.codec]), target });
+      const copied = copyArguments(args, [this.codec]);
+      // Sending starts the generators among the arguments, when another caller's call has ended.
+      this.#queue.pushBack({
+        pending,
+        send: bindContext(() => this.#send(pending, copied, target)),
+      });
     }
   }
 
@@ -269,9 +275,9 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     if (this.#sendingQueued) return;
     this.#sendingQueued = true;
     while (this.#queue.length > 0 && this.#pending.size < this.#maxCalls) {
-      const { pending, args, target } = this.#queue.popFront()!;
+      const { pending, send } = this.#queue.popFront()!;
       // It may have been given up meanwhile.
-      if (this.#unsent.delete(pending.call.id)) this.#send(pending, args, target);
+      if (this.#unsent.delete(pending.call.id)) send();
     }
     this.#sendingQueued = false;
   }

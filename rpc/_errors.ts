@@ -1,4 +1,3 @@
-import { inspect } from "../_internal/inspect.ts";
 import { defineMember } from "../_internal/records.ts";
 import { encodeMessagePack } from "./message_pack.ts";
 import { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "./rpc_error.ts";
@@ -24,30 +23,39 @@ export const methodErrors: WeakSet<RpcError> = new WeakSet();
 
 const MAX_CAUSES = 8;
 const MAX_TEXT = 10_000;
-/** An object that is thrown may contain errors, which are printed with their stacks. */
-const STACK_LINES = /\n +at .*/g;
+const NO_MESSAGE = "A value that is not an Error";
 
-/** Describes what was thrown, without its stack. */
-export function describeError(error: unknown, causes = MAX_CAUSES): ErrorData {
-  if (!(error instanceof Error)) {
-    return {
-      name: "Error",
-      message: shorten(
-        typeof error === "string" ? error : inspect(error).replace(STACK_LINES, ""),
-      ),
-    };
-  }
-  // A subclass that sets no `name` inherits "Error".
-  const name = error.name === "Error" && !Object.hasOwn(error, "name")
-    ? error.constructor.name || "Error"
-    : String(error.name);
-  const data: ErrorData = { name: shorten(name), message: shorten(String(error.message)) };
-  const { code } = error as { code?: unknown };
+/**
+ * Describes what was thrown, without its stack or any other field. `textOf` gives the message of an
+ * object that is not an `Error`.
+ */
+export function describeError(
+  error: unknown,
+  textOf: (value: object) => string = messageField,
+  causes = MAX_CAUSES,
+): ErrorData {
+  if (Object(error) !== error) return { name: "Error", message: shorten(String(error)) };
+
+  const data: ErrorData = error instanceof Error
+    ? { name: shorten(nameOf(error)), message: shorten(String(error.message)) }
+    : { name: "Error", message: shorten(textOf(error as object)) };
+  const { code, cause } = error as { code?: unknown; cause?: unknown };
   if (typeof code === "string" || typeof code === "number") data.code = code;
   if (error instanceof RpcError) data.notStarted = error.notStarted;
   if (error instanceof RpcError && error.issues) data.issues = error.issues;
-  if (error.cause !== undefined && causes > 0) data.cause = describeError(error.cause, causes - 1);
+  if (cause !== undefined && causes > 0) data.cause = describeError(cause, textOf, causes - 1);
   return data;
+}
+
+function messageField({ message }: { message?: unknown }): string {
+  return typeof message === "string" ? message : NO_MESSAGE;
+}
+
+function nameOf(error: Error): string {
+  // A subclass that sets no `name` inherits "Error".
+  return error.name === "Error" && !Object.hasOwn(error, "name")
+    ? error.constructor.name || "Error"
+    : String(error.name);
 }
 
 /** The named properties of an error, or all its own but the stack and the cause, without those that have no form in MessagePack. */

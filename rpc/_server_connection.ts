@@ -1,3 +1,4 @@
+import { captureContext } from "../_internal/async_context.ts";
 import type { ByteReader } from "./_byte_reader.ts";
 import {
   CallFlag,
@@ -43,6 +44,13 @@ const MAX_METHODS = 4_096;
 /** Streams and references stand among the first so many arguments. */
 const MAX_SPECIAL_ARGUMENTS = 256;
 
+/** An object that the client has a reference to. */
+interface HeldObject {
+  readonly target: RpcTarget;
+  /** Disposes of it in the async context of the call that returned it. */
+  release(): void;
+}
+
 /** The server's side of one connection. */
 export class ServerConnection extends CallRunner implements FrameHandler, StreamHost {
   readonly channel: FrameChannel;
@@ -55,7 +63,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
   readonly #origin: { request?: Request };
   readonly #methods: KnownMethod[] = [];
   readonly #kept = new Map<number, Promise<unknown>>();
-  readonly #objects = new Map<number, RpcTarget>();
+  readonly #objects = new Map<number, HeldObject>();
   #lastObject = 0;
   /** Calls that came, until none are taken any more. */
   #taken = 0;
@@ -104,7 +112,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     }
     this.calls.clear();
     this.#kept.clear();
-    for (const target of this.#objects.values()) dispose(target);
+    for (const held of this.#objects.values()) held.release();
     this.#objects.clear();
     this.idle?.resolve();
   }
@@ -226,9 +234,9 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
       this.#kept.delete(id);
       return;
     }
-    const target = this.#objects.get(id);
+    const held = this.#objects.get(id);
     this.#objects.delete(id);
-    if (target !== undefined) dispose(target);
+    held?.release();
   }
 
   #call(id: number, reader: ByteReader): void {
@@ -253,7 +261,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
       const target = source < 0
         ? undefined
         : flags & CallFlag.OBJECT
-        ? this.#objects.get(source)
+        ? this.#objects.get(source)?.target
         : this.#kept.get(source);
       const specials = flags & CallFlag.SPECIAL ? this.#readSpecials(call, reader) : undefined;
       call.args = this.#readArguments(reader, known);
@@ -331,7 +339,9 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
         places.set(index, receiver);
       } else if (kind === Special.UNDEFINED) places.set(index, undefined);
       else {
-        const held = kind === Special.OBJECT ? this.#objects.get(number) : this.#kept.get(number);
+        const held = kind === Special.OBJECT
+          ? this.#objects.get(number)?.target
+          : this.#kept.get(number);
         if (held === undefined) throw notHeld();
         places.set(index, held);
       }
@@ -404,7 +414,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
       const { writer } = channel;
       if (value === undefined) writer.bytes[writer.length++] = ResultKind.UNDEFINED;
       else if (value instanceof RpcTarget) {
-        const number = this.#hold(value);
+        const number = this.#hold(call, value);
         writer.bytes[writer.length++] = ResultKind.OBJECT;
         writer.varint(number);
       } else {
@@ -421,12 +431,15 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     call.tellEnd(false, undefined);
   }
 
-  #hold(target: RpcTarget): number {
+  #hold(call: ServerCall, target: RpcTarget): number {
     if (this.#objects.size >= this.host.limits.objectsPerConnection) {
       dispose(target);
       throw new RpcError("overloaded", "Too many objects are held");
     }
-    this.#objects.set(++this.#lastObject, target);
+
+    const context = call.asyncContext ?? captureContext();
+    const release = () => context.run(() => dispose(target));
+    this.#objects.set(++this.#lastObject, { target, release });
     return this.#lastObject;
   }
 

@@ -1,4 +1,6 @@
 import { Deque } from "@std/data-structures/deque";
+import { stopIterator } from "../_internal/sync/stop_iterator.ts";
+import { type AsyncContext, bindContext, captureContext } from "../_internal/async_context.ts";
 import type { ByteReader } from "./_byte_reader.ts";
 import { Frame, type FrameChannel } from "./_channel.ts";
 import { describeError, type ErrorData, restoreError } from "./_errors.ts";
@@ -22,6 +24,8 @@ export interface StreamHost {
 
 /** The call of a server whose result is a stream. */
 export interface SendingCall extends RpcContext {
+  /** The async context of the method, if that was entered. */
+  readonly asyncContext?: AsyncContext | undefined;
   /** Describes an error of the stream as the client may see it. */
   describeFailure(error: unknown): ErrorData;
 }
@@ -60,7 +64,10 @@ export class StreamSender {
   readonly #stream: number;
   readonly #message: CodecMessage;
   readonly #context: SendingCall | undefined;
+  readonly #asyncContext: AsyncContext;
   #creditBytes = WINDOW_BYTES;
+  /** The result of the latest `next()`. */
+  #pending: unknown;
   #stopped = false;
   #wake: (() => void) | undefined;
   #iterator: AsyncIterator<unknown> | Iterator<unknown> | undefined;
@@ -74,6 +81,7 @@ export class StreamSender {
     context?: SendingCall,
   ) {
     this.#context = context;
+    this.#asyncContext = context?.asyncContext ?? captureContext();
     this.#host = host;
     this.#id = id;
     this.#stream = stream;
@@ -86,12 +94,8 @@ export class StreamSender {
   ): Promise<{ error: unknown } | undefined> {
     const { channel } = this.#host;
     try {
-      const iterator = inCall(
-        this.#context,
-        () =>
-          Symbol.asyncIterator in source
-            ? source[Symbol.asyncIterator]()
-            : source[Symbol.iterator](),
+      const iterator = this.#inSource(() =>
+        Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]()
       );
       this.#iterator = iterator;
       while (!this.#stopped) {
@@ -100,7 +104,9 @@ export class StreamSender {
           continue;
         }
         // A generator's body runs in here.
-        const next = await inCall(this.#context, () => iterator.next());
+        const pending = this.#inSource(() => iterator.next());
+        this.#pending = pending;
+        const next = await pending;
         if (this.#stopped) return;
         if (next.done) {
           const start = channel.begin(Frame.END, this.#id);
@@ -118,6 +124,11 @@ export class StreamSender {
       sendErrorData(channel, Frame.END, this.#id, data, this.#stream);
       return { error };
     }
+  }
+
+  /** Runs the source's code as a part of its own call, whoever has woken or stopped the stream. */
+  #inSource<Result>(step: () => Result): Result {
+    return this.#asyncContext.run(() => inCall(this.#context, step));
   }
 
   #item(value: unknown): number {
@@ -156,13 +167,8 @@ export class StreamSender {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#wakeUp();
-    try {
-      // An iterator may lack `return()`, and what it throws concerns nobody any more.
-      const returned = inCall(this.#context, () => this.#iterator?.return?.());
-      void Promise.resolve(returned).catch(() => {});
-    } catch {
-      // As above.
-    }
+    const iterator = this.#iterator;
+    if (iterator !== undefined) this.#inSource(() => stopIterator(iterator, this.#pending));
   }
 
   #wakeUp(): void {
@@ -208,7 +214,7 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
   /** Calls back when no more items will arrive; at once if that is so already. */
   whenEnded(callback: StreamEnd): void {
     if (this.#ended) callback(this.#failed, this.#error);
-    else this.#onEnd.push(callback);
+    else this.#onEnd.push(bindContext(callback));
   }
 
   /** Takes the content of an item. */

@@ -1,3 +1,4 @@
+import { captureContext } from "../_internal/async_context.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { listen, type Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
@@ -118,6 +119,8 @@ export class RpcServer implements AsyncDisposable {
   readonly #host: ServiceHost;
   readonly #finished = Promise.withResolvers<void>();
   readonly #keepAlive: KeepAlive;
+  /** Connections start here, not in the async context of whoever opens them. */
+  readonly #context = outsideTrace(captureContext);
   #closing: Promise<void> | undefined;
 
   /** Makes a server that does not listen yet. */
@@ -242,7 +245,9 @@ export class RpcServer implements AsyncDisposable {
   }
 
   #accept(stream: RpcStream, addr?: Deno.Addr, origin: { request?: Request } = {}): Promise<void> {
-    return outsideTrace(() => this.#serve(new ServerConnection(this.#host, stream, addr, origin)));
+    return this.#context.run(() =>
+      this.#serve(new ServerConnection(this.#host, stream, addr, origin))
+    );
   }
 
   async #serve(connection: ServerConnection): Promise<void> {

@@ -1,4 +1,6 @@
 import { receiveMessageOnPort, workerData as link } from "node:worker_threads";
+import { bindContext, boundAbortController } from "../../_internal/async_context.ts";
+import { inspect } from "../../_internal/inspect.ts";
 import { parcel, unwrap } from "../../_internal/parcel.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { describeError, inCall, offerOf, type RpcContext, RpcError } from "../internal.ts";
@@ -32,7 +34,7 @@ class Call implements RpcContext {
 
   /** Made on demand, since it costs more than the rest of a call. */
   get signal(): AbortSignal {
-    return (this.#controller ??= new AbortController()).signal;
+    return (this.#controller ??= boundAbortController()).signal;
   }
 
   cancel(): void {
@@ -64,7 +66,8 @@ export function serveWorker(service: object): void {
   const fail = (error: unknown) =>
     port.postMessage([
       FAILURE,
-      describeError(error),
+      // The pool is the same program, so it may see all of a thrown object.
+      describeError(error, inspect),
       error instanceof Error ? { stack: error.stack } : {},
     ]);
   const succeed = (value: unknown) => {
@@ -72,7 +75,7 @@ export function serveWorker(service: object): void {
     port.postMessage([RESULT, parcel(value, transfers)], transfers ?? []);
   };
   /** Tells whether it has answered a call. */
-  const handle = (message: ToWorker): boolean => {
+  const handle = bindContext((message: ToWorker): boolean => {
     if (message[0] === CANCEL) {
       if (message[1] === started) current?.cancel();
       return false;
@@ -95,7 +98,7 @@ export function serveWorker(service: object): void {
       fail(error);
     }
     return true;
-  };
+  });
   port.on("message", (first: ToWorker) => {
     const endMs = systemClock.monotonic() + BURST_MS;
     for (let message: ToWorker | undefined = first; message && handle(message);) {

@@ -1,8 +1,15 @@
 /** The events of a call, for handlers that were written for the Node.js streams of grpc-js. */
+import { type AsyncContext, captureContext } from "../../_internal/async_context.ts";
 import { microtask } from "../../_internal/time.ts";
 import type { CallEvents, PipeDestination } from "./server_call.ts";
 
 type Listener = (value: never) => unknown;
+
+interface Subscription {
+  readonly listener: Listener;
+  readonly once: boolean;
+  readonly context: AsyncContext;
+}
 
 /** The parts of a call that its events need. */
 interface EventSource extends AsyncIterable<unknown> {
@@ -24,7 +31,7 @@ const NAMES = new Set<keyof CallEvents<unknown>>([
 
 export class CallEmitter {
   readonly #call: EventSource;
-  readonly #listeners = new Map<string, { listener: Listener; once: boolean }[]>();
+  readonly #listeners = new Map<string, Subscription[]>();
   #isReading = false;
   /** The request that waits for `read()`. */
   #unread: { request: unknown; taken(): void } | undefined;
@@ -45,7 +52,8 @@ export class CallEmitter {
 
   add(name: keyof CallEvents<unknown>, listener: Listener, once: boolean): void {
     if (!NAMES.has(name)) throw new TypeError(`A call has no event "${name}"`);
-    this.#listeners.set(name, [...this.#listeners.get(name) ?? [], { listener, once }]);
+    const added = { listener, once, context: captureContext() };
+    this.#listeners.set(name, [...this.#listeners.get(name) ?? [], added]);
     if (name === "data" || name === "readable") this.#startReading();
   }
 
@@ -93,10 +101,10 @@ export class CallEmitter {
   /** Runs the listeners. One that throws or rejects fails the call. */
   emit(name: keyof CallEvents<unknown>, value?: unknown): void {
     const fail = (error: unknown) => this.#call.destroy(error);
-    for (const { listener, once } of this.#listeners.get(name) ?? []) {
+    for (const { listener, once, context } of this.#listeners.get(name) ?? []) {
       if (once) this.remove(name, listener);
       try {
-        const result = listener(value as never);
+        const result = context.run(() => listener(value as never));
         if (result instanceof Promise) result.catch(fail);
       } catch (error) {
         fail(error);

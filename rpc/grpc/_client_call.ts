@@ -2,8 +2,10 @@
  * One call as the client has it. Until the response begins, the call may take several attempts
  * (gRFC A6); what was sent is kept so long, and replayed for each.
  */
+import { stopIterator } from "../../_internal/sync/stop_iterator.ts";
+import { bindContext } from "../../_internal/async_context.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
-import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
+import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { activeSpan } from "../../_internal/trace/tracer.ts";
 import {
@@ -51,6 +53,7 @@ export interface CallSetup {
 export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
   readonly #setup: CallSetup;
   readonly #options: CallOptions;
+  readonly #onStatus: CallOptions["onStatus"];
   readonly #deadlineMs: number;
   readonly #span: Span | undefined;
   /** Resolves when the response has begun or the call has ended. */
@@ -85,6 +88,7 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
   constructor(setup: CallSetup, options: CallOptions) {
     this.#setup = setup;
     this.#options = options;
+    this.#onStatus = options.onStatus && bindContext(options.onStatus);
     const { metadata, signal } = options;
     this.#outgoing = metadata === undefined ? undefined : new Metadata(metadata);
     this.#deadlineMs = deadlineOf(options);
@@ -278,9 +282,14 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
       const iterator = Symbol.asyncIterator in requests
         ? requests[Symbol.asyncIterator]()
         : requests[Symbol.iterator]();
-      this.#stopSource = () => void Promise.resolve().then(() => iterator.return?.()).catch(ignore);
+      let pending: ReturnType<typeof iterator.next> | undefined;
+      this.#stopSource = bindContext(() => microtask(() => stopIterator(iterator, pending)));
       if (this.#status !== undefined) return this.#stopSource();
-      for (let next = await iterator.next(); !next.done; next = await iterator.next()) {
+
+      while (true) {
+        pending = iterator.next();
+        const next = await pending;
+        if (next.done) break;
         try {
           await this.write(next.value);
         } catch {
@@ -415,7 +424,7 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
     this.#statusWaiter?.resolve(found);
     this.#stopSource?.();
     try {
-      this.#options.onStatus?.(found);
+      this.#onStatus?.(found);
     } catch (error) {
       this.#error = error;
     }

@@ -1,4 +1,6 @@
 /** One call on its way through a server. */
+import { stopIterator } from "../../_internal/sync/stop_iterator.ts";
+import { bindContext, boundAbortController } from "../../_internal/async_context.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -124,7 +126,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
 
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
-      const abort = this.#abort = new AbortController();
+      const abort = this.#abort = boundAbortController();
       const { signal } = this.#stream;
       if (signal.aborted) abort.abort(signal.reason);
       else signal.addEventListener("abort", () => abort.abort(signal.reason), { once: true });
@@ -497,13 +499,15 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     const iterator = Symbol.asyncIterator in responses
       ? responses[Symbol.asyncIterator]()
       : responses[Symbol.iterator]();
+    let pending: ReturnType<typeof iterator.next> | undefined;
     // A generator sees this when its own `await` ends; other iterators at once.
-    const stop = () => void Promise.resolve(iterator.return?.()).catch(() => {});
+    const stop = bindContext(() => stopIterator(iterator, pending));
     const { signal } = this;
     signal.addEventListener("abort", stop, { once: true });
     try {
       while (true) {
-        const next = await iterator.next();
+        pending = iterator.next();
+        const next = await pending;
         if (next.done) return;
         await this.#write(next.value);
       }

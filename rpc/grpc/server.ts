@@ -1,3 +1,4 @@
+import { captureContext } from "../../_internal/async_context.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { passwordRefusal, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -299,7 +300,8 @@ export class GrpcServer implements AsyncDisposable {
       served.schema,
       this.#host.limits.receiveMessageBytes,
     );
-    new ServerCallCore(stream, info, served, this.#host).run(activeSpan());
+    const call = new ServerCallCore(stream, info, served, this.#host);
+    captureContext().run(() => call.run(activeSpan()));
     return await stream.response;
   };
 
