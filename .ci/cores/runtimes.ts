@@ -31,6 +31,7 @@ const WITH_RESOLVERS = `function withResolvers() {
   return parts;
 }`;
 const TIMEOUT_MS = 240_000;
+const SEVERAL_USERS_CASES = 120;
 const NOT_IN_BRIEF = ["Node.js 22", "Bun"];
 
 function asProgram(findCommand: () => Promise<string[]>): Runtime {
@@ -135,6 +136,20 @@ function peerApp(folder: string, rpc: RpcServer): App {
   return app;
 }
 
+/** Unit tests do not run on Bun, whose async contexts and streams are its own. */
+async function checkUsersOnBun(folder: string): Promise<void> {
+  const tests = join(ROOT, "rpc", "tests");
+  const args = [
+    join(tests, "_test_users.ts"),
+    join(tests, "testdata", "site"),
+    `${SEVERAL_USERS_CASES}`,
+  ];
+  const running = run(folder, [await findTool("bun"), "cases/several_users.mjs", ...args]);
+
+  assertEquals(JSON.parse(await deadline(running, TIMEOUT_MS)), { failures: [], missed: [] });
+  console.log(`ok     ${SEVERAL_USERS_CASES} cases of several users on Bun`);
+}
+
 /** Fails if a case has another result than the table's on any runtime. `folder` has the package. */
 export async function checkCores(folder: string, isBrief: boolean): Promise<void> {
   cpSync(join(ROOT, ".ci", "cores", "cases"), join(folder, "cases"), { recursive: true });
@@ -161,4 +176,6 @@ export async function checkCores(folder: string, isBrief: boolean): Promise<void
     }
   }
   if (failures.length > 0) throw new Error(`Cases of the cores fail:\n${failures.join("\n")}`);
+
+  await checkUsersOnBun(folder);
 }
