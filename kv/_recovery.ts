@@ -154,6 +154,8 @@ export function recover(engine: RecoveryTarget, state: ManifestState | undefined
       fs.openToAppend(engine.files.nameOf(reusable.number, "log")),
       reusable.sizeBytes,
     );
+    // A killed process may have left batches unsynced, on which the program is about to act.
+    if (engine.replayedBatches > 0) engine.log.file.sync();
     openManifest(engine, state);
   } else start(engine, state, replay, logs);
   engine.settle();

@@ -1,5 +1,6 @@
 import { CodedError } from "../_internal/coded_error.ts";
 import { messageOf } from "../_internal/message_of.ts";
+import { UNKNOWN_OUTCOME } from "../_internal/unknown_outcome.ts";
 
 /**
  * Stable codes of the errors that this module throws.
@@ -238,7 +239,7 @@ export class ReadOnlyError extends KvError {
   /** Makes the error; `cause` is the failure that ended writing, undefined where it was not to be written from the start. */
   constructor(what: string, cause: unknown, isOutcomeUnknown = false) {
     const reason = messageOf(cause);
-    const outcome = isOutcomeUnknown ? ". This write may or may not have been stored" : "";
+    const outcome = isOutcomeUnknown ? `. ${UNKNOWN_OUTCOME}` : "";
     super(
       cause === undefined
         ? `Cannot do ${what}: the database was opened with \`readOnly: true\``

@@ -8,9 +8,11 @@ import {
   type Rule,
 } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
+import { UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 import {
   type ClientTlsOptions,
   HttpClient,
+  HttpClientError,
   type HttpClientRequestInit,
   type HttpClientResponse,
 } from "../../web/http_client/mod.ts";
@@ -153,15 +155,21 @@ export class LogClient implements AsyncDisposable {
   }
 
   /** The error for a request that failed on its way. */
-  #failure(error: unknown, signal: AbortSignal | undefined): unknown {
+  #failure(error: unknown, signal: AbortSignal | undefined, isWrite = false): unknown {
     if (signal?.aborted) return signal.reason;
-    if (this.#closing.signal.aborted) return new LogsError("closed", "The log client is closed");
+
+    const isUnsent = error instanceof HttpClientError && error.unprocessed;
+    const isOutcomeUnknown = isWrite && !isUnsent;
+    if (this.#closing.signal.aborted) {
+      return new LogsError("closed", "The log client is closed", { isOutcomeUnknown });
+    }
     if (error instanceof LogsError) return error;
     const reason = error instanceof SyntaxError
       ? "the response is not that of a log server"
       : (error as Error).message;
     return new LogsError("unavailable", `Cannot reach the log server at ${this.#url}: ${reason}`, {
       cause: error,
+      isOutcomeUnknown,
     });
   }
 
@@ -175,14 +183,19 @@ export class LogClient implements AsyncDisposable {
     const isPlain = response.headers.get("content-type")?.startsWith("text/plain");
     const message = body.message ??
       (isPlain ? text.trim() : `${this.#url} responded with ${response.status}`);
-    throw new LogsError(code, toSafeText(message.slice(0, 10_000)));
+
+    // A proxy may give up after the server has acted, and a deletion may fail halfway.
+    const isOutcomeUnknown = init.method === "POST" && response.status >= 500;
+    const reason = message.slice(0, 10_000).replace(`. ${UNKNOWN_OUTCOME}`, "");
+    throw new LogsError(code, toSafeText(reason), { isOutcomeUnknown });
   }
 
   async #text(path: string, init: HttpClientRequestInit): Promise<string> {
+    const mayWrite = init.method === "POST" && !this.#closing.signal.aborted;
     try {
       return await (await this.#request(path, init)).text();
     } catch (error) {
-      throw this.#failure(error, init.signal);
+      throw this.#failure(error, init.signal, mayWrite);
     }
   }
 

@@ -1,4 +1,5 @@
 import { CodedError } from "../../_internal/coded_error.ts";
+import { UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 
 /** The kinds of failure of the log store, its server and its clients. */
 export type LogsErrorCode =
@@ -35,10 +36,17 @@ export class LogsError extends CodedError {
   override readonly name = "LogsError";
   /** The kind of failure. */
   readonly code: LogsErrorCode;
+  /** Whether the write that has failed may have been stored all the same. */
+  readonly isOutcomeUnknown: boolean;
 
   /** Makes an error of a kind. */
-  constructor(code: LogsErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+  constructor(
+    code: LogsErrorCode,
+    message: string,
+    options?: ErrorOptions & { isOutcomeUnknown?: boolean },
+  ) {
+    super(options?.isOutcomeUnknown ? `${message}. ${UNKNOWN_OUTCOME}` : message, options);
     this.code = code;
+    this.isOutcomeUnknown = options?.isOutcomeUnknown ?? false;
   }
 }

@@ -10,6 +10,7 @@ import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { TlsAcceptor } from "../../_internal/net/tls_acceptor.ts";
 import type { Clock } from "../../_internal/time.ts";
+import { isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 import type { Logins } from "./_logins.ts";
 import type { Envelope } from "./_mail.ts";
 import type { Product } from "./products/products.ts";
@@ -95,10 +96,12 @@ export async function keepMessage(
   try {
     for (const to of copies) id = (await store.add({ ...envelope, to }, source)).id;
   } catch (error) {
+    // Some mailboxes may have their copies by now.
+    const outcome = id !== "" || isOutcomeUnknown(error) ? `. ${UNKNOWN_OUTCOME}` : "";
     const isFull = error instanceof CodedError && error.kind === "disk_full";
-    if (isFull) refuseMessage(host, "452 4.3.1 The disk is full");
+    if (isFull) refuseMessage(host, `452 4.3.1 The disk is full${outcome}`);
     log?.(logEntry("error", "a message cannot be stored", { reason: messageOf(error) }));
-    refuseMessage(host, "451 4.3.0 The message cannot be stored");
+    refuseMessage(host, `451 4.3.0 The message cannot be stored${outcome}`);
   }
 
   counters.accepted++;

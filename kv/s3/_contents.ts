@@ -107,12 +107,12 @@ export class Contents {
     this.#log = log;
   }
 
-  /** Enters the blob first, so that the next start removes it if the process dies. */
+  /** Enters the blob first, so that the next start removes it after a crash or a power cut. */
   async createBlob(id: string): Promise<BlobWriter> {
     const { failure } = this.#db;
     if (failure !== undefined) throw failure;
 
-    await this.#db.write([put(KEYS.file(id), UNUSED)]);
+    await this.#db.write([put(KEYS.file(id), UNUSED)], { sync: true });
     return this.blobs.create(id);
   }
 

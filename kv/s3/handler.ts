@@ -7,6 +7,7 @@ import { checkLimits } from "../../_internal/options.ts";
 import { type ConnectionInfo, HttpError } from "../../web/internal.ts";
 import { lendingStreamOf, withCheckedFields } from "../../web/server/internal.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
+import { isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 import { authenticate } from "./_authenticate.ts";
 import { DEFAULT_REGION } from "./_bucket_operations.ts";
 import { Call, type Fields, type Reply, type Settings, xmlReply } from "./_call.ts";
@@ -240,6 +241,9 @@ export class S3Handler {
     }
 
     this.#log?.(logEntry("error", "a request has failed", { method, path, error }));
+    if (isOutcomeUnknown(error)) {
+      return new S3Error("InternalError", `${UNKNOWN_OUTCOME}. The server's log has the reason.`);
+    }
     if (error instanceof CodedError && error.code === "disk_full") {
       return new S3Error("InsufficientStorage", error.message);
     }

@@ -1,4 +1,5 @@
 import { CodedError } from "../../_internal/coded_error.ts";
+import { UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 
 /** The kinds of failure of the search engine. */
 export type SearchErrorCode =
@@ -35,10 +36,17 @@ export class SearchError extends CodedError {
   override readonly name = "SearchError";
   /** The kind of failure. */
   readonly code: SearchErrorCode;
+  /** Whether the write that has failed may have been stored all the same. */
+  readonly isOutcomeUnknown: boolean;
 
   /** Makes an error of a kind. */
-  constructor(code: SearchErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+  constructor(
+    code: SearchErrorCode,
+    message: string,
+    options?: ErrorOptions & { isOutcomeUnknown?: boolean },
+  ) {
+    super(options?.isOutcomeUnknown ? `${message}. ${UNKNOWN_OUTCOME}` : message, options);
     this.code = code;
+    this.isOutcomeUnknown = options?.isOutcomeUnknown ?? false;
   }
 }

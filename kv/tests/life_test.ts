@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
 import * as kv from "../mod.ts";
+import { DATABASE_WORK } from "./_test_small_database.ts";
 
 const SYNC = { sync: true };
 const TTL_MS = 60_000;
@@ -124,10 +125,7 @@ lifeContract({
     return new Map(live.map(([key, { expiresMs, value }]) => [key, `${expiresMs} ${value}`]));
   },
 
-  work: {
-    "flush": /^remove .*\.log$/,
-    "compaction": /^remove .*\.ldb$/,
-  },
+  work: DATABASE_WORK,
   settle: (db) => until(() => !db.stats().compaction.running),
   backup: (db, path) => db.checkpoint(path),
   steady: {

@@ -1,9 +1,15 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { serve } from "../../web/server/mod.ts";
+import { LogClient } from "../logs/client.ts";
+import { LogStore } from "../logs/log_store.ts";
 import { Database, MemoryFileSystem } from "../mod.ts";
+import { TestS3 } from "../s3/_test_client.ts";
+import { SearchIndex } from "../search/search_index.ts";
 
 /** Starts overlapping writes on a failing disk. Returns what each was told, by its key. */
 async function writeWithFailures(db, fileSystem, random) {
@@ -47,4 +53,49 @@ Deno.test("a write that fails is absent after a power cut, or its error says oth
     }
   }
   assertEquals([...seen].sort(), ["durable", "refused", "unknown", "written"]);
+});
+
+const WRITERS = [
+  [LogStore, (store) => store.write({ source: "a" }, ["line"]), (store) => store.stats().lines],
+  [SearchIndex, (index) => index.put("a", {}), (index) => index.count()],
+];
+
+for (const [Store, write, count] of WRITERS) {
+  Deno.test(`\`${Store.name}\` says when it cannot take a failed write back`, async () => {
+    for (const failing of [["syncLater"], ["syncLater", "truncate"]]) {
+      const fileSystem = new MemoryFileSystem();
+      await using store = await Store.open("/data", { fileSystem, log() {} });
+      fileSystem.fail = ({ name }) => failing.includes(name) ? "ENOSPC" : undefined;
+      const error = await assertRejects(() => write(store));
+      fileSystem.fail = undefined;
+
+      await using reopened = await Store.open("/data", { fileSystem: fileSystem.crash(() => 1) });
+      const expected = failing.includes("truncate") ? [true, 1] : [false, 0];
+      assertEquals([error.isOutcomeUnknown, await count(reopened)], expected);
+    }
+  });
+}
+
+Deno.test("S3 does not report a failed sync as a refusal", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using s3 = await TestS3.open({ fileSystem }, "/data");
+  fileSystem.fail = ({ name }) => name.startsWith("sync") ? "ENOSPC" : undefined;
+  assertMatch((await s3.send("PUT /box/a", "text")).text, /InternalError.*may or may not/);
+});
+
+ifAllowed.test("`LogClient` says whether a failed write may have reached the store", async () => {
+  let respond = () => new Response("ready");
+  await using server = serve({ port: 0 }, () => respond());
+  await using client = await LogClient.connect(`127.0.0.1:${server.addr.port}`);
+  const outcomeOf = async (response) => {
+    respond = response;
+    const error = await assertRejects(() => client.write({ source: "a" }, ["line"]));
+    return [error.code, error.isOutcomeUnknown];
+  };
+
+  const status = (status) => () => new Response("", { status });
+  assertEquals(await outcomeOf(status(429)), ["rate_limited", false]);
+  assertEquals(await outcomeOf(status(504)), ["unavailable", true]);
+  assertEquals(await outcomeOf(() => client.close().then(status(200))), ["closed", true]);
+  assertEquals(await outcomeOf(status(200)), ["closed", false]);
 });

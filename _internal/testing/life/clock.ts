@@ -42,7 +42,7 @@ export class JumpingClock implements Clock {
     };
     this.#pending.add(pending);
 
-    const real = systemClock.every(intervalMs, pending.fire);
+    const real = systemClock.every(Math.max(0, intervalMs), pending.fire);
     const timer: Timer = {
       cancel: () => {
         real.cancel();

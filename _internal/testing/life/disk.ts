@@ -48,15 +48,19 @@ function survivingBytes(durable: Buffer, current: Buffer, random: Random): Buffe
 }
 
 /** Returns what a power cut may leave of an image. */
-export function afterPowerCut({ root, current, durable }: Image, random: Random): Image {
+export function afterPowerCut(
+  { root, current, durable }: Image,
+  random: Random,
+  { keepsOnlyRemovals = false } = {},
+): Image {
   const left = new Map<Inode, Contents>();
   const named = new Set(
     [...durable.values()].flatMap((names) => names instanceof Map ? [...names.values()] : []),
   );
 
   // One draw for each inode, since a rename changes both of its names or neither.
-  const removalChance = random.pick([0, 0.5, 1, 1]);
-  const namingChance = random.pick([0, 0, 0.5, 1]);
+  const removalChance = keepsOnlyRemovals ? 1 : random.pick([0, 0.5, 1, 1]);
+  const namingChance = keepsOnlyRemovals ? 0 : random.pick([0, 0, 0.5, 1]);
   const draws = new Map<Inode, boolean>();
   const keepsChange = (inode: Inode) => {
     // `makePrivateFolder()` syncs a new folder's name unobserved.
@@ -81,7 +85,8 @@ export function afterPowerCut({ root, current, durable }: Image, random: Random)
       left.set(inode, names);
       names.forEach(visit);
     } else {
-      const bytes = survivingBytes(before as Buffer, now, random);
+      const synced = before as Buffer;
+      const bytes = keepsOnlyRemovals ? synced : survivingBytes(synced, now, random);
       left.set(inode, name === INVENTORY_FILE ? fromEarlierBoot(bytes) : bytes);
     }
   };

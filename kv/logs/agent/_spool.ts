@@ -129,7 +129,7 @@ export class Spool {
       this.#checkPresent();
       this.#inventory.forget([nameOf(number)]);
       if (this.#damaged.delete(number)) moveToLost(fileSystem, this.#folder, this.#path(number));
-      fs.rmSync(this.#path(number), { force: true });
+      if (fs.existsSync(this.#path(number))) fileSystem.remove(this.#path(number));
       this.#segments.delete(number);
     }
   }

@@ -176,7 +176,8 @@ export class Store {
   /**
    * Stores the valid lines of a batch, and resolves when they are durable.
    *
-   * @throws {LogsError} With the code `rate_limited`, `full` or `closed`. Then nothing was stored.
+   * @throws {LogsError} With the code `rate_limited`, `full` or `closed`. Then nothing was stored,
+   * unless it has `isOutcomeUnknown`.
    */
   async append({ runs: given, agent, id }: Batch): Promise<Receipt> {
     this.contents.checkOpen();
@@ -319,8 +320,7 @@ export class Store {
       for (const entry of entries) entry.sequence = ++this.#lastSequence;
     }
     if (this.#wal) {
-      const records = batches.map(encodeBatch);
-      await this.contents.withRoom(() => writeRecords(this.#wal!, records));
+      await this.#writeToLog(this.#wal, batches.map(encodeBatch));
       this.#folder!.noteWal(this.#walNumber, this.#wal.size());
     }
     for (const batch of batches) this.#apply(batch);
@@ -334,6 +334,18 @@ export class Store {
       if (old < second - RATE_SECONDS) this.#recent.delete(old);
     }
     for (const listener of this.listeners) listener(runs);
+  }
+
+  async #writeToLog(wal: LogWriter, records: readonly Uint8Array[]): Promise<void> {
+    try {
+      await this.contents.withRoom(() => writeRecords(wal, records));
+    } catch (cause) {
+      if (!wal.failure) throw cause;
+
+      // The records could not be taken back, so a restart may find them.
+      const code = cause instanceof LogsError ? cause.code : "unavailable";
+      throw new LogsError(code, (cause as Error).message, { cause, isOutcomeUnknown: true });
+    }
   }
 
   get #second(): number {

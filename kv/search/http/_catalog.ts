@@ -135,7 +135,7 @@ export class Catalog {
       if (this.#entries.has(name)) continue;
       try {
         if (losses.has(name)) throw new SearchError("corrupt", losses.get(name)!);
-        this.#entries.set(name, await this.#open(name, this.info(name), {}));
+        this.#entries.set(name, await this.#open(this.#folder!.pathOf(name), this.info(name), {}));
       } catch (error) {
         log(logEntry("error", "cannot open an index", { index: name, error }, clock));
         const failure = new Failure(503, "no_shard_available_action_exception", messageOf(error));
@@ -161,9 +161,9 @@ export class Catalog {
     await mappingOf(index).analysis.load([...named].map(([, name]) => name!));
   }
 
-  async #open(name: string, info: IndexInfo, schema: Schema): Promise<Entry> {
+  async #open(path: string | undefined, info: IndexInfo, schema: Schema): Promise<Entry> {
     const { sync = true, log, clock } = this.#options, tuned = this.#tune(info);
-    const index = await SearchIndex.open(this.#folder?.pathOf(name), {
+    const index = await SearchIndex.open(path, {
       ...schema,
       refreshIntervalMs: tuned.tuning.refreshIntervalMs,
       limits: tuned.limits,
@@ -313,14 +313,24 @@ export class Catalog {
     }
     const { schema, root } = readMappings(mappings, info.settings);
     const { analysis } = readSettings(info.settings);
+    const folder = this.#folder;
+    const stored = { ...info, root };
+    const state = { ...this.state, indexes: withEntry(this.state.indexes, name, stored) };
+
     let entry: Entry | undefined;
     try {
-      entry = await this.#open(name, { ...info, root }, defined<Schema>({ ...schema, analysis }));
+      const draft = folder?.startDraft(name);
+      entry = await this.#open(draft, stored, defined<Schema>({ ...schema, analysis }));
       checkSort(entry);
-      this.#save({ indexes: withEntry(this.state.indexes, name, { ...info, root }) });
+      if (folder !== undefined) {
+        await entry.index.close();
+        folder.adoptDraft(name, state);
+        entry = await this.#open(folder.pathOf(name), stored, {});
+      }
+      this.state = state;
     } catch (error) {
       await entry?.index.close().catch(() => {});
-      this.#folder?.remove(name);
+      folder?.abandonDraft(name, this.state);
       throw error;
     }
     this.#entries.set(name, entry);

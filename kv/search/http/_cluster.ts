@@ -3,8 +3,9 @@ import { Buffer } from "node:buffer";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
+import { UNKNOWN_OUTCOME } from "../../../_internal/unknown_outcome.ts";
 import { parseHttpUrl } from "../../../web/api/internal.ts";
-import { HttpClient } from "../../../web/http_client/mod.ts";
+import { HttpClient, HttpClientError } from "../../../web/http_client/mod.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
 import type { Change } from "./_catalog.ts";
@@ -137,7 +138,10 @@ export class Cluster {
       if (error instanceof NoRoom && !isWrite) throw error;
       this.failures++;
       const reason = timeout.signal.aborted ? "no response in time" : messageOf(error);
-      throw new Failure(503, "node_not_connected_exception", `[${this.urls[node]}] ${reason}`);
+      const isUnsent = error instanceof HttpClientError && error.unprocessed;
+      const outcome = isWrite && !isUnsent ? `. ${UNKNOWN_OUTCOME}` : "";
+      const message = `[${this.urls[node]}] ${reason}${outcome}`;
+      throw new Failure(503, "node_not_connected_exception", message);
     }
     if ("error" in reply) throw Failure.from(reply);
     return reply.result;

@@ -1,14 +1,30 @@
 /** The search for damage in a server's folder, and its repair. */
 import { type Log, logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { checkIndex } from "../_check_index.ts";
 import { SearchError } from "../errors.ts";
-import { DataFolder } from "./data_folder.ts";
+import { readMappings } from "./_mappings.ts";
+import { readSettings } from "./_settings.ts";
+import { DataFolder, type ServerState } from "./data_folder.ts";
 
 export interface FolderCheck {
   /** A message for each damaged file or index. */
   problems: string[];
   indexes: number;
   documents: number;
+}
+
+/** Names the indexes that a server would refuse to open for their settings, however sound their files. */
+function settingsProblems({ indexes }: ServerState): string[] {
+  return Object.entries(indexes).flatMap(([name, { settings, root }]) => {
+    try {
+      readSettings(settings);
+      readMappings(root, settings);
+      return [];
+    } catch (error) {
+      return `The index ${name} cannot be served: ${messageOf(error)}. Correct it in _server.json`;
+    }
+  });
 }
 
 /** @throws {SearchError} `corrupt` for a damaged state without `repair`, `locked` while a server runs. */
@@ -27,7 +43,11 @@ export async function checkFolder(path: string, repair: boolean, log: Log): Prom
       folder.write(state);
       losses.clear();
     }
-    const found = { problems: [...losses.values()], indexes: 0, documents: 0 };
+    const found = {
+      problems: [...losses.values(), ...settingsProblems(state)],
+      indexes: 0,
+      documents: 0,
+    };
     for (const name of folder.indexNames().filter((name) => !losses.has(name))) {
       try {
         const own: Log = (entry) => log({ ...entry, index: name });

@@ -5,7 +5,8 @@
  *     _server.json        {@linkcode ServerState}: all that Elasticsearch's API knows and an index does not
  *     _server.copy.json   the same, for a repair; absent if it could not be written, or an older version wrote last
  *     _lock
- *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state says so too
+ *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state says so too;
+ *                         or one that is being created, which a crash thus takes back
  *
  * The name of an index never starts with `_`, and with a dot only as the `.ds-` of a data stream's index.
  */
@@ -13,11 +14,12 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
-import { absolutePath, syncFolder } from "../../../_internal/platform.ts";
+import { absolutePath } from "../../../_internal/platform.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import { repairCommand } from "../storage/advice.ts";
@@ -68,6 +70,8 @@ export interface ServerState {
   /** The persistent settings of the cluster. */
   settings: Settings;
 }
+
+const files = new RealFileSystem();
 
 const FORMAT = 1;
 /** Format 2 adds data streams, whose folders an older version does not see. Only a state with one has it. */
@@ -239,6 +243,8 @@ export class DataFolder {
       const [was, now] = [state.node, node].map(([place, count]) => `node ${place} of ${count}`);
       throw this.#error("invalid_argument", `it holds the documents of ${was}, and this is ${now}`);
     }
+    // A killed process may have left a rename unsynced.
+    files.syncDirectory(this.#path);
     for (const marker of this.#markers()) removeContents(marker);
     // An older version left the indexes in the state whose folders had been deleted on purpose.
     const isOld = !this.#has(COPY);
@@ -283,14 +289,17 @@ export class DataFolder {
       .map((name) => this.pathOf(name));
   }
 
-  write(state: ServerState): void {
+  /** @param draft A folder from {@linkcode startDraft}, which stays. */
+  write(state: ServerState, draft?: string): void {
     this.requirePresent();
     const text = textOf(state);
     replaceContents(this.pathOf(STATE), text);
     // The change has taken effect, so nothing below may refuse it.
     try {
       replaceContents(this.pathOf(COPY), text);
-      for (const marker of this.#markers()) fs.rmSync(marker, { recursive: true });
+      for (const marker of this.#markers()) {
+        if (marker !== draft) fs.rmSync(marker, { recursive: true });
+      }
     } catch {
       fs.rmSync(this.pathOf(COPY), { force: true });
     }
@@ -305,13 +314,35 @@ export class DataFolder {
     }
   }
 
+  /** Returns the path at which to create an index. It counts as deleted until it is adopted. */
+  startDraft(index: string): string {
+    const draft = this.pathOf(markerOf(index));
+    if (fs.existsSync(draft)) removeContents(draft);
+    return draft;
+  }
+
+  /** Stores a state that has a new index, and then gives the closed draft its name. */
+  adoptDraft(index: string, state: ServerState): void {
+    const draft = this.pathOf(markerOf(index));
+    this.write(state, draft);
+    files.rename(draft, this.pathOf(index));
+    files.syncDirectory(this.#path);
+  }
+
+  /** Takes back a creation that has failed at any step, given the state before it. */
+  abandonDraft(index: string, state: ServerState): void {
+    if (this.problem() !== undefined) return;
+    this.remove(index);
+    this.writeUnlessFull(state);
+  }
+
   /** Deletes an index durably. That needs no room on the disk. */
   remove(index: string): void {
     if (this.problem() !== undefined || !this.#has(index)) return;
     const marker = this.pathOf(markerOf(index));
     fs.rmSync(marker, { recursive: true, force: true });
-    fs.renameSync(this.pathOf(index), marker);
-    syncFolder(this.#path);
+    files.rename(this.pathOf(index), marker);
+    files.syncDirectory(this.#path);
     removeContents(marker);
   }
 

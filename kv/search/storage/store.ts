@@ -265,12 +265,16 @@ export class Store {
 
   /** Takes back the writes that are not settled, after a failure of the log. */
   #undo(cause: unknown): SearchError {
-    const error = writeError(cause);
+    let error = writeError(cause);
     const { nextFile, nextSequence } = this;
     const settled = this.#settled;
     this.needsCheckpoint = true;
     if (settled.sequence === nextSequence) return error;
-    this.log!.cutBack(settled.logBytes);
+
+    // Until the next manifest, a crash would bring the writes back.
+    if (!this.log!.cutBack(settled.logBytes)) {
+      error = new SearchError(error.code, error.message, { cause, isOutcomeUnknown: true });
+    }
     this.#drop();
     try {
       this.options.folder!.requirePresent();

@@ -106,12 +106,14 @@ export class WriteLog {
     if (this.#durable < this.#written) this.#file.sync();
   }
 
-  /** Removes the records behind a size, as far as the disk allows. The log must then be replaced. */
-  cutBack(sizeBytes: number): void {
+  /** Removes the records behind a size, and tells whether it could. The log must then be replaced. */
+  cutBack(sizeBytes: number): boolean {
     try {
       this.#file.rollBack(sizeBytes);
+      return true;
     } catch {
       // The next manifest drops the whole file.
+      return false;
     }
   }
 
