@@ -66,6 +66,8 @@ function succeedsWithout(db: Db, keys: readonly string[], run: () => boolean): b
 export class LegacyReplay implements Mender {
   /** The keys that were deleted, and the commands that were skipped. */
   corrections = 0;
+  /** Whether the result can differ from what an earlier version would load. */
+  usesExpiredKeys = false;
   readonly #dbs: readonly Db[];
   readonly #deletions = new Map<number, Deletion[]>();
   /** The names of the expired keys, and of the keys that may derive from them. */
@@ -103,6 +105,8 @@ export class LegacyReplay implements Mender {
     const keys = keysOf(command, args);
     const suspects = keys.filter((key) => this.#suspects.has(key));
     if (suspects.length === 0) return run();
+
+    this.usesExpiredKeys = true;
     for (const key of keys) this.#suspects.add(key);
     if (run()) return true;
 

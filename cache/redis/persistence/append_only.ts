@@ -127,7 +127,11 @@ export class AppendOnly implements EffectSink {
     const name = config.path("appendfilename");
     const folder = dirname(this.path);
     this.#manifest = new AofManifest(this.files, folder, name);
-    if (this.#manifest.exists) this.#manifest.read();
+    if (this.#manifest.exists) {
+      // A process that was killed may have replaced the manifest without making that durable.
+      this.files.syncFolder(folder);
+      this.#manifest.read();
+    }
     if (exists(folder)) this.images.removeLeftovers(`${folder}/${name}`);
   }
 
@@ -158,22 +162,24 @@ export class AppendOnly implements EffectSink {
       this.#fd = this.files.open(manifest.pathOf(last), "append");
       this.#incrementPath = manifest.pathOf(last);
       this.#length = Deno.statSync(this.#incrementPath).size;
+      // Its end may not be durable yet, and only the last file of a set may be torn.
+      this.#unsynced = this.#length > 0;
       this.#record();
     } else if (last === undefined) this.#begin();
     else this.#openIncrement();
 
-    if (this.#legacy !== undefined) this.#upgrade(this.#legacy.corrections);
+    if (this.#legacy !== undefined) this.#upgrade(this.#legacy);
     this.#legacy = undefined;
     this.#attach();
   }
 
   /** Rewrites a log of an earlier version, so that no later start has to infer its deletions. */
-  #upgrade(corrections: number): void {
+  #upgrade({ usesExpiredKeys, corrections }: LegacyReplay): void {
     const { engine } = this;
     const dir = engine.config.path("dir");
     const listed = this.#manifest.storedText();
     try {
-      if (corrections > 0 || engine.config.isGiven(SKIP_PARAMETER)) {
+      if (usesExpiredKeys || corrections > 0 || engine.config.isGiven(SKIP_PARAMETER)) {
         for (const file of this.#manifest.files) {
           copyToLost(new RealFileSystem(), dir, this.#manifest.pathOf(file));
         }
@@ -255,6 +261,8 @@ export class AppendOnly implements EffectSink {
   #replace(files: AofFile[]): void {
     const manifest = this.#manifest;
     const old = manifest.files.filter((file) => !files.includes(file));
+    // A power cut must not keep the manifest and lose the name of a new file that it lists.
+    this.files.syncFolder(manifest.folder);
     manifest.replace(files);
     this.folder.forget(old.map((file) => manifest.pathOf(file)));
     this.#record();

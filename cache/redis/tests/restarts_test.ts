@@ -97,41 +97,35 @@ const OLD_LOGS = {
     base: OLD_HASH,
     log: ["set other 1", RESTART, "multi", "hset h new 1", `pexpireat h ${FAR_MS}`, "exec"],
     replies: { "hkeys h": ["new"] },
-    isCorrected: true,
   },
   "a dropped key that the first write created again": {
     base: OLD_HASH,
     log: ["hset h new 1"],
     replies: { "hkeys h": ["new"], "ttl h": -1 },
-    isCorrected: true,
   },
   "a lost key that was created again with another type": {
     base: OLD_HASH,
     log: ["persist h", RESTART, "rpush h new"],
     replies: { "lrange h 0 -1": ["new"] },
-    isCorrected: true,
   },
   "a lost lock that was taken again": {
     base: ["set lock first ex 4"],
     log: [`pexpireat lock ${FAR_MS}`, RESTART, "setnx lock second"],
     replies: { "get lock": "second" },
-    isCorrected: true,
   },
   "a lost result whose name was taken again": {
     base: ["set source a ex 4"],
     log: ["bitop or result source", RESTART, "msetnx result new other new"],
     replies: { "mget result other": ["new", "new"] },
-    isCorrected: true,
   },
   "a dropped key that had changed its database": {
     base: OLD_HASH,
     log: ["move h 1", "swapdb 1 2", "select 2", "hset h new 1"],
     replies: { "select 2": "OK", "hkeys h": ["new"] },
-    isCorrected: true,
   },
 };
 
-for (const [name, { base, log, modifiedMs, replies, isCorrected }] of Object.entries(OLD_LOGS)) {
+for (const [name, { base, log, modifiedMs, replies }] of Object.entries(OLD_LOGS)) {
   ifAllowed.test(`A log of 0.4.0 opens with ${name}`, async () => {
     using folder = temporaryFolder();
     await writeOldFolder(folder.path, base, log);
@@ -142,7 +136,7 @@ for (const [name, { base, log, modifiedMs, replies, isCorrected }] of Object.ent
       assertEquals(await session(server, ...Object.keys(replies)), Object.values(replies));
       assertEquals(fs.existsSync(logPath(folder.path)), false);
     }
-    assertEquals(fs.existsSync(`${folder.path}/lost`), isCorrected ?? false);
+    assertEquals(fs.readdirSync(`${folder.path}/lost`).length, 2);
   });
 }
 
