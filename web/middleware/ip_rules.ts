@@ -62,8 +62,9 @@ export function ipRules(options: IpRulesOptions): Middleware {
     // A client on a Unix socket has no address, so it matches no allowed range.
     const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
     if (address === UNKNOWN_ADDRESS) {
-      if (c.info.env !== undefined || !deniesOnlyRemote) throw new TypeError(NO_ADDRESS);
+      if (c.info.env !== undefined) throw new TypeError(NO_ADDRESS);
       warn(NO_ADDRESS);
+      if (!deniesOnlyRemote) throw new HttpError(403);
     }
     if (deny.has(address) || (allow !== undefined && !allow.has(address))) throw new HttpError(403);
     return next();

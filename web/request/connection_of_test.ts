@@ -26,8 +26,8 @@ Deno.test("a wrapper that passes on only the request keeps its address", async (
 
 Deno.test("an unknown address is neither a local one nor a trusted proxy", async () => {
   for (const rules of [{ allow: ["127.0.0.1"] }, { deny: ["loopback"] }]) {
-    assertEquals((await createApp(rules).fetch(request())).status, 500);
-    assertEquals((await methodOverride(createApp(rules).fetch)(request())).status, 500);
+    assertEquals((await createApp(rules).fetch(request())).status, 403);
+    assertEquals((await methodOverride(createApp(rules).fetch)(request())).status, 403);
   }
 
   const app = new App({ trustedProxies: ["loopback"] })
