@@ -24,8 +24,11 @@ export function runtimePath(): string {
   return globalThis.process.execPath;
 }
 
-/** Says why SQLite cannot be used, if the runtime has no `node:sqlite`. */
+/** Says why SQLite cannot be used, if the runtime has no `node:sqlite`, or too old a one. */
 export function whyNoSqlite(): string | undefined {
-  const hasSqlite = isDeno() || globalThis.process.getBuiltinModule?.("node:sqlite") !== undefined;
-  return hasSqlite ? undefined : "SQLite needs Deno or Node.js 22.13";
+  if (isDeno()) return undefined;
+
+  const sqlite = globalThis.process.getBuiltinModule?.("node:sqlite");
+  const hasSqlite = sqlite !== undefined && "aggregate" in sqlite.DatabaseSync.prototype;
+  return hasSqlite ? undefined : "SQLite needs Deno or Node.js 22.16";
 }

@@ -1,5 +1,5 @@
 import type { ValueKind } from "./dialect.ts";
-import { readInterval } from "./postgres/interval_text.ts";
+import { readDuration, readInterval } from "./postgres/interval_text.ts";
 import { Interval } from "./postgres/values.ts";
 
 /** The kinds whose values are moments in time. */
@@ -83,16 +83,10 @@ const SPOKEN_UNITS: Readonly<Record<string, readonly [number, number, number]>> 
   second: [0, 0, 1],
 };
 const SPOKEN = /(?<=^| )(?<count>[+-]?\d+) (?<unit>month|week|hour|minute|second)s?(?: |$)/g;
-const WEEKS = /(?<=^P(?:[^T]*[YM])?)([+-]?\d+)W(?:([+-]?\d+)D)?/;
 
 /** Reads a span as people write it: also `P1W`, `-P1D` as `Temporal` prints it, and `90 minutes`. */
 function readSpan(content: string): Interval {
-  if (/^-?P/.test(content)) {
-    const inDays = content.replace(/^-/, "")
-      .replace(WEEKS, (_all, weeks, days = 0) => `${Number(weeks) * 7 + Number(days)}D`);
-    const span = readInterval(inDays);
-    return content[0] === "P" ? span : new Interval(-span.months, -span.days, -span.microseconds);
-  }
+  if (/^-?P/.test(content)) return readDuration(content);
 
   const rest = content.replace(SPOKEN, "").trimEnd();
   let { months, days, microseconds } = readInterval(content && (rest || "P0D"));

@@ -53,6 +53,7 @@ import { checkModelFiles } from "./migrations/check_model_files.ts";
 import { leftOut, otherSchemas } from "./migrations/left_out.ts";
 import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
+import { environmentPassword, parseConnectionUrl } from "./postgres/options.ts";
 
 const POSTGRES_PORT = 5432;
 const IN_MEMORY = "sqlite::memory:";
@@ -85,7 +86,15 @@ function openDatabase(url: string | undefined, create = false, exact = false): D
   if (url === undefined || !/^(?:sqlite:.|postgres(?:ql)?:\/\/)/s.test(url)) {
     throw new UsageError("Give the database as sqlite:PATH or postgres://…");
   }
-  return open(url, url.startsWith("sqlite:") && !create ? { create, exact } : { exact });
+  if (!url.startsWith("sqlite:")) return openPostgres(url);
+  return open(url, create ? { exact } : { create, exact });
+}
+
+/** `PGPASSWORD` keeps a password off the command line. One in the URL wins, as in `psql`. */
+function openPostgres(url: string): Database {
+  const password = environmentPassword();
+  if (!password || parseConnectionUrl(url).password) return open(url);
+  return open(url, { postgres: { password } });
 }
 
 /** Opens a database that is only looked at: a file that is not there is empty, and is not made. */
@@ -112,7 +121,7 @@ function openShadow({ text }: Given<typeof MIGRATE_OPTIONS>): Database | undefin
   if (![url, text.database ?? ""].every((one) => /^postgres(?:ql)?:\/\//.test(one))) {
     throw new UsageError("--shadow-database and --database must both be postgres://…");
   }
-  return open(url);
+  return openPostgres(url);
 }
 
 async function readModels(path: string | undefined): Promise<TableBase[]> {

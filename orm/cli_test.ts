@@ -446,3 +446,15 @@ ifAllowed.test("`migrate down --name` reverts a migration so that `merge` can re
     lines: ["took back 0002_a"],
   });
 });
+
+postgresTest("`main()` logs in with `PGPASSWORD`, unless the URL has a password", async () => {
+  const url = await cluster.createDatabase();
+  try {
+    Deno.env.set("PGPASSWORD", cluster.password);
+    assertEquals((await running("introspect", url.replace(`:${cluster.password}@`, "@"))).code, 0);
+    Deno.env.set("PGPASSWORD", "wrong");
+    assertEquals((await running("introspect", url)).code, 0);
+  } finally {
+    Deno.env.delete("PGPASSWORD");
+  }
+}, { needsPrivate: true });

@@ -82,6 +82,11 @@ function isWorthAnother(error: unknown): error is DatabaseError {
   return error instanceof DatabaseError && error.code === "connection";
 }
 
+function shuffled<T>(items: readonly T[]): T[] {
+  const left = [...items];
+  return items.flatMap(() => left.splice(Math.floor(Math.random() * left.length), 1));
+}
+
 /** Options of one server alone. */
 type OneServer = Omit<ConnectionOptions, "hosts">;
 
@@ -96,7 +101,7 @@ export async function connectToFirst<Connection extends BasicConnection>(
 ): Promise<Connection> {
   const { hosts = [], host, port, targetSessionAttributes: wanted = "any", ...rest } = options;
   const places = hosts.length > 0
-    ? hosts
+    ? (options.shuffleHosts ? shuffled(hosts) : hosts)
     : [{ ...(host !== undefined && { host }), ...(port !== undefined && { port }) }];
   const { connectTimeoutMs = 10_000 } = options;
   let errors: DatabaseError[] = [];

@@ -45,7 +45,8 @@ function isGranted(permission: Deno.PermissionDescriptor): boolean {
   return (globalThis.Deno?.permissions.querySync(permission).state ?? "granted") === "granted";
 }
 
-function variable(name: string): string | undefined {
+/** Returns a variable of the environment, if the program may read it without asking. */
+export function variable(name: string): string | undefined {
   return isGranted({ name: "env", variable: name }) ? process.env[name] : undefined;
 }
 

@@ -234,9 +234,11 @@ async function authenticate(
         allow("password");
         proven = true;
         requireBinding();
-        if (options.allowCleartextPassword !== true) {
+        const isVerified = transport.encrypted && options.sslMode === "verify-full";
+        if (!(options.allowCleartextPassword ?? isVerified)) {
           throw new ConnectError(
-            "The server asks for the password in clear: refused without allowCleartextPassword",
+            "The server asks for the password in clear: refused without sslmode=verify-full, " +
+              "require_auth=password or allowCleartextPassword",
           );
         }
         const clear = await getPassword();

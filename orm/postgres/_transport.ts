@@ -153,6 +153,8 @@ class NodeTransport implements Transport {
   }
 }
 
+const ALPN_PROTOCOL = "postgresql";
+
 /** The message that asks for TLS: its length, and the code 1234.5679. */
 const SSL_REQUEST: Uint8Array<ArrayBuffer> = Uint8Array.of(0, 0, 0, 8, 4, 210, 22, 47);
 
@@ -184,8 +186,14 @@ export async function openTransport(
   const { host, port, path } = endpointOf(options);
   const address = path === undefined ? { hostname: options.hostAddress ?? host, port } : { path };
   const { sslMode: mode = "prefer", keepAlive = true } = options;
+  const requiresTls = mode !== "disable" && mode !== "allow" && mode !== "prefer";
+  const isDirect = options.sslNegotiation === "direct";
+  if (isDirect && !requiresTls) {
+    throw new ConnectError("Cannot use sslnegotiation=direct without sslmode=require or stricter");
+  }
+
   if (options.socket !== undefined) {
-    if (mode !== "disable" && mode !== "allow" && mode !== "prefer") {
+    if (requiresTls) {
       throw new ConnectError(`A socket of the program's has no TLS, and sslMode is ${mode}`);
     }
     return new PlainTransport(await openOwnSocket(options.socket, signal));
@@ -205,6 +213,8 @@ export async function openTransport(
   signal.addEventListener("abort", destroy);
   try {
     signal.throwIfAborted();
+    if (isDirect) return await secure(socket, options, mode, signal);
+
     const answer = await requestTls(socket);
     if (answer === 0x53) return await secure(socket, options, mode, signal);
     if (answer !== 0x4e) throw new ConnectError("The server does not answer as PostgreSQL does");
@@ -251,12 +261,17 @@ async function secure(
       passphrase: options.privateKeyPassword,
       minVersion: options.minTlsVersion ?? "TLSv1.2",
       maxVersion: options.maxTlsVersion,
+      alpnProtocols: options.sslNegotiation === "direct" ? [ALPN_PROTOCOL] : undefined,
     };
     const { host } = endpointOf(options);
     const secured = await openUnlessAborted(
       signal,
       (onFailure) => secureSocket(socket, host, tls, onFailure),
     );
+    if (tls.alpnProtocols && secured.alpnProtocol !== ALPN_PROTOCOL) {
+      secured.destroy();
+      throw new ConnectError("The server does not answer as PostgreSQL does");
+    }
     return new NodeTransport(secured, secured.getPeerCertificate().raw, true);
   } catch (cause) {
     const reason = messageOf(cause);

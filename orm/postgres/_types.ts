@@ -19,6 +19,7 @@ import type { TypeCodec, TypeInfo, TypeRegistryOptions } from "./types.ts";
 import { Interval, JsonParameter, Range } from "./values.ts";
 import { OID, plainReader, type Reader, TEXT_ONLY } from "./_plain_readers.ts";
 import { type CatalogQuery, type Types, writePlainBinary } from "./_plain_types.ts";
+import { readDuration } from "./interval_text.ts";
 import { readArrayText } from "./array_text.ts";
 
 interface BaseType {
@@ -490,6 +491,10 @@ export class TypeCatalog implements Types {
     }
     // Temporal's objects write themselves as ISO 8601.
     const tag = Object.prototype.toString.call(value);
+    if (tag === "[object Temporal.Duration]" && type?.name === "interval") {
+      // The server takes a sign before each number, but not one before all of them.
+      return readDuration(String(value)).toString();
+    }
     if (tag.startsWith("[object Temporal.")) {
       return String(value).replace(/\[.*$/, "");
     }

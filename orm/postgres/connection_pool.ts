@@ -15,7 +15,7 @@ import {
   CONNECTION_RULES,
   type ConnectionOptions,
   mergeOptions,
-  optionsOf,
+  optionsOfUrl,
 } from "./options.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 
@@ -81,10 +81,12 @@ export function poolOptionsOf<Connection>(
   options: PoolOptions<Connection>,
 ): PoolOptions<Connection> {
   const check = (given: typeof options) => checkConnectionOptions("PostgresPool", given, RULES);
-  const base = typeof target === "string" || target instanceof URL
-    ? optionsOf(target)
-    : check(target);
-  return mergeOptions(base, check(options));
+  if (typeof target !== "string" && !(target instanceof URL)) {
+    return mergeOptions(check(target), check(options));
+  }
+
+  const { connection, pool } = optionsOfUrl(target);
+  return mergeOptions({ ...connection, ...pool }, check(options));
 }
 
 /** A connection that one caller has to itself, until it calls `release()` once. */

@@ -48,6 +48,24 @@ export function readInterval(text: string): Interval {
   return new Interval(months, days, micros);
 }
 
+const WEEKS = /(?<=^P(?:[^T]*[YM])?)([+-]?\d+)W(?:([+-]?\d+)D)?/;
+/** Seconds with more digits than an interval keeps. */
+const LONG_FRACTION = /(?<whole>[+-]?\d+)(?<fraction>\.\d{7,})S$/;
+
+/** Reads ISO 8601 as `Temporal.Duration` writes it: with one sign, weeks and nanoseconds. */
+export function readDuration(text: string): Interval {
+  const { whole = "", fraction = "0" } = LONG_FRACTION.exec(text)?.groups ?? {};
+  const plain = text.replace(/^-/, "")
+    .replace(WEEKS, (_all, weeks, days = 0) => `${Number(weeks) * 7 + Number(days)}D`)
+    .replace(LONG_FRACTION, "$<whole>S");
+  const { months, days, microseconds } = readIsoInterval(plain);
+
+  // PostgreSQL rounds half a microsecond towards zero.
+  const rounded = BigInt(Math.ceil(Number(fraction) * 1e6 - 0.5));
+  const total = microseconds + (whole.startsWith("-") ? -rounded : rounded);
+  return text[0] === "P" ? new Interval(months, days, total) : new Interval(-months, -days, -total);
+}
+
 function readIsoInterval(text: string): Interval {
   const number = "(?:([+-]?\\d+)";
   const pattern = new RegExp(

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import process from "node:process";
 import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/pem_rules.ts";
@@ -11,11 +10,24 @@ import {
   type Rule,
   truthy,
 } from "../../_internal/options.ts";
-import { decodeText } from "../../_internal/text_file.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
+import { variable as readVariable } from "./_password_file.ts";
+import {
+  CHANNEL_BINDINGS,
+  choice,
+  type Draft,
+  finishDraft,
+  integer,
+  METHODS,
+  refuse,
+  setParameter,
+  SSL_MODES,
+  TARGETS,
+  TLS_VERSIONS,
+  type UrlOptions,
+} from "./_url_parameters.ts";
 import type { TypeRegistry } from "./types.ts";
 import type { ServerFields } from "./errors.ts";
-import { DatabaseError } from "../errors.ts";
 
 /**
  * The TLS mode, with libpq's names:
@@ -104,6 +116,8 @@ export interface ConnectionOptions {
    * `targetSessionAttributes` says. One that refuses the login ends the search, as in libpq.
    */
   hosts?: readonly HostOptions[];
+  /** Whether each connection tries `hosts` in a random order; `false` by default. */
+  shuffleHosts?: boolean;
   /** Which servers will do; `any` by default. */
   targetSessionAttributes?: TargetSessionAttributes;
   /**
@@ -125,6 +139,8 @@ export interface ConnectionOptions {
   database?: string;
   /** What TLS is for; `prefer` by default. A Unix socket never uses TLS. */
   sslMode?: SslMode;
+  /** `direct` saves a round trip. It needs PostgreSQL 17, and `sslMode` `require` or stricter. */
+  sslNegotiation?: "postgres" | "direct";
   /** Authorities to trust, as PEM; the system's by default. */
   caCertificates?: string[];
   /** Our own certificate, as PEM, where the server asks for one. */
@@ -141,7 +157,10 @@ export interface ConnectionOptions {
   requireAuthentication?: readonly AuthenticationMethod[];
   /** Whether SCRAM is bound to the TLS channel; `prefer` by default. */
   channelBinding?: "disable" | "prefer" | "require";
-  /** Whether the password may be sent as it is if the server asks for that; `false` by default. */
+  /**
+   * Whether the password may be sent as it is if the server asks for that, as for a token. By default
+   * only with `verify-full`. In a URL, `require_auth=password` allows it.
+   */
   allowCleartextPassword?: boolean;
   /**
    * Settings of the session, `application_name` for example. `client_encoding` and `DateStyle` are the
@@ -166,9 +185,8 @@ export interface ConnectionOptions {
   /** How many queries may wait on a connection; 100,000 by default. */
   maxQueued?: number;
   /**
-   * Whether statements are prepared under a name and kept; `true` by default. A pooler between here
-   * and the server that hands out sessions for a transaction at a time (PgBouncer) needs `false`; in a
-   * URL `pgbouncer=true`.
+   * Whether statements are prepared under a name and kept; `true` by default, except behind
+   * a pooler that the login reveals. In a URL, `pgbouncer=true` means `false`.
    */
   prepare?: boolean;
   /** How 64-bit integers are read; `"bigint"` by default. */
@@ -191,10 +209,6 @@ export interface ConnectionOptions {
  */
 export type IntegerMode = "bigint" | "number" | "mixed" | "string";
 
-function refuse(message: string): never {
-  throw new DatabaseError("bad_query", message);
-}
-
 /** A percent-encoded part of a URL. */
 function decode(text: string): string {
   try {
@@ -205,36 +219,6 @@ function decode(text: string): string {
     );
   }
 }
-
-function choice<T extends string>(name: string, value: string, allowed: readonly T[]): T {
-  if ((allowed as readonly string[]).includes(value)) return value as T;
-  refuse(`Cannot use ${name}=${value}: it is one of ${allowed.join(", ")}`);
-}
-
-function integer(name: string, value: string, max: number): number {
-  const number = /^\d{1,9}$/.test(value) ? Number(value) : NaN;
-  if (!(number <= max)) refuse(`Cannot use ${name}=${value}: it is a number up to ${max}`);
-  return number;
-}
-
-const SSL_MODES: readonly SslMode[] = [
-  "disable",
-  "allow",
-  "prefer",
-  "require",
-  "verify-ca",
-  "verify-full",
-];
-const CHANNEL_BINDINGS = ["disable", "prefer", "require"] as const;
-
-const TARGETS: readonly TargetSessionAttributes[] = [
-  "any",
-  "read-write",
-  "read-only",
-  "primary",
-  "standby",
-  "prefer-standby",
-];
 
 /** How many servers a URL may name. */
 const MAX_HOSTS = 100;
@@ -264,158 +248,15 @@ function setPlaces(options: ConnectionOptions, { hosts, ports }: Places): void {
   else Object.assign(options, places[0]);
 }
 
-/** Session settings that libpq's URLs name directly. */
-const SETTINGS = new Set(["application_name", "client_encoding", "options", "replication"]);
-
-/** Parameters of libpq that change nothing here: how it looks for dead connections, and for GSSAPI. */
-const WITHOUT_EFFECT: Readonly<Record<string, RegExp>> = {
-  keepalives_idle: /^\d+$/,
-  keepalives_interval: /^\d+$/,
-  keepalives_count: /^\d+$/,
-  tcp_user_timeout: /^\d+$/,
-  sslcompression: /^0$/,
-  sslnegotiation: /^postgres$/,
-  gssencmode: /^(?:disable|prefer)$/,
-  sslsni: /^1$/,
-  sslcertmode: /^allow$/,
-  krbsrvname: /^/,
-  gssdelegation: /^0$/,
-  load_balance_hosts: /^disable$/,
-};
-
-const METHODS: readonly AuthenticationMethod[] = ["scram-sha-256", "md5", "password", "none"];
-const TLS_VERSIONS: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
-
-function truth(name: string, value: string): boolean {
-  return choice(name, value, ["1", "0", "true", "false"] as const).replace("true", "1") === "1";
-}
-
-function readText(path: string): string {
-  return decodeText(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path).text;
-}
-
-/** How a parameter of a URL becomes an option. */
-const PARAMETERS: Readonly<
-  Record<string, (options: ConnectionOptions, value: string, name: string) => void>
-> = {
-  target_session_attrs(options, value, name) {
-    options.targetSessionAttributes = choice(name, value, TARGETS);
-  },
-  user(options, value) {
-    options.user = value;
-  },
-  password(options, value) {
-    options.password = value;
-  },
-  passfile(options, value) {
-    options.passwordFile = value;
-  },
-  dbname(options, value) {
-    options.database = value;
-  },
-  hostaddr(options, value) {
-    options.hostAddress = value;
-  },
-  sslmode(options, value, name) {
-    options.sslMode = choice(name, value, SSL_MODES);
-  },
-  // As JDBC's URLs have it; libpq takes it too.
-  ssl(options, value, name) {
-    choice(name, value, ["true"]);
-    options.sslMode = "require";
-  },
-  requiressl(options, value, name) {
-    if (truth(name, value)) options.sslMode ??= "require";
-  },
-  sslrootcert(options, value) {
-    options.caCertificates = value === "system" ? SYSTEM : [readText(value)];
-  },
-  sslcert(options, value) {
-    options.certificate = readText(value);
-  },
-  sslkey(options, value) {
-    options.privateKey = readText(value);
-  },
-  sslpassword(options, value) {
-    options.privateKeyPassword = value;
-  },
-  ssl_min_protocol_version(options, value, name) {
-    options.minTlsVersion = choice(name, value, TLS_VERSIONS);
-  },
-  ssl_max_protocol_version(options, value, name) {
-    options.maxTlsVersion = choice(name, value, TLS_VERSIONS);
-  },
-  require_auth(options, value, name) {
-    const words = value.split(",");
-    const excludes = words.every((word) => word.startsWith("!"));
-    const named = words.map((word) => choice(name, excludes ? word.slice(1) : word, METHODS));
-    options.requireAuthentication = excludes
-      ? METHODS.filter((one) => !named.includes(one))
-      : named;
-  },
-  fallback_application_name(options, value) {
-    options.settings = { application_name: value, ...options.settings };
-  },
-  channel_binding(options, value, name) {
-    options.channelBinding = choice(name, value, CHANNEL_BINDINGS);
-  },
-  connect_timeout(options, value, name) {
-    options.connectTimeoutMs = integer(name, value, 999_999) * 1000;
-  },
-  keepalives(options, value, name) {
-    options.keepAlive = truth(name, value);
-  },
-  // As Prisma's URLs have it.
-  pgbouncer(options, value, name) {
-    if (truth(name, value)) options.prepare = false;
-  },
-  schema(options, value) {
-    const searchPath = `"${value.replaceAll('"', '""')}"`;
-    options.settings = { ...options.settings, search_path: searchPath };
-  },
-};
-
-/** Stands for the system's authorities until all parameters are read. */
-const SYSTEM: string[] = [];
-
-function setParameter(options: ConnectionOptions, name: string, value: string): void {
-  const set = Object.hasOwn(PARAMETERS, name) ? PARAMETERS[name] : undefined;
-  if (set !== undefined) return set(options, value, name);
-  if (SETTINGS.has(name)) {
-    options.settings = { ...options.settings, [name]: value };
-    return;
-  }
-  const harmless = Object.hasOwn(WITHOUT_EFFECT, name) ? WITHOUT_EFFECT[name] : undefined;
-  if (harmless === undefined) {
-    refuse(
-      `Cannot use the parameter ${shownName(name)} of the database's URL: it is not supported`,
-    );
-  }
-  if (!harmless.test(value)) refuse(`Cannot use this value of ${name}: it is not supported`);
-}
-
-/** A parameter's name; what is none may be a part of a password that was not encoded. */
-function shownName(name: string): string {
-  return /^[a-z_]{2,40}$/.test(name) ? name : "(not shown: it is not a name)";
-}
-
-/** The system's authorities are for checking the server in full, as in libpq. */
-function settleAuthorities(options: ConnectionOptions): ConnectionOptions {
-  if (options.caCertificates !== SYSTEM) return options;
-  delete options.caCertificates;
-  if (options.sslMode !== undefined && options.sslMode !== "verify-full") {
-    refuse(`Cannot use sslmode=${options.sslMode} with sslrootcert=system: it needs verify-full`);
-  }
-  options.sslMode = "verify-full";
-  return options;
-}
-
 /**
  * Reads a URL as libpq does (PostgreSQL 15, section 34.1.1.2):
  * `postgres://user:password@host:port/database?sslmode=verify-full&application_name=x`. A Unix
  * socket's folder is given percent-encoded as the host, or as the parameter `host`. Several servers
  * are separated by commas: `postgres://one:5432,two:5433/database?target_session_attrs=primary`; there
  * may be 100 of them. The environment is not looked at; see {@linkcode environmentOptions}.
+ *
+ * The parameters of `pg` and Prisma are read too. Those of a pool, such as `connection_limit`, are not
+ * part of the result: give the pool the URL itself.
  *
  * @throws {DatabaseError} With code `bad_query` if it is no such URL, or has an unknown parameter.
  *
@@ -434,13 +275,18 @@ function settleAuthorities(options: ConnectionOptions): ConnectionOptions {
  * ```
  */
 export function parseConnectionUrl(url: string): ConnectionOptions {
+  return readUrl(url).connection;
+}
+
+/** Reads a URL, with the parameters that only a pool takes. */
+function readUrl(url: string): UrlOptions {
   // A login may hold ? and #, and nothing ends at #: libpq reads it so.
   const parts = /^postgres(?:ql)?:\/\/(?:([^@/]*)@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(url);
   if (parts === null) {
     refuse("Cannot read the database's URL: it is postgres://user:password@host:port/database");
   }
   const [, login, address = "", database, query] = parts;
-  const options: ConnectionOptions = {};
+  const options: Draft = { pool: {} };
   if (login !== undefined && login !== "") {
     const colon = login.indexOf(":");
     const user = decode(colon < 0 ? login : login.slice(0, colon));
@@ -456,13 +302,17 @@ export function parseConnectionUrl(url: string): ConnectionOptions {
   places.hosts = found.map(({ host }) => host);
   places.ports = found.map(({ port }) => port);
   if (database) options.database = decode(database);
-  for (const pair of query ? query.split("&") : []) {
+  for (const pair of query?.split("&").filter((pair) => pair !== "") ?? []) {
     const equals = pair.indexOf("=");
     if (equals <= 0) {
       refuse("Cannot read the parameters of the database's URL: name=value is expected");
     }
     const name = decode(pair.slice(0, equals));
-    const value = decode(pair.slice(equals + 1));
+    const encoded = pair.slice(equals + 1);
+    // `URLSearchParams` writes a space as `+`, which libpq leaves alone, as in a time zone's offset.
+    const isForm = name === "options" && /^-c\+|\+-[c-]/.test(encoded) && !/ |%20/.test(encoded);
+    const value = decode(isForm ? encoded.replaceAll("+", " ") : encoded);
+
     if (name === "host") places.hosts = value.split(",");
     else if (name === "port") places.ports = value.split(",");
     else setParameter(options, name, value);
@@ -470,7 +320,7 @@ export function parseConnectionUrl(url: string): ConnectionOptions {
   // If no host has a port, that counts as one default port rather than a list.
   if (places.ports.every((port) => port === "")) places.ports = [""];
   setPlaces(options, places);
-  return settleAuthorities(options);
+  return finishDraft(options);
 }
 
 /** What libpq's variables are called in a URL. */
@@ -492,6 +342,9 @@ const VARIABLES: Readonly<Record<string, string>> = {
   PGREQUIREAUTH: "require_auth",
   PGSSLMINPROTOCOLVERSION: "ssl_min_protocol_version",
   PGSSLMAXPROTOCOLVERSION: "ssl_max_protocol_version",
+  PGSSLNEGOTIATION: "sslnegotiation",
+  PGLOADBALANCEHOSTS: "load_balance_hosts",
+  PGSSLCERTMODE: "sslcertmode",
   PGCLIENTENCODING: "client_encoding",
   // Protections that are not implemented are refused, not passed over.
   PGGSSENCMODE: "gssencmode",
@@ -508,7 +361,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
  * @throws {DatabaseError} With code `bad_query` if one has a value that cannot be.
  */
 export function environmentOptions(): ConnectionOptions {
-  const options: ConnectionOptions = {};
+  const options: Draft = { pool: {} };
   setPlaces(options, {
     hosts: (process.env.PGHOST ?? "").split(","),
     ports: (process.env.PGPORT ?? "").split(","),
@@ -517,7 +370,12 @@ export function environmentOptions(): ConnectionOptions {
     const value = process.env[variable];
     if (value) setParameter(options, name, value);
   }
-  return settleAuthorities(options);
+  return finishDraft(options).connection;
+}
+
+/** Returns `PGPASSWORD`, if the program may read it. */
+export function environmentPassword(): string | undefined {
+  return readVariable("PGPASSWORD");
 }
 
 /** The rule of an {@linkcode IntegerMode}. */
@@ -530,6 +388,7 @@ export const CONNECTION_RULES: OptionRules<ConnectionOptions> = {
   ...HOST_RULES,
   hostAddress: "string",
   hosts: "array",
+  shuffleHosts: "boolean",
   targetSessionAttributes: oneOf(...TARGETS),
   socket: "function",
   user: "string",
@@ -537,6 +396,7 @@ export const CONNECTION_RULES: OptionRules<ConnectionOptions> = {
   passwordFile: "string",
   database: "string",
   sslMode: oneOf(...SSL_MODES),
+  sslNegotiation: oneOf("postgres", "direct"),
   caCertificates: PEM_TEXTS,
   certificate: either("string", PEM_TEXT),
   privateKey: either("string", PEM_TEXT),
@@ -613,15 +473,20 @@ export function checkConnectionOptions<T extends ConnectionOptions>(
   return checked.every((host, i) => host === hosts[i]) ? options : { ...options, hosts: checked };
 }
 
+/** Returns the checked options of a URL. */
+export function optionsOfUrl(url: string | URL): UrlOptions {
+  const { connection, pool } = readUrl(String(url));
+  checkSettings(connection.settings ?? {});
+  return { connection: anchored(connection), pool };
+}
+
 /** Returns the options of a URL, or checked options; `more` names others that may be among them. */
 export function optionsOf<T extends ConnectionOptions>(
   target: string | URL | T,
   more: readonly string[] = [],
 ): T | ConnectionOptions {
   if (typeof target === "string" || target instanceof URL) {
-    const options = parseConnectionUrl(String(target));
-    checkSettings(options.settings ?? {});
-    return anchored(options);
+    return optionsOfUrl(target).connection;
   }
   const rules = { ...Object.fromEntries(more.map((name) => [name, "any"])), ...CONNECTION_RULES };
   return anchored(checkConnectionOptions<ConnectionOptions>("a connection", target, rules));

@@ -10,8 +10,9 @@ import { DatabaseError } from "../errors.ts";
  */
 export function nodeSqlite(): typeof NodeSqlite {
   const module = process.getBuiltinModule?.("node:sqlite") as typeof NodeSqlite | undefined;
-  if (module === undefined) {
-    throw new DatabaseError("connection", "SQLite needs Deno or Node.js 22.13");
+  // Earlier versions lack aggregates, rows as arrays, and the state of the transaction.
+  if (module === undefined || !("aggregate" in module.DatabaseSync.prototype)) {
+    throw new DatabaseError("connection", "SQLite needs Deno or Node.js 22.16");
   }
   return module;
 }

@@ -8,7 +8,7 @@ import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";
 import { addFunctions } from "./sqlite_functions.ts";
-import { prepareArrays, readRows } from "./sqlite_rows.ts";
+import { parametersOf, prepareArrays, readRows } from "./sqlite_rows.ts";
 import type {
   Driver,
   DriverConnection,
@@ -372,7 +372,7 @@ export class SqliteDriver implements Driver {
       if (CHANGES_SCHEMA.test(text)) this.#forget();
       else cache.set(text, prepared);
     }
-    const bound = query.parameters as Parameters<StatementSync["all"]>;
+    const bound = parametersOf(query);
     try {
       if (prepared.columns.length > 0) {
         const rows = prepared.statement.all(...bound) as unknown as Rows;

@@ -20,13 +20,26 @@ export function prepareArrays(database: DatabaseSync, text: string, wide: boolea
   return statement;
 }
 
+/** Node.js 22 binds bytes as NULL if no memory is behind them. */
+const EMPTY_BLOB = new Uint8Array(new ArrayBuffer(1), 0, 0);
+
+const isEmptyBlob = (value: DriverValue) => value instanceof Uint8Array && value.length === 0;
+
+/** Returns the values to bind for a statement. */
+export function parametersOf({ parameters }: CompiledQuery): Parameters<StatementSync["all"]> {
+  const values = parameters.some(isEmptyBlob)
+    ? parameters.map((value) => isEmptyBlob(value) ? EMPTY_BLOB : value)
+    : parameters;
+  return values as Parameters<StatementSync["all"]>;
+}
+
 /** A statement's rows one at a time, or its error. One that writes has committed before its first row. */
 export function* readRows(
   database: DatabaseSync,
   query: CompiledQuery,
   { wide, onColumns }: Pick<StreamQueryOptions, "wide" | "onColumns">,
 ): Generator<DriverValue[], void> {
-  const bound = query.parameters as Parameters<StatementSync["all"]>;
+  const bound = parametersOf(query);
   const statement = prepareArrays(database, query.text, wide);
   const [first, second] = statementsIn(query.text, "sqlite");
   if (first === undefined || second !== undefined) {
