@@ -199,7 +199,8 @@ export class ObservedDisk implements Disposable {
   }
 
   #find(path: string): { inode: Inode; fd: number } {
-    const { ino, mode } = fs.statSync(path);
+    // On Deno this takes 7 µs, and `fs.statSync()` 33.
+    const { ino, mode } = Deno.statSync(path) as { ino: number; mode: number };
     if (!this.#known.has(ino)) {
       this.#known.set(ino, { inode: { mode }, fd: fs.openSync(path, "r") });
     }

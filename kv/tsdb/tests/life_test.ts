@@ -93,20 +93,22 @@ async function importOffline(store, life, samples) {
 function drawOptions({ random, seed }) {
   const common = { packAfterMs: random.pick([8 * HOUR, DAY]), lateWindowMs: HOUR };
   const downsampling = { oneHourTtlMs: FOR_EVER, fiveMinutesTtlMs: 3 * DAY };
-  if (seed % 2 === 1) return { ...common, retentionMs: random.pick([DAY, 3 * DAY]), downsampling };
+  // A long window keeps several segments of the log alive across checkpoints and restarts.
+  if (seed % 3 === 2) return { retentionMs: DAY, lateWindowMs: 8 * HOUR };
+  if (seed % 3 === 1) return { ...common, retentionMs: random.pick([DAY, 3 * DAY]), downsampling };
 
   return {
     ...common,
     retentionMs: random.pick([undefined, DAY, 9 * DAY]),
     retentionRules: [{ match: '{id="0"}', ttlMs: random.pick([DAY / 2, 20 * DAY]) }],
-    downsampling: random.pick([undefined, downsampling]),
+    downsampling,
   };
 }
 
 lifeContract({
   name: "`TimeSeries`",
   jumpMs: 3 * HOUR,
-  restarts: 30,
+  restarts: 40,
   operationsPerRun: 12,
   begin(life) {
     const steady = { retentionMs: DAY / 2, downsampling: { oneHourTtlMs: 2 * DAY } };
@@ -128,10 +130,9 @@ lifeContract({
       const startMs = life.clock.now() - life.random.below(3 * HOUR);
       return deleteRange(store, life, startMs, startMs + life.random.below(4 * HOUR));
     },
+    "delete a series": (store, life) => deleteRange(store, life, 0, life.clock.now()),
     "delete hours"(store, life) {
       const { random, clock } = life;
-      if (random.chance(0.15)) return deleteRange(store, life, 0, clock.now());
-
       const startMs = hourOf(clock.now() - random.below(OLDEST_IMPORT_MS));
       return deleteRange(store, life, startMs + 1, startMs + (1 + random.below(30)) * HOUR);
     },
