@@ -134,3 +134,29 @@ ifAllowed.test("`Broker.repair()` declares the topics and queues again whose dec
   assertEquals((await broker.amqp.peek(queue!.name)).map((one) => one.text()), ["message"]);
   assertEquals((await readAll(broker.kafka, "t")).map(({ value }) => text(value!)), ["0", "2"]);
 });
+
+ifAllowed.test("`Broker.repair()` fails for a folder on which no broker could start", async () => {
+  using root = temporaryFolder();
+  {
+    await using store = open(root.path);
+    store.log("kafka#coordinator").append([{ key: bytes('[2,"group"]'), value: null }]);
+  }
+  await assertRejects(() => Broker.repair(root.path), BrokerLogError, "newer version");
+});
+
+ifAllowed.test("`Broker.repair()` aborts a transaction that has lost its marker", async () => {
+  using root = temporaryFolder();
+  const options = { port: 0, path: root.path };
+  {
+    await using broker = await Broker.start(options);
+    const producer = broker.kafka.producer({ transactionalId: "x" });
+    await producer.transaction(() => producer.send("t", { value: "undecided" }));
+    await broker.kafka.producer({ transactionalId: "x" }).transaction(() => {});
+  }
+  cut(segmentsOf(folderOf(root.path, "topic_t"))[0]!, 3);
+  assertMatch((await Broker.repair(root.path)).at(-1)!, /in t-0 has lost its outcome/);
+
+  await using broker = await Broker.start(options);
+  await broker.kafka.producer().send("t", { value: "later" });
+  assertEquals((await readAll(broker.kafka, "t")).map(({ value }) => text(value!)), ["later"]);
+});

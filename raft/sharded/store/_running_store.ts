@@ -79,7 +79,15 @@ export class RunningStore {
   constructor(options: RunningStoreOptions) {
     const { peers, router, runtime, settings } = this.#options = options;
     const { signal } = this.#closing;
-    const replicas = this.replicas = new Replicas({ ...options, changed: () => this.#changed() });
+    try {
+      this.replicas = new Replicas({ ...options, changed: () => this.#changed() });
+    } catch (error) {
+      // The regions that were opened have already asked for deferred work.
+      this.#closing.abort();
+      throw error;
+    }
+
+    const { replicas } = this;
     const caretaker = this.#caretaker = new Caretaker({
       replicas,
       runtime,

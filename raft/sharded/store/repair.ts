@@ -38,13 +38,19 @@ export async function placeIn(path: string): Promise<StoreAddress | undefined> {
   return book?.stores.find((store) => store.id === id);
 }
 
-/** Opens the rows, after repairing them if they need it. */
-async function salvageRows(path: string): Promise<RowStore> {
-  return await openRows(path).catch(async (error) => {
-    if (!(error.cause instanceof CorruptionError)) throw error;
-    await Database.repair(`${path}/rows`);
-    return await openRows(path);
-  });
+/** Reads every row, since opening them finds no damage inside a table. */
+async function areRowsSound(path: string): Promise<boolean> {
+  try {
+    const rows = await openRows(path);
+    await using _rows = { [Symbol.asyncDispose]: () => rows.close() };
+    using all = rows.rows(Uint8Array.of(0), Uint8Array.of(0xff));
+    while (all.nextSync() !== undefined);
+    return true;
+  } catch (error) {
+    const causes = [error, (error as Error).cause];
+    if (causes.some((cause) => cause instanceof CorruptionError)) return false;
+    throw error;
+  }
 }
 
 /** Returns the entry up to which the rows have each group; undefined if they lack some of their records. */
@@ -57,6 +63,10 @@ function appliedIn(rows: RowStore): Map<number, number> | undefined {
     if (key === undefined || count > regions.length) return undefined;
   }
   if (!scheduler || !rows.get(IDENTITY) || !rows.get(ADDRESS_BOOK)) return undefined;
+
+  // A lost table leaves records of different ages: regions that overlap, or an id to be used twice.
+  const hasNewerRegion = regions.some(([{ id }]) => id > scheduler.cluster.lastId);
+  if (count < regions.length || hasNewerRegion) return undefined;
   return new Map(regions.map(([{ id }, { index }]) => [id, index]))
     .set(SCHEDULER_GROUP, scheduler.state.applied.index);
 }
@@ -91,7 +101,8 @@ function hasOthers(rows: RowStore, log: SharedLog | undefined): boolean {
 /** Returns whether the store is alone in its cluster, and can go on. */
 async function salvage(path: string): Promise<boolean> {
   const folder = `${path}/log`;
-  const rows = await salvageRows(path);
+  if (!await areRowsSound(path)) await Database.repair(`${path}/rows`);
+  const rows = await openRows(path);
   await using _rows = { [Symbol.asyncDispose]: () => rows.close() };
   if ((getJson<Identity>(rows, IDENTITY)?.format ?? FORMAT) !== FORMAT) {
     throw new ShardedError("corrupted", `Cannot repair ${path}: a newer release wrote it`);
@@ -106,8 +117,8 @@ async function salvage(path: string): Promise<boolean> {
   if (!isAlone) return false;
   if (appliedIn(rows) === undefined) await foundAgain(rows);
   const applied = appliedIn(rows)!;
-  // A group whose log begins after its rows would be dropped at the start.
-  const fits = log !== undefined &&
+  // A group whose log begins after its rows, or has buried it, would be dropped at the start.
+  const fits = log !== undefined && ![...applied.keys()].some((id) => log.tombstones.has(id)) &&
     [...log.groups].every(([id, { baseIndex }]) => baseIndex <= (applied.get(id) ?? Infinity));
   if (fits) return true;
   moveToLost(disk, path, folder);

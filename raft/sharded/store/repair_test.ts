@@ -74,6 +74,7 @@ const CASES: [name: string, Partial<typeof WHOLE>, outcome: string][] = [
   ["a gap between regions", { spans: "-f m-" }, "new cluster, 1 regions, log"],
   ["a lost first region", { spans: "m-" }, "new cluster, 1 regions, log"],
   ["regions in a circle", { spans: "-m m-p p-m" }, "new cluster, 1 regions, log"],
+  ["regions that overlap", { spans: "- m-" }, "new cluster, 1 regions, log"],
   ["a lost address book", { book: "" }, "new cluster, 1 regions, log"],
   ["a lost scheduler", { stores: "" }, "new cluster, 1 regions, log"],
   [

@@ -122,6 +122,10 @@ export class Producers {
     return this.#open.has(producerId);
   }
 
+  epochOf(producerId: number): number {
+    return this.#producers.get(producerId)?.epoch ?? -1;
+  }
+
   serialOf(producerId: number): number {
     return this.#producers.get(producerId)?.serial ?? 0;
   }
