@@ -1,4 +1,5 @@
 /** Removes large folders without holding up the ports and logs of containers. */
+import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { sleep } from "../../_internal/time.ts";
 import { nameOf, parentOf } from "./linux/paths.ts";
@@ -10,12 +11,15 @@ const doomed = new Set<string>();
 
 /**
  * The name is free at once, and a small folder is gone. A kill leaves the rest beside it under a
- * random name, which the folder's owner takes for garbage at its next start.
+ * random name, which the folder's owner takes for garbage at its next start. With `isDurable`, no
+ * power cut brings the name back.
  */
-export function discard(path: string): void {
+export function discard(path: string, { isDurable = false } = {}): void {
   if (doomed.has(path) || !exists(path)) return;
   const renamed = `${parentOf(path)}/.removed-${crypto.randomUUID()}`;
   Deno.renameSync(path, renamed);
+  if (isDurable) new RealFileSystem().syncDirectory(parentOf(path));
+
   doomed.add(renamed);
   (async () => {
     try {

@@ -79,7 +79,8 @@ export class Engine implements Surroundings {
 
   #load(id: string): void {
     const folder = `${this.folder}/containers/${id}`, path = `${folder}/container.json`;
-    const isKept = !id.startsWith(".") && exists(`${folder}/${KEPT_FILE}`);
+    const isDiscarded = id.startsWith(".");
+    const isKept = !isDiscarded && exists(`${folder}/${KEPT_FILE}`);
     if (
       isKept && !readNeeded(path, this.#onLoss, `move the container's files to ${this.folder}/lost`)
     ) {
@@ -88,7 +89,7 @@ export class Engine implements Surroundings {
       return Deno.renameSync(folder, `${this.folder}/lost/${id}`);
     }
     // After a power cut, the record of a container that was to be thrown away may be empty.
-    if (!exists(path) || Deno.statSync(path).size === 0) {
+    if (isDiscarded || !exists(path) || Deno.statSync(path).size === 0) {
       raw("umount2", `${folder}/view`, MNT_DETACH);
       return discard(folder);
     }

@@ -1,5 +1,6 @@
 /** The life cycle of one container. Whatever changes its state takes its turn in `lock`. */
 import { backoffMs } from "../../../_internal/backoff.ts";
+import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
@@ -151,7 +152,9 @@ export class ManagedContainer {
   #write(text: string): void {
     const path = `${this.folder}/container.json`;
     if (this.#isKept) {
+      const isNew = !exists(path);
       replaceContents(path, text);
+      if (isNew) new RealFileSystem().syncDirectory(`${this.#engine.folder}/containers`);
       return this.#markAsKept();
     }
     Deno.writeTextFileSync(`${path}.new`, text);
@@ -621,10 +624,21 @@ export class ManagedContainer {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
     try {
-      this.#engine.forget(this.record, withVolumes);
+      const mustLast = (this.#isKept || this.record.Mounts.length > 0) && exists(this.folder);
       // Without its record, the next supervisor removes the rest.
-      for (const name of [KEPT_FILE, "container.json"]) removeTree(`${this.folder}/${name}`);
+      for (const name of [KEPT_FILE, "container.json"]) {
+        removeTree(`${this.folder}/${name}`);
+        if (mustLast) new RealFileSystem().syncDirectory(this.folder);
+      }
       discard(this.folder);
+    } catch (error) {
+      console.error(messageOf(error));
+    }
+
+    try {
+      // Volumes go last, since no engine starts with a record that names a missing one.
+      const isGone = !exists(`${this.folder}/container.json`);
+      this.#engine.forget(this.record, withVolumes && isGone);
     } catch (error) {
       console.error(messageOf(error));
     }

@@ -1,7 +1,7 @@
 /** Volumes: `volumes/NAME/_data` with `volume.json` (format 1) beside it, and the mounts of containers. */
 import { posix } from "node:path";
+import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
-import { syncFolder } from "../../../_internal/platform.ts";
 import { discard } from "../_discard.ts";
 import { randomId } from "../_ids.ts";
 import { type OnLoss, readNeeded } from "../_losses.ts";
@@ -16,6 +16,8 @@ import type { MountPoint } from "./record.ts";
 
 type About = Pick<Volume, "CreatedAt" | "Labels"> & Partial<Pick<Volume, "Options">>;
 type Driver = NonNullable<MountRequest["VolumeOptions"]>["DriverConfig"];
+
+const disk = new RealFileSystem();
 
 /** Of the options of Docker's local driver, it takes those that bind a folder. */
 function optionsOf({ Name, Options = {} }: Driver = {}): Volume["Options"] {
@@ -96,7 +98,7 @@ export class Volumes {
       try {
         const about = write(part, given ? labels : { ...labels, [ANONYMOUS]: "" }, options);
         Deno.renameSync(part, `${this.#folder}/${name}`);
-        syncFolder(this.#folder);
+        disk.syncDirectory(this.#folder);
         this.#add(name, about);
       } finally {
         discard(part);
@@ -107,7 +109,7 @@ export class Volumes {
   }
 
   remove({ Name }: Volume): void {
-    discard(`${this.#folder}/${Name}`);
+    discard(`${this.#folder}/${Name}`, { isDurable: true });
     this.#volumes.delete(Name);
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }

@@ -13,6 +13,7 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
+import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { formatPreciseTime, preciseNow } from "../../../_internal/time.ts";
 import { discard } from "../_discard.ts";
@@ -424,6 +425,7 @@ export class ImageStore {
       isNew = true;
     }
     if (isNew) await this.#sync();
+    else new RealFileSystem().syncDirectory(`${this.#folder}/blobs/sha256`);
     if (!this.#images.has(image.id)) {
       this.#images.set(image.id, image);
       this.#save();
