@@ -81,6 +81,8 @@ const STORE_OPTIONS = { memtableBytes: 4 * 2 ** 20, cacheBytes: 2 ** 20, retainL
 const MAX_DELETED_FILES = 4, MAX_DELETED_BYTES = 256 * 2 ** 20;
 /** The errors of opening that no repair helps with: memory, the format, a failed write, a taken name. */
 const REFUSALS = ["53100", "53200", "55000", "58030", "42P04"];
+/** A batch whose sync has failed may still be on the disk. */
+const UNKNOWN_OUTCOME = { detail: "A commit in progress may or may not have been stored." };
 
 export interface FolderOptions {
   cacheBytes: number;
@@ -91,11 +93,14 @@ export function absolutePath(path: string | URL): string {
   return resolve(path instanceof URL ? fileURLToPath(path) : path);
 }
 
-function writeFailure(cause: unknown, isPassing = false): SqlError {
+function writeFailure(cause: unknown, isPassing = false, fields = {}): SqlError {
   const message = `could not write to the database: ${(cause as Error).message}`;
   const error = isPassing
     ? new SqlError("53100", message, { hint: "Make room on the disk." })
-    : new SqlError("58030", message, { hint: "Remove the cause and open the database again." });
+    : new SqlError("58030", message, {
+      hint: "Remove the cause and open the database again.",
+      ...fields,
+    });
   return Object.assign(error, { cause });
 }
 
@@ -441,7 +446,7 @@ export class Folder {
   /** Drops what is queued. After a full disk, it goes on from what the store has. */
   #refuse(error: unknown): SqlError {
     const isPassing = this.#isPassing(error);
-    this.refusal = writeFailure(error, isPassing);
+    this.refusal = writeFailure(error, isPassing, UNKNOWN_OUTCOME);
     if (!isPassing) return this.failure = this.refusal;
 
     this.#queued.length = 0;

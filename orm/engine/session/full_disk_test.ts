@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../../_internal/testing/folders.ts";
@@ -162,6 +162,18 @@ Deno.test("writing stops if a full disk has undone a commit that was acknowledge
   await folderOf(db).flushed.catch(() => {});
   files.fail = undefined;
   await assertFails(db.query("insert into t values (-2)"), "58030");
+  await assertFails(db.close(), "58030");
+});
+
+Deno.test("a commit whose sync fails says that it may have been stored", async () => {
+  const files = new MemoryFileSystem({ record: false });
+  const db = await openOn(files, { cacheBytes: 2 ** 24 });
+  await db.query(TABLE);
+
+  files.fail = ({ name }) => name.startsWith("sync") ? "short" : undefined;
+  const error = await assertRejects(() => db.query("insert into t values (-1)"));
+  assert(JSON.stringify(error).includes("may or may not have been stored"));
+  files.fail = undefined;
   await assertFails(db.close(), "58030");
 });
 
