@@ -4,6 +4,7 @@
  * A load ends when its last caller gives up. That alone would let a stalled load block its key for good: on a busy key the callers
  * overlap, and a load in the background has no caller. So such a load becomes overdue after a while, and the next caller replaces it.
  */
+import { isCallerError } from "../_internal/caller_error.ts";
 import { type RequestWork, watchRequestWork } from "../_internal/sync/request_work.ts";
 import { callerClock } from "../_internal/time.ts";
 import type { Flight } from "./singleflight.ts";
@@ -32,6 +33,14 @@ class PendingFlight<V> implements Flight {
   abandon(reason: unknown): void {
     this.#controller.abort(reason);
   }
+}
+
+/** The result for a caller that joined a load. It is spared an error of the starter's making. */
+function joined<V>(result: Promise<V>, retry: () => Promise<V>): Promise<V> {
+  const own = result.catch((error) => isCallerError(error) ? retry() : Promise.reject(error));
+  // As for the starter, a failure that the caller ignores is not an unhandled rejection.
+  own.catch(() => {});
+  return own;
 }
 
 /** The loads in progress, by key. `Singleflight` documents the methods that it shares. */
@@ -66,8 +75,8 @@ export class Flights<K, V> {
       ? this.#start(key, load, PATIENCE_MS)
       : running;
     flight.waiters++;
-    if (signal === undefined) return flight.result;
-    return this.#wait(key, flight, signal);
+    const result = signal === undefined ? flight.result : this.#wait(key, flight, signal);
+    return flight === running ? joined(result, () => this.run(key, load, signal)) : result;
   }
 
   /** Joins or starts a load for a caller that cannot give up. Later callers join it for `patienceMs`. */
@@ -80,7 +89,8 @@ export class Flights<K, V> {
       : running;
     flight.isBackground = true;
     this.#losePatience(flight);
-    return flight.result;
+    if (flight !== running) return flight.result;
+    return joined(flight.result, () => this.runInBackground(key, load, patienceMs));
   }
 
   forget(key: K): boolean {
@@ -142,7 +152,9 @@ export class Flights<K, V> {
     signal: AbortSignal | undefined,
   ): Promise<V> {
     flight.waiters++;
-    if (await flight.work!.settles(signal)) return flight.result;
+    if (await flight.work!.settles(signal)) {
+      return joined(flight.result, () => this.run(key, load, signal));
+    }
 
     // The call's signal stays as it is: it belongs to the other request.
     flight.waiters--;
