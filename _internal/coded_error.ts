@@ -113,3 +113,11 @@ export class KindError extends CodedError {
     this.code = kind;
   }
 }
+
+/** Ends the message of a failed write that may have happened, also for a protocol's clients. */
+export const UNKNOWN_OUTCOME = "This write may or may not have been stored";
+
+/** Whether an error leaves open if its write has happened. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  return (error as { isOutcomeUnknown?: unknown } | undefined)?.isOutcomeUnknown === true;
+}

@@ -27,8 +27,8 @@ import { LookUp } from "./_look_up.ts";
 import { BATCH_HEADER, CHUNK_BYTES, LogWriter } from "./_log.ts";
 import { logName, manifestName } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
-import { copyOperation, prepare, readableValue, sizeOfBatch } from "./_operations.ts";
-import { MANIFEST_BYTES, readManifest, writeManifest } from "./_recovery.ts";
+import { prepare, readableValue, sizeOfBatch } from "./_operations.ts";
+import { MANIFEST_BYTES, readManifest, writeManifest } from "./_manifest.ts";
 import { RowCache } from "./_row_cache.ts";
 import { boundsOf } from "./_range.ts";
 import { Scan, Slab } from "./_scan.ts";
@@ -43,9 +43,15 @@ import {
 } from "./errors.ts";
 import type { FileSystem, StorageFile, StorageLock } from "../_internal/disk/file_system.ts";
 import type { IteratorOptions, ReadOptions } from "./iterator.ts";
-import type { CommittedBatch, CommittedOperation, Operation, WriteOptions } from "./operation.ts";
+import {
+  type CommittedBatch,
+  type CommittedOperation,
+  copyOperation,
+  type Operation,
+  type WriteOptions,
+} from "./operation.ts";
 import { Snapshot } from "./snapshot.ts";
-import type { CommitRecorder } from "./_transaction_manager.ts";
+import type { CommitRecorder } from "./transactions/transaction_manager.ts";
 
 /** Options with their defaults filled in. */
 export interface EngineOptions {
@@ -394,7 +400,7 @@ export class Engine {
     if (manifest.sizeBytes > this.#manifestLimitBytes) this.#renewManifest(full.logNumber!);
   }
 
-  /** Replaces the manifest's history by its result. The edit before it stands, so it never throws. */
+  /** Replaces the manifest's history by its result. It never throws: the last edit stands. */
   #renewManifest(logNumber: number): void {
     const { files, comparator, version, sequence: lastSequence } = this;
     const old = this.manifest!;

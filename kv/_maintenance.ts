@@ -6,7 +6,7 @@ import type { Engine } from "./_engine.ts";
 import { TRAILER_BYTES } from "./_internal_key.ts";
 import { writeEmptyLog } from "./_log.ts";
 import { errorOfLoss, logName } from "./_losses.ts";
-import { writeManifest } from "./_recovery.ts";
+import { writeManifest } from "./_manifest.ts";
 import { boundsOf } from "./_range.ts";
 import { compareUser } from "./_table_builder.ts";
 import { TableReader } from "./_table_reader.ts";

@@ -183,10 +183,3 @@ export function readableValue(
   const value = stored.subarray(envelopeBytes(stored, 0));
   return expires === Infinity ? { type: "put", key, value } : { type: "put", key, value, expires };
 }
-
-/** A copy of an operation that shares no bytes with it. */
-export function copyOperation(operation: CommittedOperation): CommittedOperation {
-  const key = operation.key.slice();
-  if (operation.type === "delete") return { type: "delete", key };
-  return { ...operation, key, value: operation.value.slice() };
-}

@@ -5,13 +5,8 @@
  */
 import { Engine, type EngineOptions } from "./_engine.ts";
 import { errorOfLoss, inventoryPlace } from "./_losses.ts";
-import {
-  type ManifestState,
-  readManifest,
-  refuseMissing,
-  refuseOrphans,
-  replayLogs,
-} from "./_recovery.ts";
+import { type ManifestState, readManifest } from "./_manifest.ts";
+import { refuseMissing, refuseOrphans, replayLogs } from "./_recovery.ts";
 import { Version } from "./_version.ts";
 import { CorruptionError, DatabaseNotFoundError } from "./errors.ts";
 import type { FileSystem, StorageFile } from "../_internal/disk/file_system.ts";

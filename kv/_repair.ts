@@ -6,7 +6,7 @@ import { isMark, LOG_BLOCK, readLog, writeEmptyLog } from "./_log.ts";
 import { errorOfLoss, inventoryPlace } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
 import { turn } from "../_internal/event_loop.ts";
-import { type ManifestState, readManifest, writeManifest } from "./_recovery.ts";
+import { type ManifestState, readManifest, writeManifest } from "./_manifest.ts";
 import { TableReader } from "./_table_reader.ts";
 import {
   decodeEdit,

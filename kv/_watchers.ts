@@ -1,8 +1,7 @@
 /** Who watches which keys, so that a write only costs the watchers of its keys. */
 import { textOf } from "./_bytes.ts";
-import { copyOperation } from "./_operations.ts";
 import { type Bounds, isWithin } from "./_range.ts";
-import type { CommittedBatch, CommittedOperation } from "./operation.ts";
+import { type CommittedBatch, type CommittedOperation, copyOperation } from "./operation.ts";
 
 /** Told of an operation on a watched key, its sequence number, and that of its batch. */
 export type Watcher = (operation: CommittedOperation, sequence: number, batch: number) => void;

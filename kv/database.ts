@@ -20,10 +20,11 @@ import {
   verify,
   type VerifyReport,
 } from "./_maintenance.ts";
-import { OuterWrites } from "./_outer_writes.ts";
+import { OuterWrites } from "./transactions/outer_writes.ts";
 import { addOwner, checkOwner } from "./_owners.ts";
 import { openToRead } from "./_read_only.ts";
-import { type ManifestState, readManifest, recover, refuseOrphans } from "./_recovery.ts";
+import { type ManifestState, readManifest } from "./_manifest.ts";
+import { recover, refuseOrphans } from "./_recovery.ts";
 import { destroy, repair, type RepairReport } from "./_repair.ts";
 import { KeySource, PairSource, ValueSource } from "./_scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./_version.ts";
@@ -72,7 +73,7 @@ import type {
 import { Watchers } from "./_watchers.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Transaction, TransactionOptions } from "./transaction.ts";
-import { TransactionManager } from "./_transaction_manager.ts";
+import { TransactionManager } from "./transactions/transaction_manager.ts";
 
 const MIB = 2 ** 20;
 

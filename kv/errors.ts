@@ -1,6 +1,5 @@
-import { CodedError } from "../_internal/coded_error.ts";
+import { CodedError, UNKNOWN_OUTCOME } from "../_internal/coded_error.ts";
 import { messageOf } from "../_internal/message_of.ts";
-import { UNKNOWN_OUTCOME } from "../_internal/unknown_outcome.ts";
 
 /**
  * Stable codes of the errors that this module throws.
@@ -243,7 +242,8 @@ export class ReadOnlyError extends KvError {
     super(
       cause === undefined
         ? `Cannot do ${what}: the database was opened with \`readOnly: true\``
-        : `The database is read-only since ${what} failed: ${reason}. Close and reopen it${outcome}`,
+        : `The database is read-only since ${what} failed: ${reason}. ` +
+          `Close and reopen it${outcome}`,
       { cause },
     );
     this.isOutcomeUnknown = isOutcomeUnknown;

@@ -97,3 +97,10 @@ export interface PutOptions extends WriteOptions {
   /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
   readonly expires?: number | undefined;
 }
+
+/** A copy of an operation that shares no bytes with it. */
+export function copyOperation(operation: CommittedOperation): CommittedOperation {
+  const key = operation.key.slice();
+  if (operation.type === "delete") return { type: "delete", key };
+  return { ...operation, key, value: operation.value.slice() };
+}

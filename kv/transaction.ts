@@ -23,7 +23,7 @@ import type { Namespace } from "./namespace.ts";
 import type { Operation } from "./operation.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { boundsOf, holding, joined, rangeOf, type TextRange } from "./_range.ts";
-import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./_write_set.ts";
+import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./transactions/write_set.ts";
 
 /**
  * The isolation level of a transaction.

@@ -8,7 +8,7 @@ import {
   type Rule,
 } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
-import { UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
+import { UNKNOWN_OUTCOME } from "../../_internal/coded_error.ts";
 import {
   type ClientTlsOptions,
   HttpClient,

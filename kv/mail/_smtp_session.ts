@@ -4,13 +4,12 @@
  */
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { CodedError } from "../../_internal/coded_error.ts";
+import { CodedError, isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/coded_error.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { TlsAcceptor } from "../../_internal/net/tls_acceptor.ts";
 import type { Clock } from "../../_internal/time.ts";
-import { isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 import type { Logins } from "./_logins.ts";
 import type { Envelope } from "./_mail.ts";
 import type { Product } from "./products/products.ts";

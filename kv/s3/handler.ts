@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { CodedError } from "../../_internal/coded_error.ts";
+import { CodedError, isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/coded_error.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -7,7 +7,6 @@ import { checkLimits } from "../../_internal/options.ts";
 import { type ConnectionInfo, HttpError } from "../../web/internal.ts";
 import { lendingStreamOf, withCheckedFields } from "../../web/server/internal.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
-import { isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
 import { authenticate } from "./_authenticate.ts";
 import { DEFAULT_REGION } from "./_bucket_operations.ts";
 import { Call, type Fields, type Reply, type Settings, xmlReply } from "./_call.ts";

@@ -1,5 +1,4 @@
-import { CodedError } from "../../_internal/coded_error.ts";
-import { UNKNOWN_OUTCOME } from "../../_internal/unknown_outcome.ts";
+import { CodedError, UNKNOWN_OUTCOME } from "../../_internal/coded_error.ts";
 
 /** The kinds of failure of the search engine. */
 export type SearchErrorCode =

@@ -48,7 +48,7 @@ Deno.test("a small write frees expired tables, unless a snapshot still reads the
 });
 
 for (const failingCall of [undefined, "create", "rename"]) {
-  Deno.test(`a long run renews its manifest, with ${failingCall ?? "nothing"} failing`, async () => {
+  Deno.test(`the manifest is renewed, with ${failingCall ?? "nothing"} failing`, async () => {
     const fileSystem = new MemoryFileSystem();
     await using db = await Database.open("/db", { fileSystem });
     const manifests = () => fileSystem.list("/db").filter((name) => name.startsWith("MANIFEST"));

@@ -12,8 +12,8 @@ import { observeFiles } from "../../_internal/testing/life/observe_files.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Database } from "../database.ts";
 import { TestS3 } from "../s3/_test_client.ts";
-import { SearchIndex } from "../search/search_index.ts";
-import { TimeSeries } from "../tsdb/time_series.ts";
+import { SearchIndex } from "../search/mod.ts";
+import { TimeSeries } from "../tsdb/mod.ts";
 
 const KEY = Uint8Array.of(1);
 const BODY = "x".repeat(70_000);

@@ -5,11 +5,10 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { serve } from "../../web/server/mod.ts";
-import { LogClient } from "../logs/client.ts";
-import { LogStore } from "../logs/log_store.ts";
+import { LogClient, LogStore } from "../logs/mod.ts";
 import { Database, MemoryFileSystem } from "../mod.ts";
 import { TestS3 } from "../s3/_test_client.ts";
-import { SearchIndex } from "../search/search_index.ts";
+import { SearchIndex } from "../search/mod.ts";
 
 /** Starts overlapping writes on a failing disk. Returns what each was told, by its key. */
 async function writeWithFailures(db, fileSystem, random) {
@@ -33,7 +32,7 @@ async function writeWithFailures(db, fileSystem, random) {
   return await Promise.all(outcomes);
 }
 
-Deno.test("a write that fails is absent after a power cut, or its error says otherwise", async () => {
+Deno.test("a failed write is absent after a power cut, or its error says otherwise", async () => {
   const seen = new Set();
   const firstSeed = chooseSeed();
   for (let seed = firstSeed; seed < firstSeed + (IS_SOAK ? 3_000 : 60); seed++) {

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
-import { UNKNOWN_OUTCOME } from "../../../_internal/unknown_outcome.ts";
+import { UNKNOWN_OUTCOME } from "../../../_internal/coded_error.ts";
 import { parseHttpUrl } from "../../../web/api/internal.ts";
 import { HttpClient, HttpClientError } from "../../../web/http_client/mod.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";

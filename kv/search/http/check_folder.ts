@@ -14,7 +14,7 @@ export interface FolderCheck {
   documents: number;
 }
 
-/** Names the indexes that a server would refuse to open for their settings, however sound their files. */
+/** Names the indexes that a server would refuse to open for their settings. */
 function settingsProblems({ indexes }: ServerState): string[] {
   return Object.entries(indexes).flatMap(([name, { settings, root }]) => {
     try {

@@ -5,8 +5,8 @@
  *     _server.json        {@linkcode ServerState}: all that Elasticsearch's API knows and an index does not
  *     _server.copy.json   the same, for a repair; absent if it could not be written, or an older version wrote last
  *     _lock
- *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state says so too;
- *                         or one that is being created, which a crash thus takes back
+ *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state
+ *                         says so too; or one that is being created, which a crash takes back
  *
  * The name of an index never starts with `_`, and with a dot only as the `.ds-` of a data stream's index.
  */

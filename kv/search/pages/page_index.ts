@@ -56,6 +56,9 @@ interface Origin {
 /** The document of a URL. A duplicate holds its page where nothing is indexed. */
 type Entry = Origin & ((Page & { bands: string[] }) | { duplicateOf: string; hidden: Page });
 
+/** Marks a page until its duplicates are placed, so that the next visit after a crash does that. */
+const UNFINISHED = { etag: undefined, digest: "" };
+
 const POLICY: OptionPolicy = { error: (message) => new SearchError("invalid_argument", message) };
 const WEIGHTED_FIELDS = ["title^3", "headings^2", "description", "text"];
 const MIN_RESEMBLANCE = 0.9;
@@ -230,8 +233,8 @@ export class PageIndex implements AsyncDisposable {
         return "unchanged";
       }
       const longUrl = id === href ? undefined : href;
-      const isShown = await this.#place(id, { source, etag, digest, longUrl }, page);
-      if (old) await this.#placeDuplicatesOf(id);
+      const origin = { source, etag, digest, longUrl };
+      const isShown = await (old ? this.#replace(id, origin, page) : this.#place(id, origin, page));
       return !isShown ? "duplicate" : old ? "updated" : "added";
     });
   }
@@ -319,10 +322,28 @@ export class PageIndex implements AsyncDisposable {
   }
 
   async #remove(id: string): Promise<boolean> {
-    if (await this.#index.get(id) === undefined) return false;
+    const entry = (await this.#index.get(id))?.document;
+    if (entry === undefined) return false;
+
+    const duplicates = await this.#duplicatesOf(id);
+    if (duplicates.length > 0) {
+      const withdrawn = { duplicateOf: "", hidden: pageIn(entry) };
+      await this.#index.put(id, { ...originOf(entry), ...UNFINISHED, ...withdrawn });
+      await this.#placeAgain(duplicates);
+    }
     await this.#index.delete(id);
-    await this.#placeDuplicatesOf(id);
     return true;
+  }
+
+  /** Stores a page that has changed, and gives its duplicates their new places. */
+  async #replace(id: string, origin: Origin, page: Page): Promise<boolean> {
+    const duplicates = await this.#duplicatesOf(id);
+    if (duplicates.length === 0) return await this.#place(id, origin, page);
+
+    const isShown = await this.#place(id, { ...origin, ...UNFINISHED }, page);
+    await this.#placeAgain(duplicates);
+    await this.#index.put(id, { ...(await this.#index.get(id))!.document, ...origin });
+    return isShown;
   }
 
   /** Stores a page as one that is found, or as a duplicate, and tells whether it is found. */
@@ -362,8 +383,12 @@ export class PageIndex implements AsyncDisposable {
     return true;
   }
 
-  async #placeDuplicatesOf(id: string): Promise<void> {
-    for (const other of await this.#ids({ type: "term", field: "duplicateOf", value: id })) {
+  #duplicatesOf(id: string): Promise<string[]> {
+    return this.#ids({ type: "term", field: "duplicateOf", value: id });
+  }
+
+  async #placeAgain(ids: readonly string[]): Promise<void> {
+    for (const other of ids) {
       const entry = (await this.#index.get(other))!.document;
       await this.#place(other, originOf(entry), pageIn(entry));
     }

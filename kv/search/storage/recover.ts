@@ -153,7 +153,7 @@ export function recover(
   recovery: Recovery,
 ): void {
   if (!load(store, folder, manifest, recovery)) store.needsCheckpoint = true;
-  // A killed process may have left the manifest's name unsynced. The one before needs the old files.
+  // A killed process may have left the manifest's name unsynced. The last one needs old files.
   folder.syncNames();
   folder.copyManifest();
   folder.sweep(manifest);

@@ -106,7 +106,7 @@ export class WriteLog {
     if (this.#durable < this.#written) this.#file.sync();
   }
 
-  /** Removes the records behind a size, and tells whether it could. The log must then be replaced. */
+  /** Removes the records behind a size, or returns false. The log must then be replaced. */
   cutBack(sizeBytes: number): boolean {
     try {
       this.#file.rollBack(sizeBytes);

@@ -77,7 +77,7 @@ lifeContract({
   work: { checkpoint: /^remove .*\.log$/, merge: /^remove .*\.seg$/ },
   rounds: 30,
   steady: {
-    async "overwrites that leave one document behind"(index, life, round) {
+    async "overwrites that leave one document behind"(index, _life, round) {
       await index.put(`kept${round}`, {});
       await index.put("large", { text: "word ".repeat(2_000) });
     },

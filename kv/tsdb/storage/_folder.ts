@@ -212,7 +212,7 @@ export class Folder {
     if (sizeBytes !== undefined) this.inventory.synced(name, sizeBytes);
   }
 
-  /** Goes on after a failure: a block that stays whole would miss deletions, and return at a start. */
+  /** Goes on after a failure: a block that stays whole would miss deletions and come back. */
   removeAll(blocks: readonly Block[]): void {
     const failures: unknown[] = [];
     for (const block of blocks) {

@@ -235,7 +235,7 @@ export class Maintenance {
     return days;
   }
 
-  /** Writes a day's summaries. Those that it has already are updated, since their samples may be gone. */
+  /** Writes a day's summaries. Existing ones are updated, since their samples may be gone. */
   async #downsample(resolutionMs: number, day: Interval): Promise<void> {
     const { folder, host: { nowMs, settings, signal } } = this;
     const isOfDay = ({ interval }: Block) => overlaps(interval, day);

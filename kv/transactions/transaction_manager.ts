@@ -7,23 +7,23 @@ import {
   type OptionPolicy,
   type OptionRules,
   truthy,
-} from "../_internal/options.ts";
-import type { Clock } from "../_internal/time.ts";
-import { POLICY } from "./_arguments.ts";
-import { textOf } from "./_bytes.ts";
-import { turnIfDue } from "../_internal/event_loop.ts";
-import { Attempt, type OuterWrites } from "./_outer_writes.ts";
+} from "../../_internal/options.ts";
+import type { Clock } from "../../_internal/time.ts";
+import { POLICY } from "../_arguments.ts";
+import { textOf } from "../_bytes.ts";
+import { turnIfDue } from "../../_internal/event_loop.ts";
+import { Attempt, type OuterWrites } from "./outer_writes.ts";
 import { Turns } from "./_turns.ts";
-import { TransactionConflictError } from "./errors.ts";
-import type { Database } from "./database.ts";
+import { TransactionConflictError } from "../errors.ts";
+import type { Database } from "../database.ts";
 import {
   end,
   hasWrites,
   Transaction,
   type TransactionOptions,
   type TransactionUse,
-} from "./transaction.ts";
-import { bytesOf, holding, type TextRange } from "./_range.ts";
+} from "../transaction.ts";
+import { bytesOf, holding, type TextRange } from "../_range.ts";
 
 const MAX_RECORDS = 65_536;
 const MAX_RECORD_BYTES = 16 * 2 ** 20;

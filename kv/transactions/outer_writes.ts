@@ -3,11 +3,11 @@
  * that it was given. Such a write is not rolled back, and is repeated whenever the function runs again.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { bindContext } from "../_internal/async_context.ts";
-import { warnOnce } from "../_internal/warn_once.ts";
-import { textOf } from "./_bytes.ts";
-import { DatabaseOptionsError, TransactionConflictError } from "./errors.ts";
-import type { Operation } from "./operation.ts";
+import { bindContext } from "../../_internal/async_context.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
+import { textOf } from "../_bytes.ts";
+import { DatabaseOptionsError, TransactionConflictError } from "../errors.ts";
+import type { Operation } from "../operation.ts";
 
 const MISTAKE = "The database was written to inside a transaction, and not through the transaction";
 const ADVICE = "write through the function's argument, as in tx.put() or tx.namespace(n).put()";

@@ -4,7 +4,7 @@
  * itself wait for somebody else's commit.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { systemClock } from "../_internal/time.ts";
+import { systemClock } from "../../_internal/time.ts";
 
 /** After this long a commit goes on without a turn. */
 const MAX_WAIT_MS = 10_000;
