@@ -4,6 +4,7 @@ import { checkOptions } from "../_internal/options.ts";
 import { abortable } from "../_internal/sync/abortable.ts";
 import { systemClock } from "../_internal/time.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./_options.ts";
+import { tokenPattern } from "./_statements.ts";
 import { DatabaseError } from "./errors.ts";
 
 /**
@@ -103,9 +104,23 @@ export function untilAborted<T>(work: T | Promise<T>, signal?: AbortSignal): T |
   });
 }
 
+interface StreamDeadline extends DeadlineOptions {
+  /** The stream's statement, if it runs outside a transaction. */
+  loneStatement?: string | undefined;
+}
+
+/** A write that has returned rows may have committed before its reader has seen them all. */
+function interruptedStream(cause: unknown, query: string | undefined): DatabaseError {
+  const tokens = query?.toLowerCase().match(tokenPattern("postgres"));
+  if (!tokens?.includes("returning")) return abortedError("The stream", cause, query);
+
+  const message = "The stream was aborted: its statement may have taken effect";
+  return new DatabaseError("unknown_outcome", message, { cause, query });
+}
+
 /** Reads a stream, and closes it at its deadline even if the reader has stalled. */
 export async function* streamWithDeadline<T>(
-  options: DeadlineOptions,
+  options: StreamDeadline,
   open: (signal: AbortSignal | undefined) => AsyncIterableIterator<T>,
   outer?: AbortSignal,
 ): AsyncGenerator<T, void, void> {
@@ -118,7 +133,7 @@ export async function* streamWithDeadline<T>(
     batches = open(signal);
     for await (const batch of batches) {
       yield batch;
-      if (signal?.aborted) throw abortedError("The stream", signal.reason);
+      if (signal?.aborted) throw interruptedStream(signal.reason, options.loneStatement);
     }
   } finally {
     signal?.removeEventListener("abort", close);

@@ -77,7 +77,7 @@ export class Database extends Session implements AsyncDisposable {
   ): AsyncIterableIterator<DriverValue[][]> {
     this.checkStream(query);
     const batches = streamWithDeadline(
-      this.#withDefault(options),
+      { ...this.#withDefault(options), loneStatement: query.text },
       (signal) => this.#driver.stream(query, { wide, ...options, ...signal && { signal } }),
     );
     return this.tracedBatches(query, batches);

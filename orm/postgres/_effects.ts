@@ -81,9 +81,11 @@ function* tokenize(text: string): Generator<string[]> {
 
   for (let match; (match = pattern.exec(text)) !== null;) {
     const word = match[0].slice(0, MAX_TOKEN_LENGTH).toLowerCase();
-    if (word.startsWith("--")) continue;
-
-    if (word === "/*") {
+    if (word.startsWith("--")) {
+      // A carriage return ends the comment too.
+      const end = match[0].indexOf("\r");
+      if (end >= 0) pattern.lastIndex = match.index + end;
+    } else if (word === "/*") {
       const end = commentEnd(text, pattern.lastIndex);
       if (end < 0) break;
       pattern.lastIndex = end;
@@ -169,7 +171,8 @@ function addStatement(effects: Effects, words: readonly string[]): void {
   effects.configures = first === "select" && calls[0] === "set_config" && !words.includes("from");
 
   words.forEach((word, at) => {
-    const isCast = words[at + 2] === ":" || (words[at + 2] === "as" && words[at - 2] === "cast");
+    const isCast = (words[at + 2] === ":" && words[at + 3] === ":") ||
+      (words[at + 2] === "as" && words[at - 2] === "cast");
     if (word === "$" && !isCast) effects.inferred.add(Number(words[at + 1]) - 1);
     effects.readsClock ||= CLOCK_LITERAL.test(word);
   });

@@ -17,12 +17,20 @@ const TRACKED = [
   "TimeZone",
 ];
 
+/** The settings that no client can change. */
+const FIXED = ["integer_datetimes", "server_encoding", "server_version"];
+
 /**
- * Whether something other than the server has answered the login. A pooler makes up a random process
- * ID, which no process could have in 999 of 1,000 cases. Otherwise a missing statement reveals it.
+ * Whether something other than the server has answered the login. Poolers make up a random process
+ * ID, which is rarely one that a process could have. PgBouncer also reports the settings that it
+ * tracks after the fixed ones, where the server mixes them. Neither sign costs a round trip.
  */
-export function isProxied({ processId }: Session): boolean {
-  return processId < 0 || processId > MAX_PROCESS_ID;
+export function isProxied({ processId, parameters }: Session): boolean {
+  if (processId < 0 || processId > MAX_PROCESS_ID) return true;
+
+  const names = [...parameters.keys()];
+  const firstTracked = names.findIndex((name) => TRACKED.includes(name));
+  return FIXED.every((name) => parameters.has(name) && names.indexOf(name) < firstTracked);
 }
 
 /** Behind a pooler, `RESET ALL` also undoes the login's settings. These statements restore them. */

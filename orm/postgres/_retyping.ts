@@ -26,6 +26,8 @@ export function survivesRetyping(type: number | undefined, value: unknown): bool
     case OID.int4:
       return isPlainInteger(value, 2 ** 31);
     case OID.int8:
+      // `oid` reads a negative number, but does not convert one.
+      return isPlainInteger(value, 2 ** 63) && Number(value) >= 0;
     case OID.numeric:
       // An integer column would round a fraction, where a new statement refuses it.
       return isPlainInteger(value, 2 ** 63);

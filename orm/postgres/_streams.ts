@@ -227,6 +227,8 @@ export class CursorOperation extends Operation {
       this.#closed = resolve;
       if (!this.#state.done) {
         this.#state.done = true;
+        // A Sync alone would commit what it has written; executing a missing portal undoes that.
+        if (this.aborted) writeExecute(this.#channel!.writer, "aborted cursor", 0);
         writeEmpty(this.#channel!.writer, MESSAGE.sync);
         this.#channel!.flush();
       }

@@ -326,7 +326,7 @@ function settleAuthorities(options: ConnectionOptions): ConnectionOptions {
   return options;
 }
 
-/** Combines the parameters about TLS. Where two disagree about verifying, the server is verified. */
+/** Combines the parameters about TLS. If one asks to verify the server, that wins. */
 export function finishDraft(draft: Draft): UrlOptions {
   const { pool, sslAccept, hasPgModes, isUnverified, sendsNoCertificate, ...options } = draft;
 

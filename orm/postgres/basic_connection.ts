@@ -455,7 +455,7 @@ export class BasicConnection implements AsyncDisposable {
   ): AsyncGenerator<Row[], void, void> {
     options = checkOptions("cursor()", options, CURSOR_RULES, BAD_QUERY);
     yield* streamWithDeadline(
-      options,
+      { ...options, loneStatement: this.#status === "I" ? text : undefined },
       (signal) => this.#readCursor<Row>(text, parameters, { ...options, signal }),
     );
   }
@@ -523,6 +523,8 @@ export class BasicConnection implements AsyncDisposable {
     const { trailer } = operation;
     if (trailer === undefined) return;
 
+    // The pool must set the session up again, even if the operation fails.
+    this.#touched = true;
     trailer.start(this.#channel);
     trailer.sent = true;
     this.#underWay.pushBack(trailer);
@@ -930,8 +932,8 @@ export class BasicConnection implements AsyncDisposable {
   };
 
   #failUnderWay(): void {
-    // A server's FATAL answers the first operation, and none behind it has run. A pooler's, which is
-    // of class 08, says nothing about what the server has done.
+    // A server's FATAL answers the first operation, and none behind it has run. A pooler's, which
+    // is of class 08, says nothing about what the server has done.
     let fatal = this.#fatal;
     const isCertain = fatal !== undefined && fatal.severity !== "PANIC" &&
       !fatal.fields.sqlState.startsWith("08");

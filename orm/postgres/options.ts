@@ -158,8 +158,8 @@ export interface ConnectionOptions {
   /** Whether SCRAM is bound to the TLS channel; `prefer` by default. */
   channelBinding?: "disable" | "prefer" | "require";
   /**
-   * Whether the password may be sent as it is if the server asks for that, as for a token. By default
-   * only with `verify-full`. In a URL, `require_auth=password` allows it.
+   * Whether the password may be sent as it is if the server asks for that, as for a token. By
+   * default only with `verify-full`. In a URL, `require_auth=password` allows it.
    */
   allowCleartextPassword?: boolean;
   /**
@@ -255,8 +255,8 @@ function setPlaces(options: ConnectionOptions, { hosts, ports }: Places): void {
  * are separated by commas: `postgres://one:5432,two:5433/database?target_session_attrs=primary`; there
  * may be 100 of them. The environment is not looked at; see {@linkcode environmentOptions}.
  *
- * The parameters of `pg` and Prisma are read too. Those of a pool, such as `connection_limit`, are not
- * part of the result: give the pool the URL itself.
+ * The parameters of `pg` and Prisma are read too. Those of a pool, such as `connection_limit`,
+ * are not part of the result: give the pool the URL itself.
  *
  * @throws {DatabaseError} With code `bad_query` if it is no such URL, or has an unknown parameter.
  *
@@ -309,7 +309,7 @@ function readUrl(url: string): UrlOptions {
     }
     const name = decode(pair.slice(0, equals));
     const encoded = pair.slice(equals + 1);
-    // `URLSearchParams` writes a space as `+`, which libpq leaves alone, as in a time zone's offset.
+    // `URLSearchParams` writes a space as `+`, but libpq keeps it, as in `UTC+2`.
     const isForm = name === "options" && /^-c\+|\+-[c-]/.test(encoded) && !/ |%20/.test(encoded);
     const value = decode(isForm ? encoded.replaceAll("+", " ") : encoded);
 

@@ -181,7 +181,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   ): AsyncGenerator<Row[], void, void> {
     options = checkOptions("cursor()", options, CURSOR_RULES, BAD_QUERY);
     yield* streamWithDeadline(
-      options,
+      { ...options, loneStatement: text },
       (signal) => this.#cursor<Row>(text, parameters, { ...options, signal, timeoutMs: 0 }),
     );
   }

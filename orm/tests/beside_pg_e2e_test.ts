@@ -170,7 +170,7 @@ async function runCase(seed, { clients, admin, twin, catalog, seen }) {
       const entrance = below(4) === 0 ? pick(ENTRANCES) : undefined;
       const client = below(clients.length);
       const drawn = pick(catalog.valuesOf.get(pick(pair)));
-      // The ORM casts other values than strings in raw SQL.
+      // Strings reach the server as they are, without the ORM's conversions.
       const value = client === 0 && drawn !== null ? String(drawn) : drawn;
       const noise = below(4) === 0 ? pick(PREFIXES) + pick(SESSION_CHANGES) : undefined;
       const isAtomic = entrance !== undefined || below(4) === 0;

@@ -40,6 +40,8 @@ const DRIVER_CALLS = [
   (pool, how) => pool.query("INSERT INTO items VALUES ($1)", [1], how),
   (pool, how) => pool.script("INSERT INTO items VALUES (1)", how),
   (pool, how) => pool.batch([{ text: "INSERT INTO items VALUES (1)" }], how),
+  (pool, how) => pool.copyIn("COPY items FROM STDIN", ["1\n"], how),
+  (pool, how) => pool.copyOut("COPY items TO STDOUT", how).then(Array.fromAsync),
   (pool, how) => pool.cursor("TABLE items", [], how).next(),
   (pool, how) => pool.begin((tx) => tx.savepoint((inner) => inner.query("TABLE items")), how),
   (pool, how) => pool.begin((tx) => tx.query("TABLE items", [], how)),
@@ -141,6 +143,27 @@ serverTest("an aborted stream frees its connection while its reader stalls", asy
   controller.abort();
   await db.ping();
   assertEquals(await outcomeOf(rows.next()), "aborted");
+});
+
+serverTest("an aborted stream does not hide a write", async () => {
+  await using pool = new PostgresPool(await cluster.createDatabase(), { max: 1, ...PATIENT });
+  await pool.script(`CREATE TABLE t (n int);
+    CREATE FUNCTION add() RETURNS int LANGUAGE sql AS 'INSERT INTO t VALUES (1) RETURNING n'`);
+  const cases = [
+    ["SELECT add() FROM generate_series(1, 9)", "aborted", 0],
+    ["INSERT INTO t VALUES (1) RETURNING n", "unknown_outcome", 1],
+  ];
+
+  for (const [text, ...expected] of cases) {
+    const controller = new AbortController();
+    const batches = pool.cursor(text, [], { signal: controller.signal, batchRows: 2 });
+    await batches.next();
+    controller.abort();
+    assertEquals(
+      [await outcomeOf(batches.next()), (await pool.query("TABLE t")).rowCount],
+      expected,
+    );
+  }
 });
 
 serverTest("a deadline frees the pool from a server that hangs", async () => {

@@ -6,14 +6,17 @@ import { directAndPooledTest, outcomeOf, pooledTest } from "../postgres/_test_po
 import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
 import { PostgresPool } from "../postgres/mod.ts";
 
-/** Options under which the pooler seems to send this process ID. */
-function withProcessId(url, processId) {
+/** Options under which the pooler seems to send this process ID, and no telling settings. */
+function disguised(url, { processId, hidesOrder }) {
   const socket = async () => {
     const connection = await Deno.connect({ hostname: "127.0.0.1", port: +new URL(url).port });
     return {
       async read(into) {
         const count = await connection.read(into);
-        const at = String.fromCharCode(...into.subarray(0, count)).indexOf("K\0\0\0\x0c");
+        const text = String.fromCharCode(...into.subarray(0, count));
+        if (hidesOrder && text.includes("server_encoding")) into[text.indexOf("server_encoding")]++;
+
+        const at = text.indexOf("K\0\0\0\x0c");
         if (at >= 0) new DataView(into.buffer, into.byteOffset).setInt32(at + 5, processId);
         return count;
       },
@@ -24,11 +27,17 @@ function withProcessId(url, processId) {
   return { socket };
 }
 
-for (const [kind, processId] of [["recognized", -1], ["unrecognized", 7]]) {
+const DISGUISES = {
+  "recognized by its ID": { processId: -1, hidesOrder: true },
+  "recognized by its settings": { processId: 7, hidesOrder: false },
+  "unrecognized": { processId: 7, hidesOrder: true },
+};
+
+for (const [kind, disguise] of Object.entries(DISGUISES)) {
   pooledTest(`no statement is mistaken for another if the pooler is ${kind}`, async (url) => {
     using _clock = new StoppedClock();
-    await using a = new PostgresPool(url, withProcessId(url, processId));
-    await using b = new PostgresPool(url, withProcessId(url, processId));
+    await using a = new PostgresPool(url, disguised(url, disguise));
+    await using b = new PostgresPool(url, disguised(url, disguise));
     await a.script(`CREATE TABLE users AS SELECT generate_series(1, 3) AS id;
       CREATE TABLE tokens AS TABLE users`);
     const deleteUser = (id) => b.begin((tx) => tx.query("DELETE FROM users WHERE id = $1", [id]));
@@ -39,7 +48,9 @@ for (const [kind, processId] of [["recognized", -1], ["unrecognized", 7]]) {
     });
     // This occupies the session that has b's statement.
     await a.begin(async () => {
-      if (processId > 0) await assertRejects(() => deleteUser(2), DatabaseError, "prepare: false");
+      if (kind === "unrecognized") {
+        await assertRejects(() => deleteUser(2), DatabaseError, "prepare: false");
+      }
       await deleteUser(2);
     });
 

@@ -5,6 +5,7 @@ import { stub } from "@std/testing/mock";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { until } from "../../_internal/testing/until.ts";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
+import { LruCache } from "../../cache/mod.ts";
 import { DatabaseError, open, raw, sql } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 import { outcomeOf } from "../postgres/_test_pooled.ts";
@@ -62,7 +63,8 @@ serverTest("settings that functions and views make do not reach the next caller"
   await using auto = open(url, { maxConnections: 1 });
   await using always = open(url, { maxConnections: 1, postgres: { reset: "always" } });
   await auto.script(`
-    CREATE FUNCTION enter() RETURNS text LANGUAGE sql AS $$ SELECT set_config('app.t', 'A', false) $$;
+    CREATE FUNCTION enter() RETURNS text LANGUAGE sql
+      AS $$ SELECT set_config('app.t', 'A', false) $$;
     CREATE VIEW entering AS SELECT enter()`);
 
   const read = sql`SELECT current_setting('app.t', true) AS tenant`;
@@ -71,6 +73,16 @@ serverTest("settings that functions and views make do not reach the next caller"
     await db.transaction((tx) => tx.run(enter));
     assertEquals(await db.query(read), [{ tenant: "" }]);
   }
+});
+
+serverTest("a failed `SET` does not cost the next caller the settings of `onConnect`", async () => {
+  using _warnings = collectWarnings();
+  const onConnect = (connection) => connection.query("SET app.t = 'none'");
+  await using pool = new PostgresPool(cluster.url, { max: 1, prepare: false, onConnect });
+
+  const read = () => pool.query("SELECT current_setting('app.t') AS tenant");
+  const [, { rows }] = await Promise.all([assertRejects(() => pool.query("SET typo = 1")), read()]);
+  assertEquals(rows, [{ tenant: "none" }]);
 });
 
 serverTest("tenants with a schema each do not share prepared statements", async () => {
@@ -206,4 +218,22 @@ serverTest("callbacks run in the async context that registered them", async () =
     await listener.close();
   });
   assertEquals([...seen].filter((line) => !line.endsWith(" owner")), []);
+});
+
+serverTest("a caller who joins a load is not refused for its starter's transaction", async () => {
+  await using db = open(cluster.url);
+  const cache = new LruCache({ maxEntries: 1 });
+  const [started, joined] = [Promise.withResolvers(), Promise.withResolvers()];
+  const load = () =>
+    cache.getOrLoad("key", async () => {
+      started.resolve();
+      await joined.promise;
+      return await db.query(sql`SELECT 1`);
+    });
+
+  const inside = outcomeOf(db.transaction(load));
+  await started.promise;
+  const outside = outcomeOf(load());
+  joined.resolve();
+  assertEquals([await inside, await outside], ["bad_query", "ok"]);
 });
