@@ -27,9 +27,9 @@ class FrameContext implements AsyncContext {
   readonly #core: DenoCore;
   readonly #frame: unknown;
 
-  constructor(core: DenoCore) {
+  constructor(core: DenoCore, frame: unknown) {
     this.#core = core;
-    this.#frame = core.getAsyncContext();
+    this.#frame = frame;
   }
 
   run<Result>(work: () => Result): Result {
@@ -62,10 +62,15 @@ class ResourceContext implements AsyncContext {
 
 let capture: (() => AsyncContext) | undefined;
 
-function chooseCapture(): () => AsyncContext {
+function denoCore(): DenoCore | undefined {
   const deno = globalThis.Deno;
   const core = deno && Reflect.get(deno, Reflect.get(deno, "internal"))?.core;
-  if (core?.getAsyncContext && core.setAsyncContext) return () => new FrameContext(core);
+  return core?.getAsyncContext && core.setAsyncContext ? core : undefined;
+}
+
+function chooseCapture(): () => AsyncContext {
+  const core = denoCore();
+  if (core !== undefined) return () => new FrameContext(core, core.getAsyncContext());
 
   const Resource = isWorkerd() ? undefined : builtIn("node:async_hooks")?.AsyncResource;
   return Resource === undefined ? () => NO_CONTEXT : () => new ResourceContext(Resource);
@@ -91,4 +96,13 @@ export function bindContext<Args extends unknown[], Result>(
 export function boundAbortController(): AbortController {
   const controller = new AbortController();
   return { signal: controller.signal, abort: bindContext((reason) => controller.abort(reason)) };
+}
+
+/**
+ * Runs an `import()` that may happen during a request. Deno leaves the context of a module's first
+ * importer on the event loop, where every later request of `Deno.serve()` would start in it.
+ */
+export function importOutsideContext<Module>(load: () => Promise<Module>): Promise<Module> {
+  const core = denoCore();
+  return core === undefined ? load() : new FrameContext(core, undefined).run(load);
 }

@@ -1,4 +1,5 @@
 /** One file as a response: validators, conditions, ranges, precompressed variants. */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { basename, extname } from "@std/path";
 import { unawaited } from "../_callbacks.ts";
@@ -48,7 +49,7 @@ export async function sendFile(
   options: ServeFileOptions,
 ): Promise<Response> {
   if (!original.isFile) return plain(404);
-  mediaTypes ??= await import("./_media_types.ts");
+  mediaTypes ??= await importOutsideContext(() => import("./_media_types.ts"));
 
   let variant: Variant = { path, coding: undefined, info: original };
   let varies = false;

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { AsyncLocalStorage } from "node:async_hooks";
+import { fileURLToPath } from "node:url";
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App, connectWebSocket, HttpClient, serve } from "../mod.ts";
@@ -13,6 +14,7 @@ function createApp() {
     .post("/notes", async (c) => c.json(await c.req.json()))
     .get("/me", (c) => c.text(who()))
     .get("/stream", (c) => c.stream((writer) => writer.write(who())))
+    .get("/file", (c) => c.file(fileURLToPath(import.meta.url)))
     .get("/enter", (c) => {
       user.enterWith("ada");
       return c.text(who());
@@ -30,6 +32,9 @@ async function assertApart(url) {
   assertEquals(await read("/notes?name=ada", { method: "POST", body: "1" }), "1");
   assertEquals(await read("/me"), "nobody");
   assertEquals([await read("/enter"), await read("/me")], ["ada", "nobody"]);
+  // The first file loads a module.
+  await read("/file?name=ada");
+  assertEquals(await read("/me"), "nobody");
   assertEquals(await read("/stream?name=bob"), "bob");
 
   await using socket = await connectWebSocket(`${url}/socket?name=bob`);

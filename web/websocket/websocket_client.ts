@@ -1,4 +1,5 @@
 import { encodeBase64 } from "@std/encoding";
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { HEADERS, LIMITS } from "../_options.ts";
 import { checkLimits, either, type OptionRules, truthy } from "../../_internal/options.ts";
 import type { HttpClientResponse } from "../http_client/http_client.ts";
@@ -84,7 +85,7 @@ export async function connectWebSocket(
   const key = encodeBase64(crypto.getRandomValues(new Uint8Array(16)));
   const offer = { key, protocols, compression: compressionOf(compression) };
   // A program that only serves WebSockets need not load the HTTP client and its HTTP/2.
-  const { HttpClient } = await import("../http_client/http_client.ts");
+  const { HttpClient } = await importOutsideContext(() => import("../http_client/http_client.ts"));
   const client = new HttpClient(transport);
   let response: HttpClientResponse | undefined;
   try {
