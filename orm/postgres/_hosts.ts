@@ -1,6 +1,5 @@
 import type { Backoff } from "../../_internal/backoff.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { ensureSettings } from "./_local_settings.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 import { ConnectError, PostgresError } from "./errors.ts";
 import { DatabaseError } from "../errors.ts";
@@ -113,7 +112,6 @@ export async function connectToFirst<Connection extends BasicConnection>(
       try {
         const one = { ...rest, ...place };
         connection = await connect(one);
-        await ensureSettings(connection, { signal, timeoutMs: connectTimeoutMs });
         if (pass === "any") return connection;
         if (fits(await stateOf(connection, connectTimeoutMs, signal), pass)) return connection;
         await connection.close();

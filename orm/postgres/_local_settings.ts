@@ -3,13 +3,15 @@
  * transaction makes them for itself, in the same round trip as its first statement.
  */
 import type { DeadlineOptions } from "../_deadline.ts";
+import { quoteText } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
 import { effectsOf, type Step } from "./_effects.ts";
-import { writeBind, writeExecute, writeParse } from "./_operations.ts";
+import { type Operation, writeBind, writeExecute, writeParse } from "./_operations.ts";
 import { PLAIN_TYPES } from "./_plain_types.ts";
 import type { BasicConnection } from "./basic_connection.ts";
-import { ConnectError } from "./errors.ts";
+import { ConnectError, type ServerFields } from "./errors.ts";
+import type { ConnectionOptions } from "./options.ts";
 import type { MessageWriter } from "./writer.ts";
 
 /** The names of the unnamed portal and statement. */
@@ -18,6 +20,8 @@ const UNNAMED = Uint8Array.of(0, 0);
 /** Reads a setting and the schemas in effect, makes it for this statement, and reads both again. */
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
   "set_config($1, $2, true), current_schemas(false)::text";
+
+const literal = (text: string): string => `E${quoteText(text).replaceAll("\\", "\\\\")}`;
 
 const isEnd = (step: Step): boolean => step === "commit" || step === "rollback";
 /** An isolation level must be chosen before any query, so these go ahead of the settings. */
@@ -34,7 +38,6 @@ function refuse(what: string, names: readonly string[]): never {
 /** Writes settings ahead of a transaction's first statement, and consumes the responses. */
 export class LocalSettings {
   readonly #names: readonly string[];
-  readonly #values: readonly string[];
   readonly #text: string;
   #isWritten = false;
   #isApplied = false;
@@ -43,14 +46,13 @@ export class LocalSettings {
 
   constructor(settings: ReadonlyMap<string, string>) {
     this.#names = [...settings.keys()];
-    this.#values = [...settings].flat();
-    const calls = this.#names.map((_, at) => `set_config($${2 * at + 1}, $${2 * at + 2}, true)`);
-    this.#text = `SELECT ${calls.join(", ")}`;
+    const calls = [...settings].map((pair) => `set_config(${pair.map(literal).join(", ")}, true)`);
+    this.#text = `SELECT ${calls.join(", ")};`;
   }
 
-  /** Writes them if the text that follows needs them. Nothing else may be in progress. */
-  write(writer: MessageWriter, text: string, status: string): void {
-    const { steps } = effectsOf(text);
+  /** Writes them if the operation that follows needs them. Nothing else may be in progress. */
+  write(writer: MessageWriter, operation: Operation, status: string): void {
+    const { steps } = effectsOf(operation.text);
     const end = steps.findIndex(isEnd);
     if (end >= 0 && !steps.slice(end).every(isControl)) {
       refuse("run several transactions in one script", this.#names);
@@ -60,9 +62,15 @@ export class LocalSettings {
     this.#isWritten = !this.#isApplied && status !== "E" && !steps.every(isControl);
     if (!this.#isWritten) return;
 
+    // PostgreSQL 18 would not commit a script that follows an Execute.
+    if (operation.scriptPrefix !== undefined) {
+      operation.scriptPrefix = this.#text;
+      return;
+    }
+
     // Without a Sync, what follows belongs to the same transaction.
     writeParse(writer, "", this.#text);
-    writeBind({ writer, types: PLAIN_TYPES }, UNNAMED, undefined, this.#values, undefined, true);
+    writeBind({ writer, types: PLAIN_TYPES }, UNNAMED, undefined, [], undefined, true);
     writeExecute(writer, "", 0);
   }
 
@@ -70,6 +78,13 @@ export class LocalSettings {
   confirm(text: string): void {
     this.isPending = this.#isWritten;
     this.#isApplied = (this.#isApplied || this.#isWritten) && !effectsOf(text).steps.some(isEnd);
+  }
+
+  /** Takes an error, and returns it with its position in the operation's own text. */
+  refused({ scriptPrefix = "" }: Operation, fields: ServerFields): ServerFields {
+    this.isPending = false;
+    if (fields.position === undefined) return fields;
+    return { ...fields, position: fields.position - [...scriptPrefix].length };
   }
 
   /** Takes a response. */
@@ -100,11 +115,11 @@ async function missingValue(
   }
 }
 
-/** Finds the settings that a new connection's session lacks, and has its transactions make them. */
-export async function ensureSettings(
+/** Finds the settings that a new connection's session lacks. */
+async function findMissing(
   connection: BasicConnection,
   deadline: DeadlineOptions,
-): Promise<void> {
+): Promise<Map<string, string>> {
   const missing = new Map<string, string>();
   for (const [name, given] of connection.doubtfulSettings) {
     const value = await missingValue(connection, name, given, deadline);
@@ -116,7 +131,22 @@ export async function ensureSettings(
     } else if (name.startsWith("default_transaction_")) refuse("connect", [name]);
     else missing.set(name, value);
   }
+  return missing;
+}
 
-  connection.takeTouched();
-  if (missing.size > 0) connection.localSettings = new LocalSettings(missing);
+/** Has a new connection's transactions make the settings that it lacks. A failure closes it. */
+export async function ensureSettings<Connection extends BasicConnection>(
+  connection: Connection,
+  { connectTimeoutMs = 10_000 }: ConnectionOptions,
+  signal?: AbortSignal,
+): Promise<Connection> {
+  try {
+    const missing = await findMissing(connection, { signal, timeoutMs: connectTimeoutMs });
+    if (missing.size > 0) connection.localSettings = new LocalSettings(missing);
+    connection.takeTouched();
+    return connection;
+  } catch (error) {
+    connection.destroy();
+    throw error;
+  }
 }

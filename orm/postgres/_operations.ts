@@ -175,6 +175,8 @@ export abstract class Operation {
   sent = false;
   /** Whether a signal belongs to it, so that nothing may be sent behind it. */
   cancellable = false;
+  /** Statements to put before its text, if it uses the simple protocol. */
+  scriptPrefix: string | undefined;
   /** An operation to send in the same write, so that a pooler gives it the same session. */
   trailer: Operation | undefined;
   /** What the caller is told if the server gave up because of the signal. */
@@ -839,6 +841,7 @@ export function writeCopyFail(writer: MessageWriter, reason = COPY_REFUSED): voi
 
 /** A script by the simple protocol: several statements, no parameters, everything as text. */
 export class ScriptOperation extends Operation {
+  override scriptPrefix = "";
   readonly text: string;
   readonly #settings: ReadSettings;
   readonly #settle: Settle<QueryResult<unknown>[]>;
@@ -858,7 +861,7 @@ export class ScriptOperation extends Operation {
 
   start(channel: Channel): boolean {
     if (effectsOf(this.text).leaves) channel.touch();
-    writeQuery(channel.writer, this.text);
+    writeQuery(channel.writer, this.scriptPrefix + this.text);
     return true;
   }
 

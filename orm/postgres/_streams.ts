@@ -380,6 +380,7 @@ export class FetchOperation extends Operation {
 
 /** Statements that COPY from or to here, by the simple protocol. */
 abstract class CopyOperation extends Operation {
+  override scriptPrefix = "";
   readonly text: string;
   protected readonly settle: Settle<number>;
   protected error: DatabaseError | undefined;
@@ -393,7 +394,7 @@ abstract class CopyOperation extends Operation {
   }
 
   start(channel: Channel): boolean {
-    writeQuery(channel.writer, this.text);
+    writeQuery(channel.writer, this.scriptPrefix + this.text);
     channel.block(this);
     this.channel = channel;
     return true;

@@ -699,7 +699,7 @@ export class BasicConnection implements AsyncDisposable {
 
       const mark = writer.length;
       try {
-        this.localSettings?.write(writer, operation.text, this.#status);
+        this.localSettings?.write(writer, operation, this.#status);
         if (!operation.start(this.#channel)) {
           writer.length = mark;
           break;
@@ -853,8 +853,7 @@ export class BasicConnection implements AsyncDisposable {
         const fields = readServerFields(new MessageReader(bytes, start, end));
         const fatal = fields.severity === "FATAL" || fields.severity === "PANIC";
         // One without a question announces the end as well.
-        // After failed settings, the server skips to a Sync that a script never sends.
-        if (fatal || operation === undefined || this.localSettings?.isPending) {
+        if (fatal || operation === undefined) {
           throw this.#fatal = new PostgresError(fields, operation?.text);
         }
         if (operation.aborted && courseOf(operation.text, this.#status !== "I").mayCommitPartly) {
@@ -862,7 +861,7 @@ export class BasicConnection implements AsyncDisposable {
           const { cause, query } = operation.aborted;
           operation.aborted = new DatabaseError("unknown_outcome", message, { cause, query });
         }
-        operation.refused(this.#channel, fields);
+        operation.refused(this.#channel, this.localSettings?.refused(operation, fields) ?? fields);
         return;
       }
     }

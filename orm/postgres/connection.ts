@@ -4,6 +4,7 @@ import { activeSpan } from "../../_internal/trace/active_trace.ts";
 import { checkDeadline, type DeadlineOptions } from "../_deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
+import { ensureSettings } from "./_local_settings.ts";
 import { type Operation, type QueryResult, Settle } from "./_operations.ts";
 import type { Field } from "./_rows.ts";
 import { BatchOperation, type BatchQuery } from "./_batch.ts";
@@ -81,7 +82,7 @@ export class PostgresConnection extends BasicConnection {
   ): Promise<PostgresConnection> {
     const { signal } = checkOptions("connect()", options, { signal: "signal" }, BAD_QUERY);
     const connect = async (server: ConnectionOptions) =>
-      new PostgresConnection(await logIn(server, signal, dial));
+      ensureSettings(new PostgresConnection(await logIn(server, signal, dial)), server, signal);
     const servers = bindCallbacks(optionsOf(target), CONNECTION_CALLBACKS);
     return await connectToFirst(servers, connect, signal);
   }

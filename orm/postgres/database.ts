@@ -10,6 +10,7 @@ import { Database } from "../database.ts";
 import type { Driver } from "../driver.ts";
 import type { DatabaseOptions } from "../session.ts";
 import { connectToFirst } from "./_hosts.ts";
+import { ensureSettings } from "./_local_settings.ts";
 import { logIn } from "./_login.ts";
 import { PLAIN_TYPES } from "./_plain_types.ts";
 import { BasicConnection } from "./basic_connection.ts";
@@ -39,7 +40,7 @@ export interface PostgresOptions extends DatabaseOptions {
 function connect(options: ConnectionOptions): Promise<BasicConnection> {
   return connectToFirst(
     options,
-    async (server) => new BasicConnection(await logIn(server), PLAIN_TYPES),
+    async (server) => ensureSettings(new BasicConnection(await logIn(server), PLAIN_TYPES), server),
   );
 }
 

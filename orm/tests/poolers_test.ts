@@ -48,10 +48,11 @@ for (const [kind, disguise] of Object.entries(DISGUISES)) {
     });
     // This occupies the session that has b's statement.
     await a.begin(async () => {
-      if (kind === "unrecognized") {
-        await assertRejects(() => deleteUser(2), DatabaseError, "prepare: false");
-      }
-      await deleteUser(2);
+      await deleteUser(2).catch(({ message }) => {
+        // From version 1.21 on, PgBouncer can prepare the statement again instead.
+        assertEquals([kind, message.includes("prepare: false")], ["unrecognized", true]);
+        return deleteUser(2);
+      });
     });
 
     assertEquals((await a.query("TABLE users")).rows, [{ id: 3 }]);
@@ -76,6 +77,11 @@ async function checkSettings(url) {
     }, { isolation: "serializable" });
   }
 
+  await using pool = new PostgresPool(`${pooled}&schema=s`);
+  await pool.copyIn("COPY t FROM STDIN", ["1\n"]);
+  await pool.batch([{ text: "INSERT INTO t VALUES (1)" }]);
+  assertEquals((await assertRejects(() => pool.script("SELEC"))).position, 1);
+
   await using reader = open(pooled, { readOnly: true });
   const write = (session) => session.run(sql`DELETE FROM s.t`);
   await assertRejects(() => write(reader), DatabaseError, "read-only");
@@ -86,7 +92,7 @@ async function checkSettings(url) {
   await assertRejects(() => hasty.run(sql`SELECT pg_sleep(600)`), DatabaseError, "timeout");
 
   const counts = sql`SELECT (SELECT count(*) FROM s.t) AS s, (SELECT count(*) FROM t) AS public`;
-  assertEquals(await plain.query(counts), [{ s: 10, public: 0 }]);
+  assertEquals(await plain.query(counts), [{ s: 12, public: 0 }]);
 }
 
 directAndPooledTest("a connection's settings hold for it alone", checkSettings);
