@@ -71,6 +71,10 @@ export class WriteAheadLog {
   /** The room for entries that are accepted, and have not been written yet. */
   #reserved = 0;
   #isClosed = false;
+  /** The names of the segments that are still to be removed, oldest first. */
+  readonly #released: string[] = [];
+  #isRemoving = false;
+  #removalError: Error | undefined;
   #checksum: number;
   #lastIndex: number;
   #state: HardState | undefined;
@@ -260,6 +264,7 @@ export class WriteAheadLog {
   sync(done: Synced): void {
     this.needsSync = false;
     this.#file.sync((error) => {
+      error ??= this.#removalError;
       // The descriptor of a closed log may be another file's by now.
       if (error !== undefined || this.#isClosed) return done(error);
       this.#inventory?.synced(this.#segments.at(-1)!.name, this.#position);
@@ -317,9 +322,38 @@ export class WriteAheadLog {
   /** Removes the segments that a start from the snapshot at `index` does not need. */
   release(index: number): void {
     while (this.#segments.length > 1 && this.#segments[1]!.index <= index) {
-      const { name } = this.#segments.shift()!;
-      this.#inventory?.release(name);
-      this.#disk.remove(`${this.#directory}/${name}`);
+      this.#released.push(this.#segments.shift()!.name);
+    }
+    if (!this.#isRemoving) this.#removeOldest();
+  }
+
+  /** Each removal is synced before the next, or a power cut could leave a gap between segments. */
+  #removeOldest(): void {
+    const [name] = this.#released;
+    if (name === undefined) return;
+
+    this.#inventory?.release(name);
+    this.#disk.remove(`${this.#directory}/${name}`);
+    this.#released.shift();
+
+    this.#isRemoving = true;
+    try {
+      this.#disk.syncDirectory(this.#directory, (error) => this.#afterRemoval(error));
+    } catch (error) {
+      this.#afterRemoval(error as Error);
+    }
+  }
+
+  /** Nobody waits for the later removals, so the next sync reports their failure. */
+  #afterRemoval(error: Error | undefined): void {
+    this.#removalError ??= error;
+    if (error !== undefined || this.#isClosed || this.#inventory?.vanished(true)) return;
+
+    this.#isRemoving = false;
+    try {
+      this.#removeOldest();
+    } catch (error) {
+      this.#removalError = error as Error;
     }
   }
 

@@ -163,3 +163,17 @@ Deno.test("a log that is closed during a sync starts no new segment", () => {
   for (const run of pending) run();
   assertEquals(disk.list("wal"), before);
 });
+
+Deno.test("a log removes a segment only when the removal before it is durable", () => {
+  const pending: (() => void)[] = [];
+  let isSlow = false;
+  const disk = new SimulatedDisk(new Random(1), (_, run) => isSlow ? pending.push(run) : run());
+  const log = create(disk, 100);
+  for (const first of [1, 11, 21]) save(log, entriesFrom(first, first + 9));
+
+  isSlow = true;
+  log.release(31);
+  assertEquals(disk.list("wal").length, 3);
+  for (const run of pending) run();
+  assertEquals(disk.list("wal").length, 1);
+});

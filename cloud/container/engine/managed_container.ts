@@ -58,6 +58,7 @@ export interface ExecConfig {
 
 /** An empty file beside a record that has been synced, which tells its loss from a creation that was cut short. */
 export const KEPT_FILE = "kept";
+const disk = new RealFileSystem();
 const STOP_TIMEOUT_SECONDS = 10;
 /** A container that has run this long restarts at once again. */
 const STABLE_MS = 10_000;
@@ -142,7 +143,12 @@ export class ManagedContainer {
   #markAsKept(): void {
     const path = `${this.folder}/${KEPT_FILE}`;
     try {
-      if (this.#isKept && !exists(path)) Deno.writeTextFileSync(path, "");
+      if (!this.#isKept || exists(path)) return;
+
+      // The mark promises a record, whose name a crash may have left unsynced.
+      disk.syncDirectory(this.folder);
+      disk.syncDirectory(`${this.#engine.folder}/containers`);
+      Deno.writeTextFileSync(path, "");
     } catch (error) {
       console.error(messageOf(error));
     }
@@ -152,9 +158,7 @@ export class ManagedContainer {
   #write(text: string): void {
     const path = `${this.folder}/container.json`;
     if (this.#isKept) {
-      const isNew = !exists(path);
       replaceContents(path, text);
-      if (isNew) new RealFileSystem().syncDirectory(`${this.#engine.folder}/containers`);
       return this.#markAsKept();
     }
     Deno.writeTextFileSync(`${path}.new`, text);
@@ -628,7 +632,7 @@ export class ManagedContainer {
       // Without its record, the next supervisor removes the rest.
       for (const name of [KEPT_FILE, "container.json"]) {
         removeTree(`${this.folder}/${name}`);
-        if (mustLast) new RealFileSystem().syncDirectory(this.folder);
+        if (mustLast) disk.syncDirectory(this.folder);
       }
       discard(this.folder);
     } catch (error) {

@@ -47,6 +47,7 @@ export class Volumes {
     this.#folder = folder;
     this.#events = events;
     Deno.mkdirSync(folder, { recursive: true });
+    disk.syncDirectory(folder);
     for (const { name } of [...Deno.readDirSync(folder)]) {
       // A volume gets its name when it is complete, and loses it before anything is deleted.
       if (name.startsWith(".")) discard(`${folder}/${name}`);

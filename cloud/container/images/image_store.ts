@@ -123,6 +123,9 @@ export class ImageStore {
     }
     if (isWhole) this.#remember();
     else this.#save();
+
+    // Blobs go on the word of the index, which a crash may have left unsynced.
+    new RealFileSystem().syncDirectory(folder);
     this.#collect();
   }
 

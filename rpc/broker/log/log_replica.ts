@@ -147,7 +147,7 @@ class ReplicatedLog implements WritableLog {
   }
 
   async dropBefore(offset: number): Promise<void> {
-    if (offset <= this.startOffset) return;
+    // Each broker applies retention by itself, so the others may have what this copy has dropped.
     const body = new Uint8Array(8);
     setInt64(body, 0, offset);
     await this.#session.submit(DROP, this.name, body);

@@ -188,8 +188,12 @@ export class LogStore implements AsyncDisposable {
         .map((entry) => entry.slice(0, -WITNESS.length)),
     );
     const metas = new Map<string, LogMeta>();
+
+    // A crash may have left names unsynced, which recovery and new appends will rely on.
+    files.disk.syncDirectory(root);
     for (const entry of entries.filter((entry) => LOG_FOLDER.test(entry))) {
       const folder = `${root}/${entry}`;
+      files.disk.syncDirectory(folder);
       const names = files.disk.list(folder);
       if (names.includes("deleted") || names.every((name) => name.endsWith(".tmp"))) {
         this.#erase(folder);

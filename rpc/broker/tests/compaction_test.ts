@@ -125,3 +125,18 @@ Deno.test("a log is not compacted while it is held for a copy", async () => {
   await compactFully(log);
   assertEquals(show(log.records(0)), ["a=2"]);
 });
+
+Deno.test("a drop reaches a follower even if the leader's own retention came first", async () => {
+  await using leader = LogStore.open();
+  await using follower = LogStore.open();
+  const replicas = [leader, follower].map((store) => new LogReplica(store, new ManualClock()));
+  const propose = (command) => Promise.resolve(replicas.map((each) => each.apply(command, 1))[0]);
+  await replicas[0].lead({ propose, admit() {} }, "t");
+  const log = replicas[0].writable("t");
+  log.append([record("a", "1")]);
+  await log.flush();
+
+  await leader.log("t").dropBefore(1);
+  await log.dropBefore(1);
+  assertEquals(follower.log("t").startOffset, 1);
+});
