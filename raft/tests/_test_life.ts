@@ -1,0 +1,102 @@
+// @ts-nocheck: tests need no type annotations
+/** What the stores on a `RaftNode` share in `lifeContract()`. */
+import { assertEquals } from "@std/assert";
+import { Members } from "../../_internal/testing/life/members.ts";
+import { replaceMethods } from "../../_internal/testing/life/observe_files.ts";
+import * as logStore from "../_log_store.ts";
+import * as raft from "../mod.ts";
+
+const SEGMENT_BYTES = 4_096;
+
+function observeFile(disk, path, file) {
+  const beginSync = disk.follow(path);
+  return {
+    close: () => file.close(),
+    write(bytes, position) {
+      disk.before("write", path);
+      file.write(bytes, position);
+    },
+    truncate(size) {
+      disk.before("write", path);
+      file.truncate(size);
+    },
+    sync: (done) => file.sync(afterSync(beginSync(), done)),
+  };
+}
+
+function afterSync(end, done) {
+  return (error) => {
+    end();
+    done(error);
+  };
+}
+
+/** Reports the operations of `RealDisk` that do not go through `RealFileSystem`. */
+export async function observeRaftDisk(disk, life) {
+  const { RealDisk } = await life.load("raft/mod.ts", raft);
+  return replaceMethods(RealDisk.prototype, (real) => ({
+    create(path) {
+      disk.before("create", path);
+      return observeFile(disk, path, real.create.call(this, path));
+    },
+    open(path) {
+      return observeFile(disk, path, real.open.call(this, path));
+    },
+    syncDirectory(path, done) {
+      real.syncDirectory.call(this, path, afterSync(disk.follow(path)(), done));
+    },
+  }));
+}
+
+/** Gives small segments to the logs that are opened until the result is disposed of. */
+export async function useSmallSegments(life) {
+  const { DurableLogStore } = await life.load("raft/_log_store.ts", logStore);
+  return replaceMethods(DurableLogStore, (real) => ({
+    open: (options, ...rest) => real.open({ ...options, segmentBytes: SEGMENT_BYTES }, ...rest),
+  }));
+}
+
+/** The options that name a member of a group, and its folder. */
+export function placeOf(life, count, index) {
+  const members = new Map(Array.from({ length: count }, (_, index) => [BigInt(index + 1), ""]));
+  return { id: BigInt(index + 1), members, dataDir: `${life.folder}/${index}` };
+}
+
+/** `launch(options)` starts a member, which has its `RaftNode` as `node`. */
+export async function openGroup(life, count, launch) {
+  const { MemoryNetwork } = await life.load("raft/mod.ts", raft);
+  const network = new MemoryNetwork();
+  const start = (index) =>
+    launch({
+      ...placeOf(life, count, index),
+      transport: network.transport(BigInt(index + 1)),
+      clock: life.clock,
+      heartbeatMs: 20,
+      electionMs: 60,
+      snapshotEntries: life.seed % 2 === 0 ? 3 : 10,
+    });
+
+  using _segments = await useSmallSegments(life);
+  return await Members.open(count, start, ({ all }) => all[0].node.campaign());
+}
+
+export const REPLICAS = {
+  count: 3,
+  stop: (members, index) => members.stop(index),
+  async start(members, index, life) {
+    using _segments = await useSmallSegments(life);
+    await members.start(index);
+  },
+  lead: (members) =>
+    members.retry(async ({ node }) => {
+      await node.readIndex();
+      const leader = members.all.find((other) => other.node.id === node.leader);
+      await leader?.node.transferLeadership(node.id, { timeoutMs: 500 });
+      assertEquals(node.leader, node.id);
+    }),
+};
+
+export const LOG_WORK = {
+  "removed snapshot": /^remove .*\.snap$/,
+  "removed segment": /^remove .*\.wal$/,
+};
