@@ -15,6 +15,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { importOutsideContext } from "../_internal/async_context.ts";
 import { LineSplitter } from "../_internal/bytes/line_splitter.ts";
 import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { ITERATOR_RULES, POLICY } from "./_arguments.ts";
@@ -274,7 +275,7 @@ export async function importJsonLines(
 
 /** What the encoding of a line seems to be. */
 async function whyNotUtf8(line: Uint8Array): Promise<string> {
-  const { decodeText } = await import("../_internal/text_file.ts"); // not before it is needed
+  const { decodeText } = await importOutsideContext(() => import("../_internal/text_file.ts"));
   try {
     decodeText(line, "it");
     return "it is not UTF-8";

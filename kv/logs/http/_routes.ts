@@ -1,4 +1,5 @@
 /** The paths of the API. */
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { ALERTMANAGER_PATH, respondAsAlertmanager } from "../../alerts/internal.ts";
 import { API_PATH } from "../protocol.ts";
 import { deleteLines, READS } from "./_api.ts";
@@ -40,7 +41,8 @@ const ready: Endpoint = ({ store }) =>
 
 /** Loads an endpoint that only Grafana calls. */
 function discovery(name: keyof typeof import("./_discovery.ts")): Endpoint {
-  return async (exchange) => (await import("./_discovery.ts"))[name](exchange);
+  return async (exchange) =>
+    (await importOutsideContext(() => import("./_discovery.ts")))[name](exchange);
 }
 
 const alertmanager: Endpoint = ({ alerts, call }) => respondAsAlertmanager(alerts.notifier, call);

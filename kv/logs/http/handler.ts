@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { unescape } from "node:querystring";
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { checkLimits, checkOptions } from "../../../_internal/options.ts";
 import { Access, Quota } from "../../../web/api/internal.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
@@ -78,7 +79,9 @@ export function createHandler(logs: LogStore, options: LogHandlerOptions = {}): 
   // Loaded by the first request, so that it does not delay the start.
   let monitoring: Promise<ReturnType<typeof monitor>> | undefined;
   const monitored = () =>
-    monitoring ??= import("./_monitoring.ts").then((it) => it.monitor(context));
+    monitoring ??= importOutsideContext(() => import("./_monitoring.ts")).then((it) =>
+      it.monitor(context)
+    );
 
   const dispatch = (call: Call, route: Route | undefined, info: ConnectionInfo | undefined) => {
     const tokenName = route?.access === "open" ? undefined : tokens.nameOf(call);

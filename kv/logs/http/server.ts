@@ -1,3 +1,4 @@
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { checkLimits, checkOptions, pickOptions } from "../../../_internal/options.ts";
 import { ApiServer, DEFAULT_MAX_CONNECTIONS, LISTEN_RULES } from "../../../web/api/internal.ts";
 import { storeOf } from "../_internals.ts";
@@ -61,7 +62,9 @@ async function assemble(
   limits: LogServerLimits,
 ): Promise<Parts> {
   const { hostname = "127.0.0.1", syslogPort } = options;
-  const { upgradeWebSocket: upgrade } = await import("../../../web/websocket/mod.ts");
+  const { upgradeWebSocket: upgrade } = await importOutsideContext(() =>
+    import("../../../web/websocket/mod.ts")
+  );
   const logs = await LogStore.open(options.dataDir, {
     ...pickOptions(options, LOG_STORE_RULES),
     limits: pickOptions(limits, DEFAULT_LOG_STORE_LIMITS),

@@ -1,4 +1,5 @@
 /** The character filters, which change a text before it is split and remember where its parts were. */
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
 import type { Factories, Parameters } from "./parameters.ts";
 import { matchesOf, readReplacement } from "./patterns.ts";
@@ -88,7 +89,7 @@ const MARKUP =
 
 async function htmlStrip(parameters: Parameters): Promise<CharFilter> {
   const kept = new Set(parameters.strings("escaped_tags", []).map((tag) => tag.toLowerCase()));
-  const { HtmlTokenizer } = await import("../../../web/crawler/mod.ts");
+  const { HtmlTokenizer } = await importOutsideContext(() => import("../../../web/crawler/mod.ts"));
   const decode = (reference: string) => {
     let decoded = "";
     new HtmlTokenizer({ text: (piece) => decoded += piece }).end(reference);

@@ -1,4 +1,5 @@
 /** The stemmers and stop words of the languages. Each is loaded when a filter first needs it. */
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { detach } from "../../../_internal/detach.ts";
 import type { Language } from "../../../_internal/stemmers/stop_words.ts";
 import { lowerCase } from "./_characters.ts";
@@ -80,7 +81,7 @@ const filters = new Map<Stemmers[string], Filter>();
 
 /** Returns the filter of a stemmer, which all analyzers share along with its cache. */
 export async function stemFilter(load: Stemmers[string]): Promise<Filter> {
-  const stem = await load();
+  const stem = await importOutsideContext(load);
   // This one is cheaper than a look-up.
   if (stem === withoutPossessive) return mapTerms(stem);
   if (filters.has(load)) return filters.get(load)!;
@@ -161,13 +162,17 @@ const STOP_LISTS: Readonly<Record<string, () => Iterable<string> | Promise<Itera
   ])),
 };
 
+function loadWords(load: typeof STOP_LISTS[string]): Promise<Iterable<string>> {
+  return importOutsideContext(async () => await load());
+}
+
 /** Makes the filter `stop`. */
 export async function stopFilter(parameters: Parameters): Promise<Filter> {
   const fold = parameters.boolean("ignore_case", false) ? lowerCase : (word: string) => word;
   const words = new Set<string>();
   for (const entry of parameters.strings("stopwords", ["_english_"])) {
     const list = /^_\w+_$/.test(entry)
-      ? await parameters.pick("list of stop words", entry, STOP_LISTS)()
+      ? await loadWords(parameters.pick("list of stop words", entry, STOP_LISTS))
       : [entry];
     for (const word of list) words.add(fold(word));
   }

@@ -1,4 +1,5 @@
 /** The parameters of a part of an analyzer, which may be spelled as strings, as in Elasticsearch's settings. */
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { describeValue } from "../../../_internal/options.ts";
 import type { Re2 } from "../../../parser/regexp/mod.ts";
@@ -87,7 +88,9 @@ export class Parameters {
 
   /** Compiles a pattern with the parameter `flags`, for matching in linear time. */
   async pattern(source: string, longest = false): Promise<Re2> {
-    const { Re2, Re2Error } = await import("../../../parser/regexp/mod.ts");
+    const { Re2, Re2Error } = await importOutsideContext(() =>
+      import("../../../parser/regexp/mod.ts")
+    );
     const flags = this.string("flags", "").toUpperCase().split("|").map((flag) => flag.trim())
       .filter((flag) => flag !== "").map((flag) => this.pick("flag", flag, FLAGS));
     try {

@@ -1,4 +1,5 @@
 /** The paths of the API, with the methods and parameters that each takes. */
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { deleteAlias, getAliases, putAlias, updateAliases } from "./_aliases.ts";
 import { bulk } from "./_bulk.ts";
 import { deleteByQuery, reindex, updateByQuery } from "./_by_query.ts";
@@ -51,7 +52,8 @@ const NODE_BODY_FACTOR = 4;
 
 /** Makes the endpoints of a file that is loaded when one of them is first called. */
 function lazily<Module>(load: () => Promise<Module>): (name: keyof Module) => Endpoint {
-  return (name) => async (call, context) => await ((await load())[name] as Endpoint)(call, context);
+  return (name) => async (call, context) =>
+    await ((await importOutsideContext(load))[name] as Endpoint)(call, context);
 }
 
 const execute = lazily(() => import("./_execute_script.ts"));

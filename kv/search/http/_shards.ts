@@ -2,6 +2,7 @@
  * This server's part of each index. The public methods take and return JSON, so that another server
  * calls them over HTTP as this one does directly.
  */
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { callSafely } from "../../../_internal/call_safely.ts";
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Clock, Timer } from "../../../_internal/time.ts";
@@ -217,12 +218,12 @@ export class Shards {
   }
 
   async termVectors(request: VectorRequest): Promise<Json> {
-    const { termVectors } = await import("./_term_vectors.ts");
+    const { termVectors } = await importOutsideContext(() => import("./_term_vectors.ts"));
     return await termVectors(this.#readable(request.index), request);
   }
 
   async terms(request: TermsRequest): Promise<string[]> {
-    const { listTerms } = await import("./_shard_terms.ts");
+    const { listTerms } = await importOutsideContext(() => import("./_shard_terms.ts"));
     return await listTerms(this.#readable(request.index), request);
   }
 

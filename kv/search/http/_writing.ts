@@ -1,5 +1,6 @@
 /** Takes writes to the servers that own their ids, and describes their outcomes. */
 import { randomBytes } from "node:crypto";
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { defined } from "../query_string/leaves.ts";
 import type { WriteConditions } from "../write.ts";
@@ -107,7 +108,7 @@ function hasPipeline({ write, pipeline, index }: Item, { catalog }: Context): bo
 
 /** Runs the pipelines of an item, each of which may drop it, or move it unless it is an upsert. */
 async function runPipelines(item: Item, context: Context): Promise<void> {
-  const { ingest } = await import("./ingest/pipelines.ts");
+  const { ingest } = await importOutsideContext(() => import("./ingest/pipelines.ts"));
   const tuningOf = async () => {
     item.index = await indexFor(item, context);
     item.requiresAlias = false;

@@ -1,4 +1,5 @@
 /** Starts the threads that search only once a server is busy, so that most servers never load them. */
+import { importOutsideContext } from "../../../../_internal/async_context.ts";
 import { heapLimitBytes } from "../../../../_internal/memory.ts";
 import { systemClock } from "../../../../_internal/time.ts";
 import type { SearchSnapshot } from "../../snapshot.ts";
@@ -56,8 +57,11 @@ export class LazyThreads {
   async #start(): Promise<void> {
     this.#mayStart = false;
     const count = this.#count ??
-      Math.min(MAX_DEFAULT_THREADS, (await import("node:os")).availableParallelism());
-    const { SearchThreads } = await import("./search_threads.ts");
+      Math.min(
+        MAX_DEFAULT_THREADS,
+        (await importOutsideContext(() => import("node:os"))).availableParallelism(),
+      );
+    const { SearchThreads } = await importOutsideContext(() => import("./search_threads.ts"));
     if (count === 1 || this.#isClosed) return;
     this.#threads = new SearchThreads(count - 1, () => {
       this.#threads = undefined;
