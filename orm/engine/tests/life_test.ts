@@ -62,7 +62,7 @@ lifeContract({
     databases: { postgres: emptyDatabase() },
     hasRole: false,
     sequence: null,
-    // A round of a steady workload is too small for a checkpoint.
+    // With this cache, making a table again writes too little for a checkpoint.
     cacheBytes: life.workload ? 2 ** 19 : life.random.pick([2 ** 14, 2 ** 16, 2 ** 18]),
   }),
   async open(life) {
