@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
+import { importOutsideContext } from "../_internal/async_context.ts";
 import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
@@ -27,9 +28,10 @@ function toServerSocket(stream: Duplex): ServerSocket {
 
 /** Loads the engine, and opens it on a data folder or in memory. */
 export async function openEngine(path?: string, identity: EngineIdentity = {}): Promise<Engine> {
-  const loading =
+  const loading = importOutsideContext(() =>
     // @ts-types="./postgres/engine_types.ts"
-    import("./engine/mod.ts");
+    import("./engine/mod.ts")
+  );
   const { Engine } = await loading;
   return await Engine.open(path, identity);
 }

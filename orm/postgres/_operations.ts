@@ -610,6 +610,12 @@ export class QueryOperation extends Operation {
     // A value of a type that was given is written as one of that type.
     const simple = this.#settings.parameterTypes === undefined &&
       areSimple(channel.types, this.#values);
+    if (
+      simple && statement && (statement.effects.inferred.size > 0 || statement.effects.readsClock)
+    ) {
+      // Its types are still on the way, so these values cannot be checked against them.
+      return this.#startUnprepared(channel, statement);
+    }
     if (statement !== undefined && !simple) {
       // Somebody ahead has it parsed; its description is on the way.
       if (channel.underWay > 0) return false;

@@ -126,6 +126,19 @@ postgresTest("a cached statement stores what a new one stores after a retype", a
   }
 });
 
+postgresTest("a retype in the middle of a pipeline changes no value", async () => {
+  await using connection = await PostgresConnection.connect(await cluster.createDatabase());
+  await connection.script("CREATE TABLE t (zip int)");
+  const insert = (zip) => connection.query("INSERT INTO t VALUES ($1)", [zip]);
+
+  await Promise.all([
+    insert("10115"),
+    alterUnseen(connection, "t ALTER zip TYPE text"),
+    insert("01067"),
+  ]);
+  assertEquals((await connection.query("TABLE t")).rows, [{ zip: "10115" }, { zip: "01067" }]);
+});
+
 postgresTest("an outdated statement names the option, and expires by itself", async () => {
   using clock = new StoppedClock();
   await using pool = new PostgresPool(await cluster.createDatabase(), { max: 1 });
