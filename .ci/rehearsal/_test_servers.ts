@@ -49,7 +49,7 @@ export class Server {
   }
 
   signal(name) {
-    Deno.kill(this.#child.pid, name);
+    this.#child.kill(name);
   }
 
   /** Returns the exit code. Without a signal, it stops as abruptly as its children allow. */

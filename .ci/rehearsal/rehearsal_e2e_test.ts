@@ -15,6 +15,7 @@ import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { findNode } from "../_programs.ts";
 import { deno, ROOT } from "../_project.ts";
+import { writeManifest } from "../build/pack.ts";
 import {
   psql,
   Server,
@@ -44,7 +45,9 @@ async function install(folder) {
 
   const manifest = { type: "module", dependencies: { "@groundwork/std": "*" } };
   Deno.writeTextFileSync(join(folder, "package.json"), JSON.stringify(manifest));
-  cpSync(resolve(ROOT, build), join(folder, "node_modules/@groundwork/std"), { recursive: true });
+  const installed = join(folder, "node_modules/@groundwork/std");
+  cpSync(resolve(ROOT, build), installed, { recursive: true });
+  writeManifest(installed);
 
   const example = join(ROOT, ".ci/rehearsal/service");
   const isFirst = (path) => !path.endsWith(".sql") || path.includes("0001_");
