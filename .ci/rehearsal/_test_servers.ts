@@ -1,8 +1,5 @@
 // @ts-nocheck: tests need no type annotations
 /** The programs of a deployment, each of which can be stopped, started again and paused. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { findProgram, succeeds } from "../../_internal/testing/programs.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -15,6 +12,7 @@ export class Server {
   #options;
   #child;
   #exit;
+  #isRunning = false;
 
   /** `command` gets the port, and returns the program and its arguments. */
   constructor(options) {
@@ -29,17 +27,18 @@ export class Server {
     return Deno.readTextFileSync(this.#logPath);
   }
 
-  get #isRunning() {
-    return this.#child?.exitCode === null && this.#child.signalCode === null;
-  }
-
   async start() {
     const { command, isReady = isListening, cwd, uid, gid } = this.#options;
     const [program, ...args] = command(this.port);
-    const log = openSync(this.#logPath, "a");
-    this.#child = spawn(program, args, { cwd, uid, gid, stdio: ["ignore", log, log] });
-    this.#exit = once(this.#child, "exit");
-    closeSync(log);
+    this.#child = new Deno.Command("sh", {
+      args: ["-c", 'exec "$@" >>"$0" 2>&1', this.#logPath, program, ...args],
+      stdin: "null",
+      cwd,
+      uid,
+      gid,
+    }).spawn();
+    this.#isRunning = true;
+    this.#exit = this.#child.status.finally(() => this.#isRunning = false);
 
     await until(`${program} listens`, () => {
       if (!this.#isRunning) throw new Error(`${program} has ended: ${this.log}`);
@@ -55,7 +54,7 @@ export class Server {
   /** Returns the exit code. Without a signal, it stops as abruptly as its children allow. */
   async stop(signal = this.#options.crashSignal ?? "SIGKILL") {
     if (this.#isRunning) this.signal(signal);
-    return (await this.#exit)?.[0];
+    return (await this.#exit)?.code;
   }
 
   async children() {

@@ -13,7 +13,7 @@ interface LowestVersion {
 /** The first version for which `docs/reference/node.md` promises each feature. */
 export const LOWEST_VERSIONS: readonly LowestVersion[] = [
   {
-    version: "20.0",
+    version: "20.16",
     feature: "the libraries",
     paths: [
       "_internal/node",

@@ -19,7 +19,7 @@ const VERSIONS: Readonly<Record<string, readonly string[]>> = {
     "22.24.0",
     "24.24.0",
     "26.15.1",
-    "20.0.0",
+    "20.16.0",
     "20.10.0",
     "22.0.0",
     "22.13.0",
