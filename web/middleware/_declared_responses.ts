@@ -15,6 +15,8 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { type DeclaredJson, jsonText } from "../_json_text.ts";
+import { copyResponse } from "../request/copy_response.ts";
+import { bodyOf } from "../server/http1_response.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
 import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
@@ -68,15 +70,17 @@ export function responseFilter(
 
   return async (response) => {
     const { status, statusText, headers } = response;
-    if (response.body === null || !JSON_TYPE.test(headers.get("content-type") ?? "")) {
+    if (bodyOf(response) === null || !JSON_TYPE.test(headers.get("content-type") ?? "")) {
       return response;
     }
 
     const filter = filters.get(keyOf(status, filters));
     if (filter === undefined && !response.ok) return response;
 
+    // The handler may return the same response again.
+    const copy = copyResponse(response);
     try {
-      const text = await response.text();
+      const text = await copy.text();
       if (filter === undefined) throw new TypeError("the route declares no schema for it");
 
       const body: unknown = JSON.parse(text);

@@ -162,3 +162,12 @@ Deno.test("A strict route follows a recursive union, and refuses a body that is 
   ]]);
   assertEquals((await post({ responses: { 200: Filter } }, nestedFilter(340))).status, 200);
 });
+
+Deno.test("A strict route can send a cached response again", async () => {
+  let cached: Response | undefined;
+  const route = { strict: true, responses: { 200: new JsonSchema(ID) } };
+  const app = new App().get("/", validate(route as object, (c) => cached ??= c.json(ROW)));
+  for (let count = 0; count < 2; count++) {
+    assertEquals(await (await app.request("/")).json(), { id: 1 });
+  }
+});
