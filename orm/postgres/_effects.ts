@@ -75,7 +75,9 @@ const MAX_TOKEN_LENGTH = 66;
 
 /** Yields each statement's tokens in lower case, without comments. */
 function* tokenize(text: string): Generator<string[]> {
-  const pattern = tokenPattern("postgres");
+  // An insert of many rows is mostly parameters and punctuation, so those are tried first.
+  const pattern = new RegExp(`\\$\\d+,?|[(),]|${tokenPattern("postgres").source}`, "gu");
+  const maySplit = text.includes(";");
   let nesting = new Nesting(true);
   let words: string[] = [];
 
@@ -89,7 +91,7 @@ function* tokenize(text: string): Generator<string[]> {
       const end = commentEnd(text, pattern.lastIndex);
       if (end < 0) break;
       pattern.lastIndex = end;
-    } else if (nesting.take(word.toUpperCase())) {
+    } else if (maySplit && nesting.take(word.toUpperCase())) {
       if (words.length > 0) yield words;
       words = [];
       nesting = new Nesting(true);
@@ -134,6 +136,8 @@ function stepOf(words: readonly string[], calls: readonly string[]): Step {
 
 /** Whether the word at an index creates a temporary object or changes a setting. */
 function leavesState(word: string, at: number, words: readonly string[]): boolean {
+  if (word.length === 1 || word[0] === "$") return false;
+
   switch (word.replaceAll('"', "")) {
     case "set_config":
     case "pg_temp":
@@ -171,10 +175,13 @@ function addStatement(effects: Effects, words: readonly string[]): void {
   effects.configures = first === "select" && calls[0] === "set_config" && !words.includes("from");
 
   words.forEach((word, at) => {
-    const isCast = (words[at + 2] === ":" && words[at + 3] === ":") ||
-      (words[at + 2] === "as" && words[at - 2] === "cast");
-    if (word === "$" && !isCast) effects.inferred.add(Number(words[at + 1]) - 1);
-    effects.readsClock ||= CLOCK_LITERAL.test(word);
+    if (word[0] === "'") effects.readsClock ||= CLOCK_LITERAL.test(word);
+    const number = word[0] === "$" ? parseInt(word.slice(1), 10) : NaN;
+    if (Number.isNaN(number)) return;
+
+    const isCast = (words[at + 1] === ":" && words[at + 2] === ":") ||
+      (words[at + 1] === "as" && words[at - 2] === "cast");
+    if (!isCast) effects.inferred.add(number - 1);
   });
 }
 
