@@ -1,4 +1,5 @@
 /** The Redis-compatible server: sockets, timers and files around the engine. */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { CodedError } from "../../_internal/coded_error.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { urlOf } from "../../_internal/net/address.ts";
@@ -128,7 +129,8 @@ function loading<T>(step: () => T): T {
 
 /** Loads the `JSON.*` commands, and leaves them on standby. */
 async function loadJson({ commands }: Engine): Promise<void> {
-  commands.keepJson((await import("./json/commands.ts")).JSON_COMMANDS);
+  const { JSON_COMMANDS } = await importOutsideContext(() => import("./json/commands.ts"));
+  commands.keepJson(JSON_COMMANDS);
 }
 
 async function enableJson(engine: Engine): Promise<void> {

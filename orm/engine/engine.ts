@@ -1,3 +1,4 @@
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { versionHasSetting } from "../../_internal/postgres_settings.ts";
 import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
@@ -27,7 +28,7 @@ import { openLocalLink, serveClient } from "./wire/startup.ts";
 import { BASE_VERSION, LATEST_VERSION } from "./versions.ts";
 
 /** An engine in memory starts a tenth sooner without the modules of folders and of `kv`. */
-const loadFolders = () => import("./session/folder.ts");
+const loadFolders = () => importOutsideContext(() => import("./session/folder.ts"));
 
 /** Options of {@linkcode Engine.open}. */
 export interface EngineOptions {
@@ -270,10 +271,10 @@ export class Engine implements AsyncDisposable {
       cluster.folder = await Folder.open(path, cluster, { cacheBytes });
       for (const database of cluster.databases.values()) dropTemporary(database);
       await cluster.folder.upgrade(async () => {
-        const { upgrade } = await import("./session/upgrade.ts");
+        const { upgrade } = await importOutsideContext(() => import("./session/upgrade.ts"));
         return [...cluster.databases.values()].map(upgrade).every(Boolean);
       });
-      const { placeRows } = await import("./session/misplaced_rows.ts");
+      const { placeRows } = await importOutsideContext(() => import("./session/misplaced_rows.ts"));
       for (const { name } of [...cluster.databases.values()].flatMap(placeRows)) {
         const message = `could not move the rows of "${name}" to their partitions: ` +
           "if it holds a unique key twice, delete one row and restart";
@@ -304,7 +305,7 @@ export class Engine implements AsyncDisposable {
    */
   static async repair(path: string | URL): Promise<string[]> {
     await using scratch = await Engine.open();
-    const { repairFolder } = await import("./session/repair.ts");
+    const { repairFolder } = await importOutsideContext(() => import("./session/repair.ts"));
     return await repairFolder(path instanceof URL ? fileURLToPath(path) : path, scratch.#cluster);
   }
 

@@ -1,5 +1,6 @@
 // The signatures of `dblink` and of the extensions that inspect storage. Their code is loaded at
 // the first call, as most engines never need it.
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { Library, VOLATILE } from "../functions/library.ts";
 import type { CallSite, Implementation, Registry } from "../functions/mod.ts";
 import { pausing, type Task } from "../state/wait.ts";
@@ -73,7 +74,7 @@ function binder<Result>(
 }
 
 function addStorageInspection(registry: Registry): void {
-  const load = () => import("./inspection/calls.ts");
+  const load = () => importOutsideContext(() => import("./inspection/calls.ts"));
   const amcheck = new Library(registry, "amcheck");
   const checks = [
     [amcheck, "bt_index_check(index regclass [, heapallindexed bool]) -> void"],
@@ -132,14 +133,17 @@ export function addDeferredExtensions({ registry }: Library): void {
   addStorageInspection(registry);
 
   const dblink = new Library(registry, "dblink");
-  const loadDblink = () => import("./dblink/calls.ts");
+  const loadDblink = () => importOutsideContext(() => import("./dblink/calls.ts"));
   for (const one of DBLINK_SCALARS) dblink.generic(one, binder(one, loadDblink), VOLATILE);
   for (const one of DBLINK_SETS) dblink.set(one, binder(one, loadDblink), VOLATILE);
 
   const pgstattuple = new Library(registry, "pgstattuple");
   for (const [name, columns] of Object.entries(PAGE_STATISTICS)) {
     for (const type of ["text", "regclass"]) {
-      const bind = binder<t.Value>(name, () => import("./page_statistics.ts"));
+      const bind = binder<t.Value>(
+        name,
+        () => importOutsideContext(() => import("./page_statistics.ts")),
+      );
       pgstattuple.generic(`${name}(${type}) -> (${columns})`, bind, VOLATILE);
     }
   }

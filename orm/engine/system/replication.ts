@@ -1,6 +1,7 @@
 // The functions and views of logical replication (PostgreSQL 15, sections 9.27.6 and 54.19).
 //
 // A slot's `restart_lsn` is its confirmed LSN.
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { type Library, NULLABLE, VOLATILE } from "../functions/library.ts";
 import type { CallSite, Implementation } from "../functions/mod.ts";
 import type { Row } from "../plan/rows.ts";
@@ -148,7 +149,8 @@ export function slotStatistics(backend: SystemContext): SystemRow[] {
 /** Most engines never need the plugins, and start sooner without them. */
 function* loadCode({ scheduler }: SystemContext): Task<SlotFunctions> {
   if (code) return code;
-  const loading = import("../replication/slot_functions.ts").then((module) => code = module);
+  const loading = importOutsideContext(() => import("../replication/slot_functions.ts"))
+    .then((module) => code = module);
   return yield* scheduler.wait(loading);
 }
 

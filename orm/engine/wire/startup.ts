@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { isSameDigest } from "../../../_internal/net/secret.ts";
 import { TLS_HANDSHAKE } from "../../../_internal/net/tls_acceptor.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
@@ -124,7 +125,8 @@ class Startup {
       await authenticate(channel, cluster, admission, user, name);
     }
     // Most engines never need these modules, and start sooner without them.
-    const replication = isReplication && await import("./replication_commands.ts");
+    const replication = isReplication &&
+      await importOutsideContext(() => import("./replication_commands.ts"));
     sendAuthentication(channel, 0);
     const [role, database] = admission && !admission.takesUnknownNames
       ? [user, cluster.database(name)]
