@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 // Needs Deno: system calls.
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";

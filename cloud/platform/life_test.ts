@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 import { assertEquals } from "@std/assert";
 import * as fs from "node:fs";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";

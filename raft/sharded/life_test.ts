@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 import { assert } from "@std/assert";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { Members } from "../../_internal/testing/life/members.ts";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import * as raft from "../mod.ts";
 import { decode, encode } from "../testdata/group.ts";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 // After a repair that reports success, a store starts, can be read whole, and takes writes.
 import { assertEquals } from "@std/assert";
 import * as fs from "node:fs";

@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it restarts whole stores many times.
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
 import * as logs from "../log/mod.ts";
 import { amqpLife, consumeMegabyte, flood } from "./_test_amqp_life.ts";
