@@ -30,7 +30,7 @@ export async function run(
   );
 }
 
-/** Finds a version of Node.js, such as `24` or `22.13`: the one in `PATH` if it fits, and otherwise npm's. */
+/** Finds a version of Node.js, such as `24` or `22.16`: the one in `PATH` if it fits, and otherwise npm's. */
 export async function findNode(version: string): Promise<string> {
   const print = ["node", "-p", "process.version+process.execPath"];
   let printed = await run(ROOT, print);

@@ -33,7 +33,7 @@ export const LOWEST_VERSIONS: readonly LowestVersion[] = [
     feature: "WebSockets and exact numbers",
     paths: ["parser/json", "rpc/clients_test.ts"],
   },
-  { version: "22.13", feature: "SQLite", paths: ["orm/query_test.ts", "orm/sqlite"] },
+  { version: "22.16", feature: "SQLite", paths: ["orm/query_test.ts", "orm/sqlite"] },
   {
     version: "22.15",
     feature: "zstd",

@@ -1,6 +1,6 @@
 /** The exact versions of the packages that tests install, so that no new release can fail a commit. */
 
-/** A major version means its first entry. Later ones are asked for as `22.13`. */
+/** A major version means its first entry. Later ones are asked for as `22.16`. */
 const VERSIONS: Readonly<Record<string, readonly string[]>> = {
   "@faker-js/faker": ["10.6.0"],
   "@types/node": ["20.19.43", "22.20.8"],
@@ -22,7 +22,7 @@ const VERSIONS: Readonly<Record<string, readonly string[]>> = {
     "20.16.0",
     "20.10.0",
     "22.0.0",
-    "22.13.0",
+    "22.16.0",
     "22.15.0",
   ],
   "npm": ["10.9.11"],
