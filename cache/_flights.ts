@@ -4,7 +4,7 @@
  * A load ends when its last caller gives up. That alone would let a stalled load block its key for good: on a busy key the callers
  * overlap, and a load in the background has no caller. So such a load becomes overdue after a while, and the next caller replaces it.
  */
-import { isCallerError } from "../_internal/caller_error.ts";
+import { isCallerError } from "../_internal/sync/caller_error.ts";
 import { type RequestWork, watchRequestWork } from "../_internal/sync/request_work.ts";
 import { callerClock } from "../_internal/time.ts";
 import type { Flight } from "./singleflight.ts";

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { asCallerError } from "../_internal/caller_error.ts";
+import { asCallerError } from "../_internal/sync/caller_error.ts";
 import { LruCache } from "./mod.ts";
 
 Deno.test("Callers that joined a load repeat it only after an error of its starter", async () => {

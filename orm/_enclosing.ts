@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { asCallerError } from "../_internal/caller_error.ts";
+import { asCallerError } from "../_internal/sync/caller_error.ts";
 import { DatabaseError } from "./errors.ts";
 
 /** The transactions that the code now running is within, innermost first. */

@@ -12,7 +12,7 @@
  *
  * @module
  */
-export { profileWorker } from "../../_internal/inspector_relay.ts";
+export { profileWorker } from "../../_internal/trace/inspector_relay.ts";
 export type { SampleFilter } from "./_call_tree.ts";
 export type { PerfAnnotation } from "./_perf_script.ts";
 export type { RecordingKind } from "./_recorder.ts";

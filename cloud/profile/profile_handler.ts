@@ -1,6 +1,6 @@
 import { Session } from "node:inspector";
 import process from "node:process";
-import { RELAY_CHANNEL } from "../../_internal/inspector_relay.ts";
+import { RELAY_CHANNEL } from "../../_internal/trace/inspector_relay.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { sleep } from "../../_internal/time.ts";

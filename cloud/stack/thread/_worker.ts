@@ -4,7 +4,7 @@ import { parentPort } from "node:worker_threads";
 import { setProgramName } from "../../../_internal/cli/command_name.ts";
 import { skipSyncs } from "../../../_internal/disk/throwaway.ts";
 import { PortGate } from "../../../_internal/net/port_gate.ts";
-import { profileWorker } from "../../../_internal/inspector_relay.ts";
+import { profileWorker } from "../../../_internal/trace/inspector_relay.ts";
 import { hideWarnings } from "../../../_internal/node/hide_warnings.ts";
 import { watchHeap } from "./_heap.ts";
 import { systemClock } from "../../../_internal/time.ts";
