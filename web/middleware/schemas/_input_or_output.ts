@@ -30,7 +30,10 @@ export function chooseOutput(
     return Object.fromEntries(Object.keys(once).map((name) => [name, choose(name)]));
   }
   if (Array.isArray(given) && Array.isArray(once) && Array.isArray(twice)) {
-    if (isSameJson(once, twice)) return once;
+    if (isSameJson(once, twice)) {
+      onGuess();
+      return once;
+    }
     // A transform that undoes itself, such as a reversal, hides nothing.
     if (isSameJson(given, twice)) {
       onGuess();
@@ -40,12 +43,32 @@ export function chooseOutput(
       return once.map((item, index) => chooseOutput(given[index], item, twice[index], onGuess));
     }
   } else if (typeof given !== typeof once || typeof given === "object") {
+    if (given !== undefined && given !== null) onGuess();
     return once;
   }
 
   onGuess();
+  if (typeof given === "string" && isMisreadNumber(given, once as string)) return given;
   if (once === twice && typeof given !== "boolean") return once;
   if (typeof given === "number" || typeof given === "boolean") return given;
   if (typeof given === "string" && (once as string).includes(given)) return given;
+  // Escaping an escaped text only inserts characters. A hash may seem to, but not twice.
+  if (onlyInserts(given, once) && onlyInserts(once, twice)) return given;
   throw new TypeError(`a value may or may not have been transformed; ${ADVICE}`);
+}
+
+/** Whether a result is a formatted number with `NaN` for its digits, as `$NaN` is for `$12.50`. */
+function isMisreadNumber(given: string, result: string): boolean {
+  return given.replace(/\d[\d.,]*/, "NaN") === result;
+}
+
+/** Whether both are texts, and the second has all characters of the first, in their order. */
+function onlyInserts(before: unknown, after: unknown): boolean {
+  if (typeof before !== "string" || typeof after !== "string") return false;
+
+  let found = 0;
+  for (let index = 0; index < after.length; index++) {
+    if (after[index] === before[found]) found++;
+  }
+  return found === before.length;
 }

@@ -24,7 +24,7 @@ interface Definition {
 }
 
 interface Node extends StandardSchema {
-  readonly _zod?: { def: Definition; innerType: Node };
+  readonly _zod: { def: Definition; innerType: Node };
   clone(definition: Definition): Node;
   meta?(): { writeOnly?: unknown } | undefined;
 }
@@ -37,7 +37,6 @@ interface WithRegistry {
 const CONSTRAINTS = ["too_big", "too_small", "invalid_format", "not_multiple_of", "custom"];
 
 function structureOf(node: Node): Parts {
-  if (node._zod === undefined) return { kind: "other" };
   const { def } = node._zod;
 
   // `trim()` and `overwrite()` are kept among the checks.
@@ -95,6 +94,9 @@ export const ZOD: Library = {
   isConstraint: ({ code = "" }) => CONSTRAINTS.includes(code),
   partsOf(schema) {
     const node = schema as Node;
+    // The registry of zod 4 throws for a schema of zod 3.
+    if (node._zod === undefined) return { kind: "other" };
+
     const meta = node.meta?.() ?? (globalThis as WithRegistry).__zod_globalRegistry?.get(node);
     return { ...structureOf(node), isWriteOnly: meta?.writeOnly === true };
   },

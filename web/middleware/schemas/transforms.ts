@@ -4,8 +4,14 @@
  */
 import { WITHHELD } from "../../../_internal/declared_properties.ts";
 import { isRecord } from "../../../_internal/records.ts";
-import type { SchemaResult, StandardSchema } from "../../../_internal/standard_schema.ts";
+import {
+  describePath,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
+} from "../../../_internal/standard_schema.ts";
 import { warnOnce } from "../../../_internal/warn_once.ts";
+import { jsonText } from "../../_json_text.ts";
 import { isContainer } from "../_response_shapes.ts";
 import { breachOf, checkJson, passes } from "../_validated_output.ts";
 import { ADVICE, chooseOutput, isSameJson } from "./_input_or_output.ts";
@@ -17,6 +23,14 @@ import { type Withholder, withholderOf } from "./write_only.ts";
 export type TransformMode = "run" | "skip" | undefined;
 
 type Schemas = readonly StandardSchema[];
+
+/** Larger than the usual divisors, such as the bytes of a GiB. */
+const LARGE_NUMBER = 2 ** 31 - 1;
+
+function isAboutFraction({ path = [] }: SchemaIssue, value: unknown): boolean {
+  for (const step of path) value = Object(value)[describePath([step])];
+  return typeof value === "number" && !Number.isInteger(value);
+}
 
 /** Runs a schema on a copy. Returns `undefined` if a transform throws, as many do for an output. */
 function attempt(
@@ -147,16 +161,72 @@ export class Transforms {
 
     const once = await attempt(schema, input);
     if (once === undefined || once.issues) return await this.#afterRefusal(transform, value, once);
-    if (isSameJson(once.value, value) || once.value === undefined) return once.value;
+    if (isSameJson(once.value, value)) return once.value;
+    // A lookup gives nothing for its own output, but so does a transform that hides a value.
+    if (once.value === undefined || once.value === null) return this.#guess(once.value);
+    if (typeof value === "number" && once.value === 0 && await this.#divides(transform)) {
+      return this.#guess(value);
+    }
 
     // If the output is not an input, then the handler's value is not an output.
-    const twice = await attempt(schema, once.value);
-    if (twice === undefined || twice.issues) return once.value;
-    return chooseOutput(value, once.value, twice.value, () => {
-      this.#warn(
-        `A strict route has guessed whether to run a transform of its response: ${ADVICE}`,
-      );
-    });
+    const twice = await this.#runAgain(schema, transform, once.value);
+    if (twice === undefined) {
+      // The ranges of input and output may still overlap.
+      const areNumbers = typeof value === "number" && typeof once.value === "number";
+      return areNumbers ? this.#guess(once.value) : once.value;
+    }
+
+    const renamed = this.#renamedMembers(transform, value);
+    const first = renamed ? this.#guess({ ...once.value, ...renamed }) : once.value;
+    return chooseOutput(value, first, twice.value, () => this.#guess(undefined));
+  }
+
+  /** Returns a choice, and warns that the other one could have been meant. */
+  #guess(choice: unknown): unknown {
+    this.#warn(`A strict route has guessed whether to run a transform of its response: ${ADVICE}`);
+    return choice;
+  }
+
+  /** Runs a transform on its own result. Returns `undefined` if that is not an input. */
+  async #runAgain(
+    schema: StandardSchema,
+    transform: Transform,
+    result: unknown,
+  ): Promise<{ value: unknown } | undefined> {
+    const twice = await attempt(schema, result);
+    if (twice?.issues === undefined) return twice;
+
+    // A refused fraction proves nothing: of the prices 19 and 0.19, one is also whole cents.
+    if (![...twice.issues].every((issue) => isAboutFraction(issue, result))) return undefined;
+    return await this.#runUnchecked(transform, structuredClone(result))
+      .then((value) => ({ value: JSON.parse(jsonText(value) ?? "null") }), () => undefined);
+  }
+
+  /** Tells an integer division from a mask or a rounding, which a second run does not change. */
+  async #divides(transform: Transform): Promise<boolean> {
+    const run = (number: unknown) => this.#runUnchecked(transform, number).catch(() => undefined);
+    const once = await run(LARGE_NUMBER);
+    const twice = await run(once);
+    return typeof once === "number" && typeof twice === "number" && twice < once;
+  }
+
+  /**
+   * Returns the members that only the output declares, if a transform replaces some names and the
+   * value has only the output's. Such a value is also a valid input if the old names are optional.
+   */
+  #renamedMembers({ input, stages }: Transform, value: unknown): object | undefined {
+    const last = stages.at(-1);
+    let before = input && this.#tree.partsOf(input);
+    while (before?.kind === "transform") before = before.input && this.#tree.partsOf(before.input);
+    const after = isSchema(last) ? this.#tree.partsOf(last) : undefined;
+    if (!isRecord(value) || before?.kind !== "object" || after?.kind !== "object") return undefined;
+
+    const oldNames = Object.keys(before.members);
+    const isInOutput = (name: string) => Object.hasOwn(after.members, name);
+    if (oldNames.every(isInOutput) || !Object.keys(value).every(isInOutput)) return undefined;
+
+    const renamed = Object.entries(value).filter(([name]) => !oldNames.includes(name));
+    return renamed.length > 0 ? Object.fromEntries(renamed) : undefined;
   }
 
   /** Tells an output from an input that breaks a constraint, and must still be masked. */
@@ -175,7 +245,9 @@ export class Transforms {
     if (hasInputType && typeof value === "string") {
       const run = (text: unknown) => this.#runUnchecked(transform, text).catch(() => undefined);
       const once = await run(value);
-      if (typeof once === "string" && once === await run(once)) return once;
+      if (typeof once === "string" && once !== value && once === await run(once)) {
+        return this.#guess(once);
+      }
     }
     return await this.#asOutput(transform, value);
   }

@@ -5,7 +5,9 @@ import { toStandardJsonSchema } from "npm:@valibot/to-json-schema@1.8.1";
 import { type } from "npm:arktype@3.0.7";
 import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
+import { z as z3 } from "npm:zod@4.6.7/v3";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
+import { collectWarnings } from "../../../_internal/testing/warnings.ts";
 import { App } from "../../app.ts";
 import { openApi } from "../../openapi.ts";
 import { validate } from "../validate.ts";
@@ -174,6 +176,65 @@ ifAllowed.test("A strict route sends a schema's output as it is", async () => {
   for (const [index, [schema, output]] of cases.entries()) {
     assertEquals(await send(schema, output), output, `case ${index}`);
   }
+});
+
+ifAllowed.test("A strict route does not convert, escape or rename an output again", async () => {
+  const renamed = z.object({ nick_name: z.string().optional() })
+    .transform((row) => ({ nickName: row.nick_name ?? null }))
+    .pipe(z.object({ nickName: z.string().nullable() }));
+  const priced = z.object({ price: z.int() })
+    .transform(({ price }) => ({ price: price / 100 }))
+    .pipe(z.object({ price: z.number() }));
+  const cases = [
+    [z.int().transform((cents) => cents / 100), 19],
+    [type("number.integer").pipe((cents) => cents / 100), 19],
+    [priced, { price: 19 }],
+    [z.number().transform((bytes) => Math.floor(bytes / 1_024)), 488],
+    [z.string().transform(encodeURIComponent), "a%20b"],
+    [z.string().transform((text) => text.replaceAll("&", "&amp;")), "a&amp;b"],
+    [z.string().transform((text) => `$${Number(text).toFixed(2)}`), "$12.50"],
+    [renamed, { nickName: "Ada" }],
+  ];
+  const sent = await Promise.all(cases.map(([schema, output]) => send(schema, output)));
+  assertEquals(sent, cases.map(([, output]) => output));
+});
+
+ifAllowed.test("A strict route hides inputs that resemble such outputs", async () => {
+  const blanked = z.object({ name: z.string() })
+    .transform((user) => ({ ...user, hash: null }))
+    .pipe(z.object({ name: z.string(), hash: z.string().nullable() }));
+  const cases = [
+    [z.number().transform(() => 0), 488, 0],
+    [z.number().positive().transform(() => 0), 488, 0],
+    [z.number().transform((salary) => Math.floor(salary / 1_000) * 1_000), 488, 0],
+    [z.string().transform(mask), "SECRETNaN", "****TNaN"],
+    [z.string().transform(encodeURIComponent), "a b", 500],
+    [blanked, { name: "Ada", hash: SECRET }, { name: "Ada", hash: null }],
+  ];
+  const sent = await Promise.all(cases.map(([schema, input]) => send(schema, input)));
+  assertEquals(sent, cases.map(([, , expected]) => expected));
+});
+
+ifAllowed.test("A strict route warns when it changes what may be an output", async () => {
+  const cases = [
+    [z.string().transform((code) => ({ a: "Active" })[code]), "Active"],
+    [z.string().transform((code) => ({ a: "Active" })[code] ?? null), "Active"],
+    [z.number().min(100).transform((cents) => cents / 100), 500],
+    [z.email().transform((address) => address.split("@")[1] ?? ""), "a.example"],
+    [z.preprocess((text) => String(text).split(";"), z.array(z.string())), ["a", "b"]],
+  ];
+  for (const [index, [a, output]] of cases.entries()) {
+    using warnings = collectWarnings();
+    await send(z.object({ a }), { a: output });
+    assertEquals(warnings.messages.length, 1, `case ${index}`);
+  }
+});
+
+ifAllowed.test("A schema of zod 3 works while zod 4 is loaded", async () => {
+  const Named = z3.object({ name: z3.string() });
+  const app = new App().get("/", validate({ query: Named }, (c, valid) => c.json(valid.query)));
+  assertEquals(await (await app.request("/?name=Ada")).json(), { name: "Ada" });
+  assertEquals(await send(Named, { name: "Ada", hash: SECRET }), { name: "Ada" });
 });
 
 ifAllowed.test("A strict route masks beside an output, and despite a broken constraint", async () => {
