@@ -34,7 +34,8 @@ interface Kept {
 /** One request's hold on the session that it came with. */
 export interface Found extends Disposable {
   readonly content: Content;
-  readonly writtenAtMs: number;
+  /** Whether it should be saved even if it is unchanged. */
+  needsRenewal(): boolean;
   /** Saves the changes. Returns the cookie's value, or `undefined` if the session has ended. */
   save(content: Content, isNewId: boolean): Promise<string | undefined> | string | undefined;
   end(): Promise<void> | void;
@@ -48,6 +49,15 @@ export interface Keeper {
 
 /** How long the mark of an ended session stays: far longer than another process takes to save. */
 const END_MARK_TTL_MS = 300_000;
+
+/** An unchanged session is written again after this share of its TTL, not for each request. */
+const RENEWAL_SHARE = 0.01;
+
+/**
+ * A renewed cookie undoes what another replica has done during the request, such as a logout. So a
+ * request that takes longer than this renews it only after half of its TTL.
+ */
+const SLOW_REQUEST_MS = 1_000;
 
 function newId(): string {
   return toBase64Url(crypto.getRandomValues(new Uint8Array(24)));
@@ -163,7 +173,7 @@ export function inStore(store: SessionStore, ttlMs: number, isShared: boolean): 
 
       return {
         content: kept.content,
-        writtenAtMs: kept.at,
+        needsRenewal: () => hasExpired(kept, ttlMs * RENEWAL_SHARE),
         // The text is parsed again, since the request may have changed values in place.
         save: (content, isNewId) =>
           exclusively(id, () => save(id, parse(text)!.content, content, isNewId)),
@@ -204,6 +214,7 @@ export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
       const kept = parse(text);
       if (kept === undefined || hasExpired(kept, ttlMs)) return undefined;
 
+      const loadedAtMs = callerClock.now();
       const id = kept.id ?? hashOf(text);
       const latest = { at: kept.at, text };
       const shared = getOrInsert(
@@ -216,7 +227,10 @@ export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
 
       return {
         content: kept.content,
-        writtenAtMs: kept.at,
+        needsRenewal() {
+          const isSlow = callerClock.now() - loadedAtMs > SLOW_REQUEST_MS;
+          return hasExpired(kept, isSlow ? ttlMs / 2 : ttlMs * RENEWAL_SHARE);
+        },
         save(content, isNewId) {
           if (shared.hasEnded) return undefined;
           const merged = merge(parse(text)!.content, content, parse(shared.latest.text)!.content);

@@ -61,7 +61,8 @@ export interface SessionOptions {
   store?: SessionStore | SessionDatabase | SessionCache | SessionRedisClient;
   /**
    * How long a session lives after it was last used, in milliseconds. It may end up to 1% sooner,
-   * which saves a write for most requests.
+   * which saves a write for most requests. With `keys`, a request that changes nothing and takes
+   * over a second counts as a use only in the second half of that time.
    *
    * @default {604800000}
    */
@@ -86,8 +87,6 @@ type SessionOf<Values extends object> = string extends keyof Values
   : Session<Values>;
 
 const DAY_MS = 86_400_000;
-/** An unchanged session is written again after this share of its TTL, not for each request. */
-const RENEWAL_SHARE = 0.01;
 
 /** The sessions on which `destroy()` was called: what they hold now owes nothing to the old one. */
 const destroyed = new WeakSet<object>();
@@ -420,9 +419,7 @@ export function session<Values extends object = Record<string, unknown>>(
       return;
     }
 
-    const isOld = found !== undefined &&
-      callerClock.now() - found.writtenAtMs > ttlMs * RENEWAL_SHARE;
-    if (state === "same" && !isOld) return;
+    if (state === "same" && !found?.needsRenewal()) return;
 
     // Values may have been changed in place since they were set.
     const content = session.toJSON() as Content;

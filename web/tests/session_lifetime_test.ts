@@ -37,3 +37,27 @@ for (const [place, options] of Object.entries(PLACES)) {
     assertEquals(await usersAt(options, [61, 6_060]), ["ada", "ada"]);
   });
 }
+
+Deno.test("a slow request sends its old cookie back only after half of `ttlMs`", async () => {
+  let timeMs = 0;
+  const app = new App().use(session({ ...PLACES["a cookie"], ttlMs: 60_000 }));
+  app.get("/login", (c) => {
+    c.get("session").set("user", "ada");
+    return c.text("In");
+  });
+  app.get("/slow", (c) => {
+    timeMs += 20_000;
+    return c.text("Done");
+  });
+
+  const { now } = Date;
+  Date.now = () => timeMs;
+  try {
+    const cookie = (await app.request("/login")).headers.get("set-cookie").split(";")[0];
+    const renews = async () =>
+      (await app.request("/slow", { headers: { cookie } })).headers.has("set-cookie");
+    assertEquals([await renews(), await renews()], [false, true]);
+  } finally {
+    Date.now = now;
+  }
+});
