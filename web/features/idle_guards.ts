@@ -46,18 +46,24 @@ function missesRoutesBelow(use: UsedMiddleware, routes: readonly Route[]): strin
     pattern !== prefix && withoutNames(pattern).startsWith(withoutNames(prefix))
   );
   const covers = (route: Route) => !route.pattern.includes("*") && runsFor(use, route);
-  // The source is compared, since two calls such as `cors()` give two functions.
-  const isRepeated = (route: Route) =>
-    route.value.middleware.map((entry) => scopes.get(entry))
-      .some((scope) =>
-        scope?.pattern === `${prefix}*` && String(scope.inner) === String(use.given)
-      );
-  if (below.length === 0 || below.some((route) => covers(route) || isRepeated(route))) {
+  if (below.length === 0 || below.some((route) => covers(route) || isRepeatedBelow(use, route))) {
     return undefined;
   }
 
   return `The middleware for "${use.pattern}" does not run for ${nameOf(below[0]!)}. ` +
     `Write "${prefix}*" to include the paths below, or list the middleware in its one route.`;
+}
+
+/** Whether a route has the same middleware under a longer pattern, as `/a/*` is for `/a`. */
+function isRepeatedBelow(use: UsedMiddleware, route: Route): boolean {
+  const prefix = use.pattern.replace(/\/?$/, "/");
+  return route.value.middleware.some((entry) => {
+    const scope = scopes.get(entry);
+    if (scope === undefined || scope.pattern === prefix) return false;
+    // The source is compared, since two calls such as `cors()` give two functions.
+    return scope.pattern.startsWith(prefix) && overlaps(scope, route) &&
+      String(scope.inner) === String(use.given);
+  });
 }
 
 function neverRuns(
@@ -67,11 +73,17 @@ function neverRuns(
 ): string | undefined {
   // The same function may also guard other paths, which says nothing about these.
   const matching = routes.filter((route) => overlaps(use, route));
-  const judged = matching.length > 0 ? matching : routes;
+  if (matching.length === 0 && routes.some((route) => isRepeatedBelow(use, route))) {
+    return undefined;
+  }
+
+  // A fallback for the whole site must not hide that a guard misses its own routes.
+  const specific = matching.filter(({ pattern }) => pattern !== "/*" || use.pattern === "/*");
+  const judged = [specific, matching].find((list) => list.length > 0) ?? routes;
   if (routes.length === 0 || judged.some((route) => runsFor(use, route))) return undefined;
 
   // A program's own middleware may be there to respond where no route does.
-  const [earlier] = matching;
+  const earlier = specific[0] ?? matching[0];
   const seemsLate = earlier !== undefined && use.given.length >= 2 && !isPassingRoute;
   if (!seemsLate && !isGuard(use.given)) return undefined;
 

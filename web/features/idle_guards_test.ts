@@ -3,7 +3,8 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { App, bearerAuth, cors, every } from "../mod.ts";
 
-const auth = bearerAuth({ token: "secret" });
+const newAuth = () => bearerAuth({ token: "secret" });
+const auth = newAuth();
 const custom = (c, next) => auth(c, next);
 const ok = (c) => c.text("in");
 const child = () => new App().get("/", ok).get("/x", ok);
@@ -32,6 +33,7 @@ Deno.test("a guard that misses its routes gets one warning", async () => {
     [(app) => app.get("/a/x", ok).group("/a").use(auth), "before GET /a/x"],
     [(app) => app.route("/a", child().use(auth)), "before GET /"],
     [(app) => app.use("/admn/*", auth).get("/admin/x", ok), "none matches"],
+    [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/*", ok), "before GET /a/x"],
   ];
   for (const [define, advice] of cases) {
     const messages = await warningsOf(define);
@@ -45,6 +47,10 @@ Deno.test("middleware that is in its place gets no warning", async () => {
     (app) => app.use("/admin/*", auth).route("/admin", child()),
     (app) => app.use("/a", cors()).use("/a/*", cors()).route("/a", child()),
     (app) => app.use("/metrics", auth).get("/metrics", ok).get("/*", ok),
+    (app) => app.use("/a", newAuth()).use("/a/*", newAuth()).get("/a/x", ok),
+    (app) => app.use("/a", newAuth()).use("/a/:id", newAuth()).get("/a", ok).get("/a/:id", ok),
+    (app) => app.use("/a/*", auth).get("/*", ok),
+    (app) => app.get("/a/login", ok).use("/a/*", auth).get("/a/*", ok),
     (app) => app.get("/login", ok).use(auth).get("/x", ok),
     (app) => app.post("/users", auth).post("/users", ok).get("/users/:id", ok),
     (app) => app.get("/x", ok).use(ok),
