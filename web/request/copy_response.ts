@@ -27,7 +27,20 @@ export function copyResponse(response: Response): Response {
 
   // Handlers may leave notes for their middleware on a response.
   for (const name of Object.keys(response)) Reflect.set(copy, name, Reflect.get(response, name));
+  const prototype = Object.getPrototypeOf(response);
+  if (onlyExtendsResponse(prototype)) Object.setPrototypeOf(copy, prototype);
   return copy;
+}
+
+/** Whether it is a subclass that leaves the headers and the body to the platform. */
+function onlyExtendsResponse(prototype: object): boolean {
+  if (prototype === TextResponse.prototype || !(prototype instanceof Response)) return false;
+
+  for (let level = prototype; level instanceof Response; level = Object.getPrototypeOf(level)) {
+    const overrides = (name: string) => name !== "constructor" && name in Response.prototype;
+    if (Object.getOwnPropertyNames(level).some(overrides)) return false;
+  }
+  return true;
 }
 
 function copyPlatformResponse(response: Response): Response {

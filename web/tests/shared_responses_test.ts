@@ -80,3 +80,19 @@ ifAllowed.test("a cached `c.json()` reaches a guest without the previous user's 
   }
   assertEquals(seen, [[true, "[1]"], [false, ""], [false, "[1]"]]);
 });
+
+Deno.test("middleware sees the class of a handler's response", async () => {
+  class Page extends Response {
+    title = "Tea";
+    heading() {
+      return `# ${this.title}`;
+    }
+  }
+  const app = new App().use(async (c, next) => {
+    const response = await next();
+    if (response instanceof Page) c.header("x-heading", response.heading());
+  }).get("/", () => new Page("Green"));
+
+  const response = await app.request("/");
+  assertEquals([response.headers.get("x-heading"), await response.text()], ["# Tea", "Green"]);
+});
