@@ -22,8 +22,8 @@ export function leavesDoubt(error: unknown): boolean {
 
 /** Returns a marked copy of an error, since writes that never left may share the original. */
 export function inDoubt(error: unknown): unknown {
-  if (!(error instanceof KafkaError) || error.outcomeUnknown) return error;
+  if (!(error instanceof KafkaError) || error.isOutcomeUnknown) return error;
 
   const message = `${error.message}; the write may have taken effect`;
-  return new KafkaError(error.code, message, { cause: error.cause, outcomeUnknown: true });
+  return new KafkaError(error.code, message, { cause: error.cause, isOutcomeUnknown: true });
 }

@@ -24,7 +24,7 @@ const WRITES = {
   DeleteGroups: (client) => client.deleteGroup("g"),
 };
 
-Deno.test("`KafkaError.outcomeUnknown` survives the refusal of a write's retry", async () => {
+Deno.test("`KafkaError.isOutcomeUnknown` survives the refusal of a write's retry", async () => {
   const { send } = Cluster.prototype;
   for (const [api, write] of Object.entries(WRITES)) {
     for (const first of ["network_exception", "not_enough_replicas"]) {
@@ -35,14 +35,17 @@ Deno.test("`KafkaError.outcomeUnknown` survives the refusal of a write's retry",
       using _send = stub(Cluster.prototype, "send", function (...args) {
         return args[1] === api ? Promise.reject(refusal(answers.shift())) : send.apply(this, args);
       });
-      const { code, outcomeUnknown } = await assertRejects(() => write(broker.client), KafkaError);
+      const { code, isOutcomeUnknown } = await assertRejects(
+        () => write(broker.client),
+        KafkaError,
+      );
       assertEquals(code, "policy_violation", api);
-      assertEquals(outcomeUnknown, first === "network_exception", `${api} after ${first}`);
+      assertEquals(isOutcomeUnknown, first === "network_exception", `${api} after ${first}`);
     }
   }
 });
 
-Deno.test("`KafkaError.outcomeUnknown` tells of a send that was stored in part", async () => {
+Deno.test("`KafkaError.isOutcomeUnknown` tells of a send that was stored in part", async () => {
   await using broker = testBroker();
   await broker.client.createTopic("t", { partitions: 2, configs: { "max.message.bytes": 200 } });
   const producer = broker.client.producer();
@@ -52,6 +55,6 @@ Deno.test("`KafkaError.outcomeUnknown` tells of a send that was stored in part",
     assertRejects(() => producer.send("t", [large, { value: "1", partition: 1 }]), KafkaError),
     assertRejects(() => producer.send("t", large), KafkaError),
   ]);
-  assertEquals(errors.map(({ outcomeUnknown }) => outcomeUnknown), [true, false]);
+  assertEquals(errors.map(({ isOutcomeUnknown }) => isOutcomeUnknown), [true, false]);
   assertEquals((await readAll(broker.client, "t")).length, 1);
 });

@@ -85,7 +85,7 @@ export class KafkaProducer<Key = string | Uint8Array, Value = string | Uint8Arra
   /**
    * Sends records, and returns their places once they are durable. Concurrent calls are batched.
    *
-   * @throws {KafkaError} With `outcomeUnknown`, some of the records may have been written.
+   * @throws {KafkaError} With `isOutcomeUnknown`, some of the records may have been written.
    */
   async send(
     topic: string,
@@ -126,7 +126,7 @@ export class KafkaProducer<Key = string | Uint8Array, Value = string | Uint8Arra
    * Runs a function, and commits all that it sends, or nothing if it throws or a send fails.
    *
    * @throws {KafkaError} `producer_fenced` once a newer producer has the id. With
-   * `outcomeUnknown`, the commit may have happened. A rewound consumer goes on at the right place
+   * `isOutcomeUnknown`, the commit may have happened. A rewound consumer goes on at the right place
    * either way.
    */
   async transaction<Result>(

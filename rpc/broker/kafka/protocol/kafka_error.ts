@@ -84,17 +84,17 @@ export class KafkaError extends Error {
    */
   readonly code: string;
   /** Whether a write may have taken effect, wholly or in part. If false, it certainly has not. */
-  readonly outcomeUnknown: boolean;
+  readonly isOutcomeUnknown: boolean;
 
   /** Makes an error with a code. */
   constructor(
     code: string,
     message: string,
-    options?: ErrorOptions & { outcomeUnknown?: boolean },
+    options?: ErrorOptions & { isOutcomeUnknown?: boolean },
   ) {
     super(message, options);
     this.code = code;
-    this.outcomeUnknown = options?.outcomeUnknown ?? false;
+    this.isOutcomeUnknown = options?.isOutcomeUnknown ?? false;
   }
 }
 
