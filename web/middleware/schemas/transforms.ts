@@ -168,13 +168,9 @@ export class Transforms {
       return this.#guess(value);
     }
 
-    // If the output is not an input, then the handler's value is not an output.
+    // If the output is not an input, the value is probably not an output. The two can overlap.
     const twice = await this.#runAgain(schema, transform, once.value);
-    if (twice === undefined) {
-      // The ranges of input and output may still overlap.
-      const areNumbers = typeof value === "number" && typeof once.value === "number";
-      return areNumbers ? this.#guess(once.value) : once.value;
-    }
+    if (twice === undefined) return this.#guess(once.value);
 
     const renamed = this.#renamedMembers(transform, value);
     const first = renamed ? this.#guess({ ...once.value, ...renamed }) : once.value;
