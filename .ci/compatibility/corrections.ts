@@ -5,4 +5,12 @@
  */
 import type { Correction } from "./_correct.ts";
 
-export const CORRECTIONS: readonly Correction[] = [];
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    file: "raft/sharded/cli_e2e_test.ts",
+    line: 51,
+    was: '"0 "',
+    now: '"0 The rule waits for more stores: 5 replicas need 5 stores, and the cluster has 1\\n"',
+    reason: "A rule that could not be met was accepted in silence.",
+  },
+];
