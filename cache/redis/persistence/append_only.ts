@@ -49,6 +49,15 @@ export interface AppendOnlyHost extends ReplayHost, Pick<LegacyHost, "clock"> {
   readonly output: ReplayHost["output"] & Pick<Output, "beforeFlush">;
 }
 
+/** The RDB image with which a set begins. */
+export interface LoadedBase {
+  readonly sizeBytes: number;
+  /** Its auxiliary fields. */
+  readonly fields: ReadonlyMap<string, string>;
+  /** Whether Redis wrote it. The fields cannot tell, since this server writes the same ones. */
+  readonly isFromRedis: boolean;
+}
+
 /** The append-only set of a server. */
 export class AppendOnly implements EffectSink {
   readonly progress = { appended: 0, synced: 0 };
@@ -74,18 +83,20 @@ export class AppendOnly implements EffectSink {
   #poisoned = false;
   /** Is set while the base has keys with deadlines, and its log may lack their deletions. */
   #legacy: LegacyReplay | undefined;
+  /** Whether the base has keys with deadlines, and lacks the log's version. */
+  #needsUpgrade = false;
 
   /**
    * @param engine The server's state.
    * @param folder The folder of the server.
    * @param images Writes bases.
-   * @param loadImage Reads one, with its auxiliary fields; returns the offset after it.
+   * @param loadBase Reads a base.
    */
   constructor(
     readonly engine: AppendOnlyHost,
     readonly folder: DataFolder,
     readonly images: ImageWriter,
-    readonly loadImage: (bytes: Uint8Array, path: string, fields: Map<string, string>) => number,
+    readonly loadBase: (bytes: Uint8Array, path: string) => LoadedBase,
   ) {
     this.files = folder.files;
   }
@@ -157,6 +168,16 @@ export class AppendOnly implements EffectSink {
       this.load(onLoading);
     }
 
+    // This comes first: once the inventory lists a base of Redis, its log looks like an old one.
+    if (this.#needsUpgrade) this.#upgrade();
+    if (!this.active) this.#resume();
+    this.#legacy = undefined;
+    this.#attach();
+  }
+
+  /** Opens the file that takes the next writes. */
+  #resume(): void {
+    const manifest = this.#manifest;
     const last = manifest.files.at(-1);
     if (last?.type === "i") {
       this.#fd = this.files.open(manifest.pathOf(last), "append");
@@ -167,15 +188,12 @@ export class AppendOnly implements EffectSink {
       this.#record();
     } else if (last === undefined) this.#begin();
     else this.#openIncrement();
-
-    if (this.#legacy !== undefined) this.#upgrade(this.#legacy);
-    this.#legacy = undefined;
-    this.#attach();
   }
 
-  /** Rewrites a log of an earlier version, so that no later start has to infer its deletions. */
-  #upgrade({ usesExpiredKeys, corrections }: LegacyReplay): void {
+  /** Rewrites a log without a version, so that no later start has to infer its deletions. */
+  #upgrade(): void {
     const { engine } = this;
+    const { usesExpiredKeys = false, corrections = 0 } = this.#legacy ?? {};
     const dir = engine.config.path("dir");
     const listed = this.#manifest.storedText();
     try {
@@ -195,7 +213,7 @@ export class AppendOnly implements EffectSink {
       if (this.#manifest.storedText() !== listed) throw error;
       engine.log(
         "warning",
-        `The append-only file of an earlier version could not be rewritten: ${reasonOf(error)}. ` +
+        `The append-only file could not be rewritten: ${reasonOf(error)}. ` +
           "Run BGREWRITEAOF before the next restart",
       );
     }
@@ -216,18 +234,17 @@ export class AppendOnly implements EffectSink {
     const contents = paths.map((path) => Deno.readFileSync(path));
     onLoading?.(contents.reduce((sum, bytes) => sum + countCommands(bytes), 0));
     this.#legacy = undefined;
+    this.#needsUpgrade = false;
     paths.forEach((path, i) => {
       const bytes = contents[i]!;
       const isLast = i === paths.length - 1;
       const mayBeCut = isLast && this.engine.config.yes("aof-load-truncated");
       let good: number;
       try {
-        const fields = new Map<string, string>();
-        const from = hasPreamble(bytes) ? this.loadImage(bytes, path, fields) : 0;
-        if (from > 0 && !fields.has(LOG_VERSION_FIELD[0]) && this.#hasDeadlines) {
-          const logs = [bytes.subarray(from), ...contents.slice(i + 1)];
-          const endMs = endOfLog(this.engine, paths.at(-1)!, Number(fields.get("ctime")) * 1000);
-          this.#legacy = new LegacyReplay(this.engine, logs, endMs);
+        const base = hasPreamble(bytes) ? this.loadBase(bytes, path) : undefined;
+        const from = base?.sizeBytes ?? 0;
+        if (base !== undefined) {
+          this.#planUpgrade(base, paths.slice(i), [bytes.subarray(from), ...contents.slice(i + 1)]);
         }
 
         // A replica has never dropped keys by itself.
@@ -251,6 +268,18 @@ export class AppendOnly implements EffectSink {
       );
       Deno.truncateSync(path, good);
     });
+  }
+
+  /** Decides how to replay the commands after a base, given its file and those that follow. */
+  #planUpgrade(base: LoadedBase, paths: readonly string[], logs: readonly Uint8Array[]): void {
+    if (base.fields.has(LOG_VERSION_FIELD[0]) || !this.#hasDeadlines) return;
+    this.#needsUpgrade = true;
+
+    // Redis logs every expiry. If an earlier version has continued its log, the inventory has it.
+    if (base.isFromRedis && !this.folder.hasAcknowledged(paths[0]!, base.sizeBytes - 1)) return;
+
+    const endMs = endOfLog(this.engine, paths.at(-1)!, Number(base.fields.get("ctime")) * 1000);
+    this.#legacy = new LegacyReplay(this.engine, logs, endMs);
   }
 
   get #hasDeadlines(): boolean {

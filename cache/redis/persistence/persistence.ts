@@ -10,7 +10,7 @@ import { callSafely } from "../../../_internal/call_safely.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type AclFileHost, userLines } from "../acl/file.ts";
 import { adviseDatabases } from "./aof_reader.ts";
-import { AppendOnly, type AppendOnlyHost } from "./append_only.ts";
+import { AppendOnly, type AppendOnlyHost, type LoadedBase } from "./append_only.ts";
 import { type Db, sizeOfValue } from "../_db.ts";
 import { digestOf, digestOfKey } from "../data/digest.ts";
 import { DataFolder } from "./data_folder.ts";
@@ -105,7 +105,7 @@ export class Persistence {
       engine,
       this.#folder,
       this.#images,
-      (bytes, path, fields) => this.#loadImage(bytes, path, this.#sink({ fields, isBase: true })),
+      (bytes, path) => this.#loadBase(bytes, path),
     );
   }
 
@@ -250,6 +250,18 @@ export class Persistence {
   #clear(): void {
     for (const db of this.engine.dbs) db.clear();
     this.engine.functions.flush();
+  }
+
+  #loadBase(bytes: Uint8Array, path: string): LoadedBase {
+    const fields = new Map<string, string>();
+    let isFromRedis = false;
+    const sizeBytes = this.#loadImage(bytes, path, {
+      ...this.#sink({ fields, isBase: true }),
+      sizeHint() {
+        isFromRedis = true;
+      },
+    });
+    return { sizeBytes, fields, isFromRedis };
   }
 
   #loadImage(bytes: Uint8Array, path: string, sink: RdbSink): number {

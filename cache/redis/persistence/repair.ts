@@ -81,6 +81,10 @@ export function repairFiles(config: Config, isKnown: Repair["isKnown"]): string[
   try {
     folder.lockSnapshot(snapshot);
     if (config.yes("appendonly")) {
+      // With a folder for the set, a server would start empty and then overwrite the snapshot.
+      const hasLog = exists(setFolder) || exists(`${dir}/${name}`);
+      if (!hasLog && Inventory.losses({ folder: dir }).length === 0) return changes;
+
       folder.lockSet(`${setFolder}/${name}`);
       repairSet(repair, new AofManifest(SYSTEM_FILES, setFolder, name));
       // It may have what the append-only files have lost, and the next save replaces it.

@@ -37,6 +37,8 @@ export interface RdbSink {
   library?(source: string): void;
   /** An auxiliary field, such as `repl-id`. */
   field?(name: string, value: string): void;
+  /** A hint of a database's size. Redis writes it for each database, and this server never does. */
+  sizeHint?(): void;
 }
 
 /**
@@ -131,6 +133,7 @@ class Records {
     else if (type === 0xfb) {
       reader.size();
       reader.size();
+      sink.sizeHint?.();
     } else if (type === 0xfa) {
       const name = reader.string();
       const value = reader.string();

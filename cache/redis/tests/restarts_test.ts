@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
@@ -10,6 +10,7 @@ import { until } from "../../../_internal/testing/until.ts";
 import { main } from "../../cli.ts";
 import { session } from "../cluster/_test_cluster.ts";
 import { RedisServer } from "../mod.ts";
+import { DataFolder } from "../persistence/data_folder.ts";
 import { SYSTEM_FILES } from "../persistence/files.ts";
 import { field } from "../replication/_test_nodes.ts";
 import { encodeRequest } from "../resp.ts";
@@ -20,6 +21,7 @@ const FAR_MS = Date.UTC(2200, 0, 1);
 const RESTART = "select 0";
 
 const start = (dataDir, clock) => RedisServer.start({ port: 0, dataDir, clock, log() {} });
+const basePath = (dir) => `${dir}/appendonlydir/appendonly.aof.1.base.rdb`;
 const logPath = (dir) => `${dir}/appendonlydir/appendonly.aof.1.incr.aof`;
 
 async function rewrite(server) {
@@ -139,6 +141,72 @@ for (const [name, { base, log, modifiedMs, replies }] of Object.entries(OLD_LOGS
     assertEquals(fs.readdirSync(`${folder.path}/lost`).length, 2);
   });
 }
+
+/** Redis 7.0.15's base after `HSET h old 1` and `SET hits 5`, both with a TTL of an hour. */
+const BASE_OF_REDIS = Buffer.from(
+  "UkVESVMwMDEw+glyZWRpcy12ZXIGNy4wLjE1+gpyZWRpcy1iaXRzwED6BWN0aW1lwpHvOGv6CHVzZWQtbWVtwlB4" +
+    "DwD6CGFvZi1iYXNlwAH+APsCAvzqvp7WogEAABABaA4OAAAAAgCDb2xkBAEB//zqvp7WogEAAAAEaGl0c8AF/6ga" +
+    "nl5p85/r",
+  "base64",
+);
+const AFTER_THAT_HOUR_MS = Date.UTC(2100, 0, 1);
+const RENEWAL = ["set other 1", RESTART, "incr hits", "hset h new 1", `pexpireat h ${FAR_MS}`];
+
+async function writeFolderOfRedis(dir) {
+  await writeOldFolder(dir, [], RENEWAL);
+  fs.writeFileSync(basePath(dir), BASE_OF_REDIS);
+}
+
+async function readRenewal(dir) {
+  await using server = await start(dir, new JumpingClock(AFTER_THAT_HOUR_MS));
+  return await session(server, "hkeys h", "get hits");
+}
+
+ifAllowed.test("A log that Redis wrote over several runs opens as it does in Redis", async () => {
+  using folder = temporaryFolder();
+  await writeFolderOfRedis(folder.path);
+
+  for (let run = 0; run < 2; run++) {
+    assertEquals(await readRenewal(folder.path), [["old", "new"], null]);
+  }
+  assertEquals(fs.existsSync(`${folder.path}/lost`), false);
+});
+
+ifAllowed.test("A log of Redis opens whole after a crash during the first start", async () => {
+  using folder = temporaryFolder();
+  using crashed = temporaryFolder();
+  await writeFolderOfRedis(folder.path);
+  const firstWrite = stub(SYSTEM_FILES, "write", (fd, bytes) => {
+    firstWrite.restore();
+    const filter = (path) => !path.endsWith(".lock");
+    fs.cpSync(folder.path, crashed.path, { recursive: true, filter });
+    return SYSTEM_FILES.write(fd, bytes);
+  });
+  await readRenewal(folder.path);
+
+  assertEquals(await readRenewal(crashed.path), [["old", "new"], null]);
+});
+
+ifAllowed.test("A log that Redis began and 0.4.0 continued keeps recreated keys", async () => {
+  using folder = temporaryFolder();
+  await writeFolderOfRedis(folder.path);
+  const earlier = new DataFolder(SYSTEM_FILES);
+  earlier.lockSnapshot(`${folder.path}/dump.rdb`);
+  earlier.openInventory(() => true);
+  earlier.record("synced", basePath(folder.path), BASE_OF_REDIS.length);
+  earlier.close();
+
+  assertEquals(await readRenewal(folder.path), [["new"], "1"]);
+});
+
+ifAllowed.test("A repair does not let an empty log replace a lone snapshot", async () => {
+  using folder = temporaryFolder();
+  fs.writeFileSync(`${folder.path}/dump.rdb`, BASE_OF_REDIS);
+
+  assertEquals(RedisServer.repair({ dataDir: folder.path }), []);
+  await assertRejects(() => readRenewal(folder.path), Error, "a snapshot and no append-only file");
+  assertEquals(fs.readFileSync(`${folder.path}/dump.rdb`), BASE_OF_REDIS);
+});
 
 ifAllowed.test("A log of 0.4.0 opens on a disk that has no room for its rewrite", async () => {
   using folder = temporaryFolder();
