@@ -22,8 +22,8 @@ export class StoreGuard<K> {
     const limited = this.#limit(step, "");
     if (tolerates === undefined) return limited;
 
-    return limited.catch((error) => {
-      if (!tolerates(error, key)) throw error;
+    return limited.catch(async (error): Promise<typeof UNAVAILABLE> => {
+      if (!await tolerates(error, key)) throw error;
       return UNAVAILABLE;
     });
   }

@@ -146,3 +146,14 @@ Deno.test("A stalled write of a loaded value does not block its key for good", a
   await cache.set("k", "second");
   assertEquals(values.get("k"), "second");
 });
+
+Deno.test("`TieredCache` awaits the verdict of an async `loadOnError`", async () => {
+  const fail = () => Promise.reject(new Error("The store is down"));
+  const store = { get: fail, set: fail, delete: fail };
+  const cache = new TieredCache(new LruCache({ maxEntries: 10 }), store, {
+    loadOnError: (_error, key) => Promise.resolve(key === "cheap"),
+  });
+
+  assertEquals(await cache.getOrLoad("cheap", () => 1), 1);
+  await assertRejects(() => cache.getOrLoad("costly", () => 1), Error, "The store is down");
+});
