@@ -70,6 +70,8 @@ export interface DriverConnection {
    * statements. Its `release()` closes it.
    */
   openAnother?(): Promise<DriverConnection>;
+  /** Gives a PostgreSQL setting a value until the release, in place of any that `SET` has made. */
+  restoreSetting?(name: string, value: string): Promise<void>;
   /** Until the release, prepares no statements, and ignores the driver's default timeout. */
   useForMaintenance?(): void;
   /** Gives the session back, and rolls back a transaction that is still open. */

@@ -9,6 +9,7 @@
 import { backoffMs } from "../../_internal/backoff.ts";
 import { consoleLog, type Log, logEntry, safeLog } from "../../_internal/log.ts";
 import { deadline, sleep, systemClock } from "../../_internal/time.ts";
+import { withDeadline } from "../_deadline.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import { read } from "./schema_diff.ts";
@@ -124,6 +125,11 @@ export class PostgresLock {
   async #holdOnSecond(): Promise<boolean> {
     const second = this.#second = await this.#connection.openAnother?.().catch(() => undefined);
     if (second === undefined) return false;
+
+    // A full pooler in session mode accepts the login, and then keeps the first statement waiting.
+    const ping = (signal?: AbortSignal) => second.script("SELECT 1", signal);
+    const answer = withDeadline({ timeoutMs: SECOND_SESSION_MS }, ping);
+    if (!await answer.then(() => true, () => false)) return false;
 
     await this.#beginLocked(second, BEGIN_HOLDING);
     // A simple query ends the last statement's portal, and with it the snapshot.

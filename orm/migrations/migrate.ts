@@ -483,7 +483,8 @@ async function keepSearchPath(
   }
   const [[path]] = await read(connection, "SELECT current_setting('search_path')") as [[string]];
   return async () => {
-    await read(connection, "SELECT set_config('search_path', $1, false)", path);
+    if (connection.restoreSetting) await connection.restoreSetting("search_path", path);
+    else await read(connection, "SELECT set_config('search_path', $1, false)", path);
   };
 }
 

@@ -99,6 +99,29 @@ pooledTest("A pooler with one session can still migrate", async (url, directUrl)
   await assertMigrated(db);
 }, { default_pool_size: "1" });
 
+pooledTest("A full pooler in session mode can still migrate", async (url) => {
+  assertEquals(await replica(url), NAMES);
+}, { default_pool_size: "1", pool_mode: "session", query_wait_timeout: "20" });
+
+pooledTest("Replicas migrate by a URL with a schema and a timeout", async (url, directUrl) => {
+  await using db = open(`${directUrl}&schema=s`);
+  await db.script("CREATE SCHEMA s");
+  const start = () => replica(`${url}&schema=s&statement_timeout=600000`);
+  assertEquals((await Promise.all([start(), start(), start()])).flat().sort(), NAMES);
+  await assertMigrated(db);
+});
+
+pooledTest("A migration leaves its URL's schema in no shared session", async (url) => {
+  await using other = open(url);
+  await other.script("CREATE SCHEMA s");
+  await using db = open(`${url}&schema=s`, { postgres: { reset: "never" } });
+  const first = { name: "0000_path", up: "SET LOCAL search_path = public;", down: "" };
+
+  await migrateUp(db, [first, MIGRATIONS[0]]);
+  assertEquals(await other.query(sql`SELECT current_schema`), [{ current_schema: "public" }]);
+  assertEquals(await other.query(sql`TABLE s.t`), []);
+}, { default_pool_size: "1" });
+
 const BESIDE_RELEASE = "A replica of the previous release is excluded, and does not fail an index";
 if (RELEASE === undefined) {
   Deno.test.ignore(`${BESIDE_RELEASE} (needs GROUNDWORK_LAST_RELEASE)`, () => {});

@@ -74,7 +74,7 @@ const CLOCK_LITERAL = /^'\s*(?:now|today|tomorrow|yesterday)\b/;
 const MAX_TOKEN_LENGTH = 66;
 
 /** Yields each statement's tokens in lower case, without comments. */
-function* tokenize(text: string): Generator<string[]> {
+export function* tokenize(text: string): Generator<string[]> {
   // An insert of many rows is mostly parameters and punctuation, so those are tried first.
   const pattern = new RegExp(`\\$\\d+,?|[(),]|${tokenPattern("postgres").source}`, "gu");
   const maySplit = text.includes(";");

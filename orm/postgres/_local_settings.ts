@@ -1,16 +1,28 @@
 /**
  * Settings that a pooler has refused or ignored at login. Its sessions are shared, so each
- * transaction makes them for itself, in the same round trip as its first statement.
+ * transaction makes them for itself, in the same round trip as its first statement. A statement
+ * that stands outside transactions gets them for the session, and a trailer resets them.
  */
 import type { DeadlineOptions } from "../_deadline.ts";
 import { quoteText } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
 import { effectsOf, type Step } from "./_effects.ts";
-import { type Operation, writeBind, writeExecute, writeParse } from "./_operations.ts";
+import {
+  type Operation,
+  QueryOperation,
+  type QueryResult,
+  ScriptOperation,
+  Settle,
+  writeBind,
+  writeExecute,
+  writeParse,
+} from "./_operations.ts";
 import { PLAIN_TYPES } from "./_plain_types.ts";
+import { isPgBouncer } from "./_pooler.ts";
+import { changedSettings, standsAlone } from "./_session_commands.ts";
 import type { BasicConnection } from "./basic_connection.ts";
-import { ConnectError, type ServerFields } from "./errors.ts";
+import { ConnectError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
 import type { MessageWriter } from "./writer.ts";
 
@@ -21,6 +33,7 @@ const UNNAMED = Uint8Array.of(0, 0);
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
   "set_config($1, $2, true), current_schemas(false)::text";
 
+const noop = (): void => {};
 const literal = (text: string): string => `E${quoteText(text).replaceAll("\\", "\\\\")}`;
 
 const isEnd = (step: Step): boolean => step === "commit" || step === "rollback";
@@ -35,19 +48,49 @@ function refuse(what: string, names: readonly string[]): never {
   );
 }
 
+/** Returns the statement that makes settings. A value of `null` resets its setting. */
+function configure(settings: Iterable<[string, string | null]>, isLocal: boolean): string {
+  const calls = [...settings].map(([name, value]) => {
+    if (!isLocal && name === "transaction_read_only") name = "default_transaction_read_only";
+    return `set_config(${literal(name)}, ${value === null ? "NULL" : literal(value)}, ${isLocal})`;
+  });
+  return `SELECT ${calls.join(", ")};`;
+}
+
+function trailerOf(text: string, onRow: (row: string[]) => void = noop): Operation {
+  const take = ([result]: QueryResult<unknown>[]) => onRow(result!.rows[0] as string[]);
+  return new ScriptOperation(
+    text,
+    { asArray: true, integers: "string", format: "text" },
+    new Settle(take, noop),
+  );
+}
+
 /** Writes settings ahead of a transaction's first statement, and consumes the responses. */
 export class LocalSettings {
+  readonly #initial: ReadonlyMap<string, string>;
   readonly #names: readonly string[];
-  readonly #text: string;
-  #isWritten = false;
+  /** Whether the pooler is known to give a trailer the session of its operation. */
+  readonly #hasTrailers: boolean;
+  /** The settings as the connection's holder has left them. */
+  readonly values: Map<string, string>;
+  #writtenCommands = 0;
+  #pendingCommands = 0;
   #isApplied = false;
-  /** Whether the server's next messages are about the settings. */
-  isPending = false;
+  #isForSession = false;
+  #hasFailed = false;
+  #trailer: Operation | undefined;
 
-  constructor(settings: ReadonlyMap<string, string>) {
+  constructor(settings: ReadonlyMap<string, string>, hasTrailers: boolean) {
+    this.#initial = settings;
     this.#names = [...settings.keys()];
-    const calls = [...settings].map((pair) => `set_config(${pair.map(literal).join(", ")}, true)`);
-    this.#text = `SELECT ${calls.join(", ")};`;
+    this.#hasTrailers = hasTrailers;
+    this.values = new Map(settings);
+  }
+
+  /** Whether the server's next messages are about the settings. */
+  get isPending(): boolean {
+    return this.#pendingCommands > 0;
   }
 
   /** Writes them if the operation that follows needs them. Nothing else may be in progress. */
@@ -58,38 +101,87 @@ export class LocalSettings {
       refuse("run several transactions in one script", this.#names);
     }
 
+    const mayTrail = this.#hasTrailers && status === "I" && !steps.some(isControl) &&
+      (operation instanceof QueryOperation || operation instanceof ScriptOperation);
+    this.#hasFailed = false;
+    this.#writtenCommands = 0;
+    this.#isForSession = mayTrail && standsAlone(operation.text);
+    this.#trailer = undefined;
+
     if (status === "I") this.#isApplied = false;
-    this.#isWritten = !this.#isApplied && status !== "E" && !steps.every(isControl);
-    if (!this.#isWritten) return;
+    if (this.#isForSession) this.#writeForSession(writer);
+    else if (!this.#isApplied && status !== "E" && !steps.every(isControl)) {
+      this.#writeForTransaction(writer, operation);
+    }
+    this.#followChanges(operation.text, mayTrail);
+  }
+
+  #writeForTransaction(writer: MessageWriter, operation: Operation): void {
+    const text = configure(this.values, true);
+    if (operation.scriptPrefix === undefined) return this.#writeCommand(writer, text);
 
     // PostgreSQL 18 would not commit a script that follows an Execute.
-    if (operation.scriptPrefix !== undefined) {
-      operation.scriptPrefix = this.#text;
-      return;
-    }
+    operation.scriptPrefix = text;
+    this.#writtenCommands++;
+  }
 
-    // Without a Sync, what follows belongs to the same transaction.
-    writeParse(writer, "", this.#text);
+  #writeForSession(writer: MessageWriter): void {
+    for (const text of ["BEGIN", configure(this.values, false), "COMMIT"]) {
+      this.#writeCommand(writer, text);
+    }
+    this.#trailer = trailerOf(configure(this.#names.map((name) => [name, null]), false));
+  }
+
+  /** Without a Sync, what follows stays in the same session, and in its transaction. */
+  #writeCommand(writer: MessageWriter, text: string): void {
+    writeParse(writer, "", text);
     writeBind({ writer, types: PLAIN_TYPES }, UNNAMED, undefined, [], undefined, true);
     writeExecute(writer, "", 0);
+    this.#writtenCommands++;
+  }
+
+  /** Keeps later transactions from undoing the holder's own `SET`, by reading its value back. */
+  #followChanges(text: string, mayTrail: boolean): void {
+    const names: string[] = [];
+    for (const [name, change] of changedSettings(text, this.#names)) {
+      if (change === "set") names.push(name);
+      else this.values.set(name, this.#initial.get(name)!);
+    }
+    if (names.length === 0 || !mayTrail) return;
+
+    const calls = names.map((name) => `current_setting(${literal(name)})`);
+    this.#trailer = trailerOf(`SELECT ${calls.join(", ")}`, (row) => {
+      if (!this.#hasFailed) names.forEach((name, at) => this.values.set(name, row[at]!));
+    });
+  }
+
+  /** Returns what must follow the Sync of the last {@linkcode write}'s operation, once. */
+  takeTrailer(): Operation | undefined {
+    const trailer = this.#trailer;
+    this.#trailer = undefined;
+    return trailer;
   }
 
   /** Records that the text of the last {@linkcode write} is sent. */
   confirm(text: string): void {
-    this.isPending = this.#isWritten;
-    this.#isApplied = (this.#isApplied || this.#isWritten) && !effectsOf(text).steps.some(isEnd);
+    this.#pendingCommands = this.#writtenCommands;
+    this.#isApplied = (this.#isApplied || this.isPending) && !effectsOf(text).steps.some(isEnd);
   }
 
   /** Takes an error, and returns it with its position in the operation's own text. */
   refused({ scriptPrefix = "" }: Operation, fields: ServerFields): ServerFields {
-    this.isPending = false;
+    // The server now skips everything up to a Sync, which a script does not have.
+    if (this.#isForSession && this.isPending) throw new PostgresError(fields);
+
+    this.#pendingCommands = 0;
+    this.#hasFailed = true;
     if (fields.position === undefined) return fields;
     return { ...fields, position: fields.position - [...scriptPrefix].length };
   }
 
   /** Takes a response. */
   handle(type: number): void {
-    if (type === ANSWER.commandComplete) this.isPending = false;
+    if (type === ANSWER.commandComplete) this.#pendingCommands--;
   }
 }
 
@@ -142,7 +234,9 @@ export async function ensureSettings<Connection extends BasicConnection>(
 ): Promise<Connection> {
   try {
     const missing = await findMissing(connection, { signal, timeoutMs: connectTimeoutMs });
-    if (missing.size > 0) connection.localSettings = new LocalSettings(missing);
+    if (missing.size > 0) {
+      connection.localSettings = new LocalSettings(missing, isPgBouncer(connection.parameters));
+    }
     connection.takeTouched();
     return connection;
   } catch (error) {

@@ -149,6 +149,8 @@ export interface Channel {
   unblock(operation: Operation): void;
   /** Writes the trailer of an operation that had to wait before it could write its Sync. */
   writeTrailer(operation: Operation): void;
+  /** Takes back the settings that were made for an operation whose Sync comes before it has run. */
+  undoSettings(): void;
   /** Sends what was written. */
   flush(): void;
   /** Puts an operation before everything that was not sent. */
@@ -734,6 +736,7 @@ export class QueryOperation extends Operation {
     if (unknown.length > 0) {
       this.#lookup = unknown;
       writeEmpty(channel.writer, MESSAGE.sync);
+      channel.undoSettings();
       channel.flush();
       return;
     }
@@ -756,6 +759,7 @@ export class QueryOperation extends Operation {
     if (!this.#bound && this.#lookup === undefined) {
       // It failed to parse, and waits for a Sync.
       writeEmpty(channel.writer, MESSAGE.sync);
+      channel.undoSettings();
       channel.flush();
     }
   }

@@ -26,8 +26,11 @@ const FIXED = ["integer_datetimes", "server_encoding", "server_version"];
  * tracks after the fixed ones, where the server mixes them. Neither sign costs a round trip.
  */
 export function isProxied({ processId, parameters }: Session): boolean {
-  if (processId < 0 || processId > MAX_PROCESS_ID) return true;
+  return processId < 0 || processId > MAX_PROCESS_ID || isPgBouncer(parameters);
+}
 
+/** Whether a login has reported its settings in PgBouncer's order. */
+export function isPgBouncer(parameters: ReadonlyMap<string, string>): boolean {
   const names = [...parameters.keys()];
   const firstTracked = names.findIndex((name) => TRACKED.includes(name));
   return FIXED.every((name) => parameters.has(name) && names.indexOf(name) < firstTracked);

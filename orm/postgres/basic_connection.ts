@@ -175,6 +175,7 @@ export class BasicConnection implements AsyncDisposable {
   #end = 0;
   #status = "I";
   #blocker: Operation | undefined;
+  #lastTrailer: Operation | undefined;
   #scheduled = false;
   #writing = false;
   readonly #waitingToWrite: (() => void)[] = [];
@@ -282,6 +283,7 @@ export class BasicConnection implements AsyncDisposable {
         if (this.#queue.length > 0) this.#schedule();
       },
       writeTrailer: (operation) => this.#writeTrailer(operation),
+      undoSettings: () => this.#trail(this.localSettings?.takeTrailer()),
       flush: () => this.#flush(),
       restart: (operation) => {
         if (this.#lost !== undefined) return operation.fail(this.#lossOf(operation));
@@ -520,13 +522,19 @@ export class BasicConnection implements AsyncDisposable {
 
   /** Sends an operation's trailer, once the operation has written its Sync. */
   #writeTrailer(operation: Operation): void {
-    const { trailer } = operation;
+    const forSettings = this.localSettings?.takeTrailer();
+    // The operation's own trailer resets the whole session, and so covers the settings.
+    this.#trail(operation.trailer ?? forSettings);
+  }
+
+  #trail(trailer: Operation | undefined): void {
     if (trailer === undefined) return;
 
     // The pool must set the session up again, even if the operation fails.
     this.#touched = true;
     trailer.start(this.#channel);
     trailer.sent = true;
+    this.#lastTrailer = trailer;
     this.#underWay.pushBack(trailer);
   }
 
@@ -563,7 +571,7 @@ export class BasicConnection implements AsyncDisposable {
    * @internal
    */
   get isBusy(): boolean {
-    const trailers = this.#underWay.peekBack()?.text === this.resetScript ? 1 : 0;
+    const trailers = this.#lastTrailer?.sent ? 1 : 0;
     return this.pending > trailers || this.#cancelling !== undefined;
   }
 

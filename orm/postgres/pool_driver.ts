@@ -121,6 +121,17 @@ export class LeasedConnection implements DriverConnection {
     return other;
   }
 
+  async restoreSetting(name: string, value: string): Promise<void> {
+    const local = this.connection.localSettings?.values;
+    // The value of a local setting must not stay in a session that the pooler gives to others.
+    const text = local?.has(name)
+      ? "SELECT set_config($1, NULL, false), set_config($1, $2, true)"
+      : "SELECT set_config($1, $2, false)";
+
+    await this.connection.query(text, [name, value], this.#overrides);
+    if (local?.has(name)) local.set(name, value);
+  }
+
   useForMaintenance(): void {
     this.#overrides = { prepare: false, timeoutMs: 0 };
   }

@@ -116,3 +116,53 @@ pooledTest("a pooler's error does not hide that a write may happen", async (url,
   const outcomes = await Promise.all(writes.map((text) => outcomeOf(pool.query(text))));
   assertEquals(outcomes, ["unknown_outcome", "unknown_outcome"]);
 }, { query_timeout: "0.5" });
+
+const TWO_SCHEMAS = "CREATE SCHEMA s; CREATE TABLE s.t (n int); CREATE TABLE t (n int)";
+const SETTINGS = "SELECT current_schema AS schema, current_setting('statement_timeout') AS timeout";
+
+pooledTest("settings hold for statements that commit by themselves", async (url) => {
+  await using other = new PostgresPool(url);
+  await other.script(`${TWO_SCHEMAS}; CREATE TYPE s.mood AS ENUM ('a');
+    CREATE PROCEDURE s.fill(moods s.mood[]) LANGUAGE plpgsql
+    AS 'BEGIN COMMIT; INSERT INTO t VALUES (1), (1); END'`);
+  // With a lease and no reset, the pool's own cleaning cannot hide a setting that stays.
+  await using pool = new PostgresPool(`${url}&schema=s&statement_timeout=600000`, {
+    reset: "never",
+  });
+  await using lease = await pool.acquire();
+
+  const calls = [
+    ["ok", () => lease.query("CALL fill($1)", [["a"]])],
+    ["syntax", () => lease.query("CALL fill($1", [["a"]])],
+    ["ok", () => lease.script("CALL fill(NULL)")],
+    ["ok", () => lease.script("VACUUM t")],
+    ["ok", () => lease.query("CREATE INDEX CONCURRENTLY ON t (n)")],
+    ["unique", () => lease.script("CREATE UNIQUE INDEX CONCURRENTLY ON t (n)")],
+  ];
+  for (const [expected, call] of calls) {
+    assertEquals(await outcomeOf(call()), expected, String(call));
+    assertEquals((await other.query(SETTINGS)).rows, [{ schema: "public", timeout: "0" }]);
+    assertEquals((await other.query("TABLE t")).rows, []);
+  }
+
+  await using reader = open(`${url}&schema=s`, { readOnly: true });
+  await assertRejects(() => reader.run(sql`CALL fill(NULL)`), DatabaseError, "read-only");
+  assertEquals((await other.query("DELETE FROM s.t")).rowCount, 4);
+}, { default_pool_size: "1" });
+
+directAndPooledTest("a SET on a held connection overrides the URL's setting", async (url) => {
+  await using pool = new PostgresPool(`${url}&schema=s&statement_timeout=600000`, { max: 1 });
+  await pool.script("CREATE SCHEMA s");
+  const settingsOf = async (session) => Object.values((await session.query(SETTINGS)).rows[0]);
+
+  {
+    await using lease = await pool.acquire();
+    await assertRejects(() => lease.query("SET statement_timeout = 'soon'"));
+    await lease.query("SET search_path = public");
+    assertEquals(await settingsOf(lease), ["public", "10min"]);
+
+    await lease.script("SET SESSION statement_timeout TO 0; RESET search_path");
+    assertEquals(await settingsOf(lease), ["s", "0"]);
+  }
+  assertEquals(await settingsOf(pool), ["s", "10min"]);
+});

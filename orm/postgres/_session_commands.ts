@@ -1,0 +1,39 @@
+/** Recognizes the commands for which a transaction's local settings are not enough. */
+import { effectsOf, tokenize } from "./_effects.ts";
+
+/** The first words of the commands that a transaction may refuse. */
+const MAINTENANCE =
+  /^(?:vacuum|reindex|cluster|(?:create|alter|drop) (?:database|tablespace|system))\b/;
+const SET = /^set (?:session )?(?<name>[\w.]+) (?:=|to) (?<isDefault>default$)?/;
+const RESET = /^(?:reset|discard) (?<name>[\w.]+)$/;
+
+/** Whether a text is one statement that may commit by itself, or that no transaction accepts. */
+export function standsAlone(text: string): boolean {
+  const { steps, isShareable } = effectsOf(text);
+  if (isShareable || steps.length !== 1) return false;
+  if (steps[0] !== "write") return steps[0] === "procedure";
+
+  const [words] = tokenize(text);
+  return MAINTENANCE.test(words!.slice(0, 2).join(" "));
+}
+
+/** Returns those of the named settings that a text sets or resets for its session. */
+export function changedSettings(
+  text: string,
+  names: readonly string[],
+): Map<string, "set" | "reset"> {
+  const changes = new Map<string, "set" | "reset">();
+  if (!effectsOf(text).steps.some((step) => step === "setting" || step === "inert")) return changes;
+
+  for (const words of tokenize(text)) {
+    const command = words.join(" ").replaceAll(" . ", ".").replaceAll('"', "");
+    const set = SET.exec(command)?.groups;
+    const reset = RESET.exec(command)?.groups;
+
+    for (const name of names) {
+      if (set?.name === name) changes.set(name, set.isDefault ? "reset" : "set");
+      else if (reset?.name === name || reset?.name === "all") changes.set(name, "reset");
+    }
+  }
+  return changes;
+}
