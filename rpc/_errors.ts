@@ -23,6 +23,7 @@ export const methodErrors: WeakSet<RpcError> = new WeakSet();
 
 const MAX_CAUSES = 8;
 const MAX_TEXT = 10_000;
+const ERROR_TAGS = ["[object Error]", "[object DOMException]"];
 const NO_MESSAGE = "A value that is not an Error";
 
 /**
@@ -36,7 +37,7 @@ export function describeError(
 ): ErrorData {
   if (Object(error) !== error) return { name: "Error", message: shorten(String(error)) };
 
-  const data: ErrorData = error instanceof Error
+  const data: ErrorData = isError(error)
     ? { name: shorten(nameOf(error)), message: shorten(String(error.message)) }
     : { name: "Error", message: shorten(textOf(error as object)) };
   const { code, cause } = error as { code?: unknown; cause?: unknown };
@@ -45,6 +46,11 @@ export function describeError(
   if (error instanceof RpcError && error.issues) data.issues = error.issues;
   if (cause !== undefined && causes > 0) data.cause = describeError(cause, textOf, causes - 1);
   return data;
+}
+
+/** Under Jest, the errors of Node.js itself come from another realm, and fail `instanceof`. */
+function isError(value: unknown): value is Error {
+  return value instanceof Error || ERROR_TAGS.includes(Object.prototype.toString.call(value));
 }
 
 function messageField({ message }: { message?: unknown }): string {
@@ -61,7 +67,7 @@ function nameOf(error: Error): string {
 /** The named properties of an error, or all its own but the stack and the cause, without those that have no form in MessagePack. */
 export function fieldsOf(error: unknown, names: readonly string[] | true): Record<string, unknown> {
   if (names === true) {
-    const own = error instanceof Error ? Object.keys(error) : [];
+    const own = isError(error) ? Object.keys(error) : [];
     return fieldsOf(error, own.filter((name) => name !== "stack" && name !== "cause"));
   }
   const fields: Record<string, unknown> = {};

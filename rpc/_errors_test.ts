@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { inspect } from "node:util";
+import { runInNewContext } from "node:vm";
 import { assertEquals, assertFalse } from "@std/assert";
 import { RpcClient, RpcServer } from "./mod.ts";
 
@@ -43,5 +44,14 @@ Deno.test("a thrown object keeps its message, its code and the listed fields", a
       403,
       undefined,
     ]);
+  }
+});
+
+Deno.test("an error of another realm keeps its name, also as a cause", async () => {
+  const thrown = runInNewContext(`new TypeError("No", { cause: new RangeError("Too far") })`);
+  thrown.token = "SECRET";
+
+  for (const { name, message, cause, token } of await received(thrown)) {
+    assertEquals([name, message, cause.name, token], ["TypeError", "No", "RangeError", undefined]);
   }
 });
