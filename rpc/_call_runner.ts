@@ -192,7 +192,7 @@ export abstract class CallRunner {
   protected idle: PromiseWithResolvers<void> | undefined;
   /** When the last method returned, which is when the next of a batch begins: reading the clock costs 5 % of a call. */
   #endedMs = 0;
-  /** Each call starts here: in the server's async context, or in that of its own HTTP request. */
+  /** Each call starts here: in the server's async context, or in that of its HTTP request. */
   readonly #context = captureContext();
 
   constructor(host: ServerHost, remoteAddr: Deno.Addr | undefined) {

@@ -1,4 +1,4 @@
-import { captureContext } from "../_internal/async_context.ts";
+import { type AsyncContext, captureContext } from "../_internal/async_context.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { listen, type Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
@@ -119,7 +119,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #host: ServiceHost;
   readonly #finished = Promise.withResolvers<void>();
   readonly #keepAlive: KeepAlive;
-  /** Connections start here, not in the async context of whoever opens them. */
+  /** A connection starts in this async context, unless an HTTP request opens it. */
   readonly #context = outsideTrace(captureContext);
   #closing: Promise<void> | undefined;
 
@@ -241,13 +241,16 @@ export class RpcServer implements AsyncDisposable {
 
   /** Serves one connection over any stream of bytes. Resolves when it has ended; it never rejects. */
   serve(stream: RpcStream, remoteAddr?: Deno.Addr): Promise<void> {
-    return this.#accept(stream, remoteAddr);
+    return this.#accept(this.#context, stream, remoteAddr);
   }
 
-  #accept(stream: RpcStream, addr?: Deno.Addr, origin: { request?: Request } = {}): Promise<void> {
-    return this.#context.run(() =>
-      this.#serve(new ServerConnection(this.#host, stream, addr, origin))
-    );
+  #accept(
+    context: AsyncContext,
+    stream: RpcStream,
+    addr?: Deno.Addr,
+    origin: { request?: Request } = {},
+  ): Promise<void> {
+    return context.run(() => this.#serve(new ServerConnection(this.#host, stream, addr, origin)));
   }
 
   async #serve(connection: ServerConnection): Promise<void> {
@@ -287,17 +290,18 @@ export class RpcServer implements AsyncDisposable {
    */
   readonly fetch = (request: Request, info?: ConnectionInfo): Response => {
     const upgrade = request.headers.get("upgrade")?.toLowerCase();
+    const context = outsideTrace(captureContext);
     const isTunnel = request.method === "CONNECT" || upgrade === UPGRADE_NAME;
     if (isTunnel && info?.upgrade !== undefined) {
       return info.upgrade({ upgrade: UPGRADE_NAME }, async (connection) => {
-        await this.#accept(connection, info.remoteAddr, { request });
+        await this.#accept(context, connection, info.remoteAddr, { request });
       });
     }
     if (upgrade === "websocket" && info?.upgrade !== undefined) {
       return upgradeWebSocket(
         request,
         info,
-        (socket) => this.#accept(fromWebSocket(socket), info.remoteAddr, { request }),
+        (socket) => this.#accept(context, fromWebSocket(socket), info.remoteAddr, { request }),
       );
     }
     // Under Deno.serve.
@@ -311,7 +315,7 @@ export class RpcServer implements AsyncDisposable {
       Object.defineProperty(request, "url", { value: request.url });
       Object.defineProperty(request, "headers", { value: new Headers(request.headers) });
       const { socket, response } = Deno.upgradeWebSocket(request);
-      this.#track(this.#accept(fromWebSocket(socket), remoteAddr, { request }));
+      this.#track(this.#accept(context, fromWebSocket(socket), remoteAddr, { request }));
       return response;
     }
     if (upgrade === UPGRADE_NAME) {
@@ -345,7 +349,7 @@ export class RpcServer implements AsyncDisposable {
   ): Promise<Response> => {
     if (isCallRequest(request)) return this.#requests.respond(request, info?.remoteAddr);
     return this.#fetchStreams.respond(request, (stream, origin) => {
-      const served = this.#accept(stream, info?.remoteAddr, origin);
+      const served = this.#accept(outsideTrace(captureContext), stream, info?.remoteAddr, origin);
       this.#track(served);
       return served;
     });
