@@ -115,9 +115,15 @@ export class RouteTable {
     if (route === undefined || route.local !== undefined || !this.#hasGuardedPaths) return route;
     const own = route.settings;
     const sent = lenient(own.preservePath ? call.rawPath : call.path);
-    for (const path of [sent, normalizePath(sent)]) {
+    const normalized = normalizePath(sent);
+    for (const path of [sent, normalized]) {
       const other = this.find(hostname, path, "lenientPath") ?? route;
-      if (refuses(other.settings)) return other;
+      if (refuses(other.settings)) {
+        // A configuration may refuse `/Docs` and serve `/docs`.
+        const hasOwnRoute = sent === normalized && other.settings.path !== own.path &&
+          lenient(other.settings.path) === lenient(own.path);
+        if (!hasOwnRoute) return other;
+      }
 
       const { basicAuth, rateLimit } = other.settings;
       if (

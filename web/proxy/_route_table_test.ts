@@ -31,3 +31,21 @@ ifAllowed.test("a route that drops the login of the path above it gets a warning
     assertEquals(warnings.messages.length, count);
   }
 });
+
+ifAllowed.test("a route that refuses leaves a spelling that has its own route", async () => {
+  await using upstream = serve({ port: 0 }, () => new Response("in"));
+  const routes = [
+    { path: "/Docs", respond: { status: 410 } },
+    { path: "/docs" },
+    { path: "/docs/drafts", respond: { status: 403 } },
+  ];
+  await using proxy = await ReverseProxy.start({ upstreams: [upstream.url], routes });
+  await using server = serve({ port: 0 }, proxy);
+
+  const statuses = { "/docs/a": 200, "/Docs/a": 410, "/docs/..%2fDocs": 410, "/docs/Drafts": 403 };
+  for (const [path, status] of Object.entries(statuses)) {
+    const response = await fetch(server.url + path);
+    await response.text();
+    assertEquals(response.status, status, path);
+  }
+});
