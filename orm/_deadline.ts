@@ -28,8 +28,9 @@ export function checkDeadline(
   owner: string,
   options: DeadlineOptions | undefined,
 ): DeadlineOptions | undefined {
-  // A method that is passed to `map()` gets an index here.
-  if (options === undefined || typeof options === "number") return undefined;
+  // A method that is passed to `map()` gets an index here, and a habit from `pg` gives it `[]`.
+  if (options == null || typeof options === "number") return undefined;
+  if (Array.isArray(options) && options.length === 0) return undefined;
   return checkOptions(owner, options, DEADLINE_RULES, BAD_QUERY);
 }
 

@@ -218,3 +218,8 @@ serverTest("work that outlives its transaction may use the database", async () =
   finished.resolve(later);
   assertEquals(await other, "ok");
 });
+
+serverTest("A query takes an empty list in place of its options", async () => {
+  await using db = open(cluster.url);
+  assertEquals(await db.query(sql`SELECT 1 AS n`, []), [{ n: 1 }]);
+});
