@@ -139,3 +139,12 @@ function unquote(piece: ByteString, single?: ByteString, double?: ByteString): B
 export function splitWords(text: ByteString): ByteString[] {
   return (text.match(WORD) ?? []).map((word) => word.replace(QUOTED, unquote));
 }
+
+/** Cuts a line at the first `#` that is not quoted, and not in its first `literalWords` words. */
+export function withoutComment(line: ByteString, literalWords: number): ByteString {
+  for (const word of [...line.matchAll(WORD)].slice(literalWords)) {
+    const at = word[0].replace(QUOTED, (quoted) => " ".repeat(quoted.length)).indexOf("#");
+    if (at >= 0) return line.slice(0, word.index + at);
+  }
+  return line;
+}

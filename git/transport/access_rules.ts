@@ -5,7 +5,7 @@
  */
 import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/secret.ts";
 import { fromHex } from "../_bytes.ts";
-import { splitWords } from "../_program.ts";
+import { splitWords, withoutComment } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { matchesGlob } from "../glob.ts";
 import type { HostAccess } from "./host.ts";
@@ -16,6 +16,9 @@ interface Rule {
   write: boolean;
   patterns: string[];
 }
+
+/** The user and the secret, in which `#` is an ordinary character. */
+const LOGIN_WORDS = 2;
 
 const authenticated = new WeakMap<Request, string>();
 
@@ -32,7 +35,9 @@ export function userOf(request: Request): string {
 
 function parseRule(line: string, at: number): Rule[] {
   if (/^\s*(#|$)/.test(line)) return [];
-  const [name = "", secret = "", access, ...patterns] = splitWords(line);
+  const [name = "", secret = "", access, ...patterns] = splitWords(
+    withoutComment(line, LOGIN_WORDS),
+  );
   if (
     (access !== "read" && access !== "write") || patterns.length === 0 || secret === "" ||
     (name === "*") !== (secret === "-") || /^sha256:(?![0-9a-f]{64}$)/.test(secret)
@@ -57,7 +62,8 @@ function parseRule(line: string, at: number): Rule[] {
  *
  * A secret is the user's password or a bearer token, as it is or as `sha256:<hex>`. `* -` stands for
  * everybody. Repositories are glob patterns in which `*` also matches slashes; `.git` may be left
- * out. Throws `GitError` ("invalid") for any other line.
+ * out. A `#` begins a comment at the start of a line, or unquoted among the repositories.
+ * Throws `GitError` ("invalid") for any other line.
  *
  * @example
  * ```ts
@@ -67,7 +73,7 @@ function parseRule(line: string, at: number): Rule[] {
  * ```
  */
 export function accessRules(text: string): (access: HostAccess) => boolean | "challenge" {
-  const rules = text.split("\n").flatMap(parseRule);
+  const rules = text.split(/\r\n?|\n/).flatMap(parseRule);
   return ({ repository, write, request }) => {
     const credential = credentialOf(request);
     const digest = digestOf(credential?.secret ?? "");
