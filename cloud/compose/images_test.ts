@@ -286,6 +286,20 @@ ifAllowed.test("`readPlan()` serves Kafka's published listener, with its logins"
   }, {}]);
 });
 
+ifAllowed.test("`readPlan()` takes no user from a comment in a JAAS file", async () => {
+  const jaas = `/* KafkaServer { user_old="x"; }; */
+    KafkaServer { a.PlainLoginModule required
+      // user_bob="y"
+      user_ada="a//b" /* user_eve="z" */; };`;
+  const { settings } = await serverOf(
+    `image: apache/kafka, ports: [9092], volumes: [./jaas:/jaas], environment: {
+      KAFKA_LISTENERS: "OUT://:9092", KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: "OUT:SASL_PLAINTEXT",
+      KAFKA_OPTS: -Djava.security.auth.login.config=/jaas }`,
+    { jaas },
+  );
+  assertEquals(settings["users"], { ada: "a//b" });
+});
+
 ifAllowed.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", async () => {
   const rabbit = await serverOf(
     `image: rabbitmq, volumes: [./a:/etc/rabbitmq/rabbitmq.config],

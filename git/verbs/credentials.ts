@@ -144,16 +144,19 @@ export class CommandCredentials implements CredentialSource {
   }
 }
 
+/** A word or a comment. A password may begin with `#`. */
+const NETRC_TOKEN = /"(?<quoted>(?:[^"\\]|\\.)*)"|(?<comment>#(?<!\spassword\s+#).*)|\S+/g;
+
 /** The entry of a `.netrc` for a host, and for a user if one is named. */
 function netrcCredential(
   text: ByteString,
   host: string,
   user: string | undefined,
 ): Credential | undefined {
-  const words = Array.from(
-    decodeText(text).replace(/^\s*#.*|^macdef(?:.+\n)*/gm, "").matchAll(/"((?:[^"\\]|\\.)*)"|\S+/g),
-    ([word, quoted]) => quoted?.replace(/\\(.)/g, "$1") ?? word,
-  );
+  const body = decodeText(text).replace(/^\s*#.*|^macdef(?:.+\n)*/gm, "");
+  const words = [...body.matchAll(NETRC_TOKEN)]
+    .filter(({ groups }) => groups!.comment === undefined)
+    .map((token) => token.groups!.quoted?.replace(/\\(.)/g, "$1") ?? token[0]);
   const entries: Record<string, string | undefined>[] = [{}];
   for (let key = words.shift(); key !== undefined; key = words.shift()) {
     if (key === "machine" || key === "default") {

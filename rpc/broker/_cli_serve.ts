@@ -97,7 +97,7 @@ async function serve(
   if (text.user && !password) throw new UsageError(`--user needs --password-file or ${PASSWORD}.`);
   const lines = text["users-file"] ? readText(text["users-file"]).split(/\r?\n/) : [];
   const users = {
-    ...readPairs("users-file", lines.filter(Boolean)),
+    ...readPairs("users-file", lines.filter((line) => !/^\s*(?:#|$)/.test(line))),
     ...password && { [user]: password },
   };
   const hasUsers = Object.keys(users).length > 0;
@@ -168,7 +168,7 @@ export function serveCommand(protocol?: Protocol, cluster?: ClusterFlags): Comma
         `[default: ${MANAGEMENT_PORT} if AMQP has ${PORTS.amqp}, or else none]`,
       "--rabbitmq-version <version>": "The version of RabbitMQ, such as 4 or 3.12.",
       "--kafka-version <version>": "The version of Kafka, 3 or 4.",
-      "--users-file <file>": "Further users, as lines of NAME=PASSWORD.",
+      "--users-file <file>": "Further users, as lines of NAME=PASSWORD or # comments.",
       "--definitions <file>": "Load RabbitMQ's definitions.json.",
       "--consumer-timeout <duration>":
         "How long a delivery may stay unacknowledged. [default: 30m]",

@@ -100,7 +100,7 @@ ifAllowed.test("`broker serve` names its addresses, and takes users, definitions
     return `${folder.path}/${name}`;
   };
   const flags = [
-    `--users-file ${file("users", "ada=a=b\r\n\n")}`,
+    `--users-file ${file("users", "ada=a=b\r\n\n#bob=old\n")}`,
     `--definitions ${file("definitions", '{"queues":[{"name":"given","vhost":"v"}]}')}`,
     `--vhost v --kafka-config num.partitions=3 --data ${folder.path}/data --sync never`,
     "--auto-create-topics true --max-message 1kb",
@@ -109,6 +109,8 @@ ifAllowed.test("`broker serve` names its addresses, and takes users, definitions
     const [, amqp, kafka] = /amqp:\/\/admin@(\S+) and kafka:\/\/admin@(\S+)/.exec(line)!;
     const run = terminal({ AMQP_URL: `amqp://ada:a%3Db@${amqp}/v`, KAFKA_URL: `kafka://${kafka}` });
     assertMatch(await run("queues"), /\ngiven /);
+    const commentedOut = terminal({ AMQP_URL: `amqp://%23bob:old@${amqp}/v` });
+    assertMatch(await commentedOut("queues"), /^1: .*ACCESS_REFUSED/);
     assertMatch(await run(`produce --queue given ${"x".repeat(2_000)}`), /^1: PRECONDITION_FAILED/);
     const login = `--password-file ${file("password", "sesame\n")}`;
     assertEquals(await run(`produce --topic t a ${login}`), "");

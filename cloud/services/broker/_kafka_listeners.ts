@@ -59,6 +59,12 @@ function protocolOf({ name }: Listener, configs: KafkaConfigs): string {
   return mapped ?? (/^(?:SSL|SASL_\w+)$/.test(name) ? name : "PLAINTEXT");
 }
 
+/** Removes Java's two kinds of comment from a JAAS configuration, except within quotes. */
+function withoutComments(jaas: string): string {
+  const tokens = /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\/\/.*|\/\*[^]*?(?:\*\/|$)/g;
+  return jaas.replace(tokens, (token) => token.startsWith("/") ? " " : token);
+}
+
 /** Returns the passwords by user name, from JAAS' `user_NAME="password"` or from Bitnami's lists. */
 function readUsers(
   container: Container,
@@ -77,8 +83,8 @@ function readUsers(
     (key.replaceAll("_", ".").startsWith(prefix) || key.startsWith("sasl"))
   );
   const text = inline.length > 0 || file === undefined
-    ? inline.map(([, value]) => value).join("\n")
-    : /\bKafkaServer\s*\{[^}]*/.exec(container.read(file))?.[0] ?? "";
+    ? inline.map(([, value]) => withoutComments(value)).join("\n")
+    : /\bKafkaServer\s*\{[^}]*/.exec(withoutComments(container.read(file)))?.[0] ?? "";
   const users = [...text.matchAll(/\buser_([^\s=]+)\s*=\s*["']([^"']+)/g)].map((match) =>
     match.slice(1)
   );
