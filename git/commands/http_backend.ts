@@ -7,9 +7,8 @@ import { decodeText, encodeText } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { createGitHost } from "../transport/host.ts";
-import type { ReceivePackOptions } from "../transport/receive_pack.ts";
 import { findServedRepository } from "../transport/transport.ts";
-import { openServed, receiveOptions } from "../verbs/connect.ts";
+import { openServed } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 
@@ -35,14 +34,8 @@ export async function run(cli: Cli): Promise<number> {
       using repository = openServed(cli, gitDir);
       return !write || repository.config.bool("http.receivepack", variable("REMOTE_USER") !== "");
     },
-    preReceive: (name, ...args) => withHooks(name, (hooks) => hooks.preReceive!(...args)),
-    update: (name, ...args) => withHooks(name, (hooks) => hooks.update!(...args)),
-    postReceive: (name, ...args) => withHooks(name, (hooks) => hooks.postReceive!(...args)),
+    hooks: true,
   });
-  function withHooks<T>(name: string, call: (hooks: ReceivePackOptions) => T): T {
-    using repository = openServed(cli, findServedRepository(encodeText(`${root}/${name}`))!);
-    return call(receiveOptions(repository));
-  }
   const response = await host(
     new Request(
       `http://localhost${path.split("/").map(encodeURIComponent).join("/")}?${

@@ -35,12 +35,13 @@ export const SERVE: Command<Cli, typeof OPTIONS> = {
   options: OPTIONS,
   aliases: { root: "data" },
   details: `A push to a repository that is not there makes it, unless --read-only is given.
+A push runs the repository's hooks, such as pre-receive.
 
 Each line of the --auth file grants access; everything else is refused:
     <user> <password or token> read|write <repository pattern>...
     *      -                   read|write <repository pattern>...
 
-Permissions: --allow-net --allow-read --allow-write --allow-env`,
+Permissions: --allow-net --allow-read --allow-write --allow-env, and --allow-run for hooks`,
   examples: ["--data repositories --auth access.txt"],
   run: host,
 };
@@ -85,6 +86,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     create: !readOnly,
     maxBodySize: MAX_BODY_BYTES,
     list: true,
+    hooks: true,
     authorize: (access) => !(access.write && readOnly) && rules(access),
   });
   const guard = new SiteGuard({ hostname, hasSecret: password !== undefined });

@@ -92,6 +92,15 @@ ifAllowed.test({
       const two = join(folder, "two");
       assertEquals(await git(two, "log", "--format=%s"), "second\nfirst\n");
       assertEquals(await git(two, "fsck", "--strict"), "");
+
+      const hooks = join(folder, "repositories/team/my project.git/hooks");
+      await Deno.mkdir(hooks, { recursive: true });
+      await Deno.writeTextFile(join(hooks, "pre-receive"), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+      await assertRejects(
+        () => git(one, "push", remote.replace("//", "//ada:s3cret@"), "+HEAD~:main"),
+        Error,
+        "pre-receive hook declined",
+      );
     } finally {
       server.kill();
       await reader.cancel();

@@ -33,6 +33,11 @@ export function userOf(request: Request): string {
   return authenticated.get(request) ?? credentialOf(request)?.name ?? "anonymous";
 }
 
+/** The user whom the rules recognised, which a client cannot choose. */
+export function verifiedUserOf(request: Request): string | undefined {
+  return authenticated.get(request);
+}
+
 function parseRule(line: string, at: number): Rule[] {
   if (/^\s*(#|$)/.test(line)) return [];
   const [name = "", secret = "", access, ...patterns] = splitWords(

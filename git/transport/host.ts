@@ -19,6 +19,7 @@ import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.
 import { absolutePath, isDirectory, listDirectory } from "../_files.ts";
 import { holdsRepository } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
+import type { Environment } from "../ident.ts";
 import { serveLfs } from "../lfs/server.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
 import { Repository } from "../repository.ts";
@@ -33,6 +34,8 @@ import {
 } from "./receive_pack.ts";
 import { pushOffers, receiveSettings, uploadSettings } from "./service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2, type UploadPackOptions } from "./upload_pack.ts";
+import { HostHooks } from "./_host_hooks.ts";
+import { verifiedUserOf } from "./access_rules.ts";
 
 export { accessRules } from "./access_rules.ts";
 export type { PushCommand, PushContext, PushVerdict } from "./receive_pack.ts";
@@ -74,6 +77,12 @@ export interface GitHostOptions {
    * as in Git, a version 2 client that knows an id gets what they lead to.
    */
   readonly hideRef?: (repository: string, name: string) => boolean;
+  /**
+   * Run each repository's hook programs after the callbacks, and obey the user's global settings
+   * and `receive.denyCurrentBranch=updateInstead`. A hook is killed after `timeoutMs`, except
+   * `reference-transaction`. By default, hooks are skipped with a warning, which `false` turns off.
+   */
+  readonly hooks?: boolean;
   /** Called before a push changes refs; a text refuses it. */
   readonly preReceive?: (
     repository: string,
@@ -285,6 +294,7 @@ const HOST_OPTIONS: OptionRules<GitHostOptions> = {
   list: truthy,
   create: truthy,
   hideRef: "function",
+  hooks: "boolean",
   preReceive: "function",
   update: "function",
   postReceive: "function",
@@ -312,7 +322,7 @@ const HOST_POLICY: OptionPolicy = { required: ["root"] };
  * comes goes to a quarantine directory on disk. Work is done in slices of some 20 ms, is paced by
  * the client's reading, and ends when the client goes away. A push is connected and checked before
  * it counts; the `receive.*`, `uploadpack.*` and `transfer.*` settings of each repository hold. Its
- * hook programs are not run: the callbacks take their place.
+ * hook programs run only with the option `hooks`.
  *
  * A bundled host packs its repositories in the main thread, so requests wait meanwhile. To avoid
  * that, set `gc.auto` to 0 and run `git gc` yourself.
@@ -341,6 +351,8 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     signal: options.signal,
     report: (...outcome) => callSafely(() => options.onPacked?.(...outcome), printFailure),
   });
+  const hooks = new HostHooks({ root: encodeText(root), isEnabled: options.hooks, timeoutMs });
+  const { environment } = hooks;
   let active = 0;
   const begin = (): RequestScope => {
     active++;
@@ -378,7 +390,8 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
         route: action.slice("info/lfs/".length),
         endpoint: `${publicOrigin(request)}${base}/${match[1]}/info/lfs`,
         body: bodyChunks(request, bodyLimit, scope),
-        open: (write) => openForLfs(options, root, { repository: name, write, request }),
+        open: (write) =>
+          openForLfs(options, root, { repository: name, write, request }, environment),
       }).finally(() => scope.close());
     }
     const service = action === "info/refs" ? url.searchParams.get("service") : action;
@@ -425,7 +438,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     try {
       const path = found === undefined ? `${root}/${name}` : decodeText(found);
       if (found === undefined) Repository.init(path, { bare: true }).close();
-      const repository = Repository.open(path);
+      const repository = Repository.open(path, { environment });
       scope.onClose(() => repository.close());
       const { config } = repository;
       if (config.bool(write ? "http.receivepack" : "http.uploadpack") === false) {
@@ -443,6 +456,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
       if (write) {
         const settings = receiveSettings(config);
         const { preReceive, update, postReceive } = options;
+        const programs = hooks.forPush(repository, verifiedUserOf(request));
         const maxPackSize = options.maxPackSize ??
           (config.int("receive.maxinputsize") || bodyLimit);
         parts = receivePack(repository, bodyChunks(request, bodyLimit, scope), {
@@ -453,15 +467,21 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
           maxObjectSize: options.maxObjectSize ?? 256 * 1024 ** 2,
           maxCommands: options.maxCommands ?? 100_000,
           signal: scope.signal,
-          ...(preReceive &&
-            { preReceive: (list, context) => runHook(() => preReceive(name, list, context)) }),
-          ...(update &&
-            { update: (command, context) => runHook(() => update(name, command, context)) }),
-          postReceive: (list, context) => {
+          ...programs,
+          preReceive: async (list, context) => {
+            const verdict = await runHook(() => preReceive?.(name, list, context));
+            return verdict === undefined ? programs.preReceive?.(list, context) : verdict;
+          },
+          update: async (command, context) => {
+            const verdict = await runHook(() => update?.(name, command, context));
+            return verdict === undefined ? programs.update?.(command, context) : verdict;
+          },
+          postReceive: async (list, context) => {
             adoptHead(repository, list);
             housekeeper.afterPush(name, repository);
-            // The refs have changed: as in Git, the push succeeds whatever this hook does.
-            return runHook(() => postReceive?.(name, list, context)).catch(printFailure);
+            // The refs have changed: as in Git, the push succeeds whatever these hooks do.
+            await runHook(() => postReceive?.(name, list, context)).catch(printFailure);
+            await runHook(() => programs.postReceive?.(list, context)).catch(printFailure);
           },
         });
       } else {
@@ -538,6 +558,7 @@ async function openForLfs(
   options: GitHostOptions,
   root: string,
   access: HostAccess,
+  environment: Environment,
 ): Promise<ByteString | Response> {
   const { repository: name, write } = access;
   // LFS clients add `.git` to every URL.
@@ -552,7 +573,7 @@ async function openForLfs(
   }
   using repository = found === undefined
     ? Repository.init(`${root}/${name}`, { bare: true })
-    : Repository.open(decodeText(found));
+    : Repository.open(decodeText(found), { environment });
   return repository.config.bool(write ? "http.receivepack" : "http.uploadpack", true)
     ? repository.paths.commonDir
     : plain(403, "Forbidden by the repository's settings");

@@ -4,22 +4,19 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, shellQuote, toByteString } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, shellQuote } from "../_bytes.ts";
 import { isAbsolute, stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { isExecutable, runChild, runProgram, shellPath } from "../_program.ts";
+import { runChild, shellPath } from "../_program.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
-import type { GitIndex } from "../index_file.ts";
-import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { LOCAL_VARIABLES, Repository } from "../repository.ts";
 import { ensureSafe } from "../discovery.ts";
-import { diffTreeIndex } from "../status.ts";
 import { type BundleHeader, isBundle } from "../transport/bundle.ts";
 import { type FetchRequest, isConnected } from "../transport/fetch_pack.ts";
 import { HttpTransport } from "../transport/http_transport.ts";
-import type { PushCommand, PushContext, ReceivePackOptions } from "../transport/receive_pack.ts";
+import type { ReceivePackOptions } from "../transport/receive_pack.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
 import { receiveSettings, uploadSettings } from "../transport/service_settings.ts";
 import {
@@ -30,11 +27,11 @@ import {
   ProcessTransport,
   type Transport,
 } from "../transport/transport.ts";
-import { SwitchError, switchTree } from "../worktree.ts";
 import { hasPromisor } from "./promisor.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { CommandCredentials } from "./credentials.ts";
 import { traced } from "./_packet_trace.ts";
+import { receiveHooks } from "../transport/receive_hooks.ts";
 
 /** The environment of another repository. */
 function foreignEnvironment(context: Context): { get(name: string): ByteString | undefined } {
@@ -50,119 +47,12 @@ export function openServed(context: Context, gitDir: ByteString): Repository {
   });
 }
 
-/** Runs a hook of a repository that is pushed to; its output goes to the client. */
-function runServedHook(
-  repository: Repository,
-  name: string,
-  args: readonly ByteString[],
-  input: ByteString | undefined,
-  push: PushContext,
-  environment: Record<string, string> = {},
-): number {
-  const { gitDir, commonDir } = repository.paths;
-  const directory = repository.config.get("core.hookspath") ?? `${commonDir}/hooks`;
-  const path = isAbsolute(directory) ? `${directory}/${name}` : `${gitDir}/${directory}/${name}`;
-  if (!isExecutable(path)) return 0;
-  const env: Record<string, string | undefined> = {
-    ...Object.fromEntries(LOCAL_VARIABLES.map((name) => [name, undefined])),
-    ...environment,
-    GIT_DIR: ".",
-  };
-  env.GIT_PUSH_OPTION_COUNT = String(push.options.length);
-  push.options.forEach((option, i) => env[`GIT_PUSH_OPTION_${i}`] = decodeText(option));
-  if (push.options.length === 0) delete env.GIT_PUSH_OPTION_COUNT;
-  const { code, stdout } = runProgram([path, ...args], {
-    cwd: gitDir,
-    env,
-    input,
-    stdout: "capture",
-    stderr: "stdout",
-  });
-  if (stdout.length > 0) push.say(toByteString(stdout));
-  return code;
-}
-
 /** The settings and hooks of the serving side of push for a repository. */
 export function receiveOptions(repository: Repository): ReceivePackOptions {
-  const lines = (commands: readonly PushCommand[]): ByteString =>
-    commands.map((one) => `${one.oldId} ${one.newId} ${one.name}\n`).join("");
-  const quarantined = (push: PushContext): Record<string, string> => ({
-    GIT_OBJECT_DIRECTORY: decodeText(push.quarantine),
-    GIT_ALTERNATE_OBJECT_DIRECTORIES: repository.objects.directories().map(decodeText).join(":"),
-    GIT_QUARANTINE_PATH: decodeText(push.quarantine),
-  });
   return {
     ...receiveSettings(repository.config, repository.environment.get("GIT_NAMESPACE")),
-    preReceive: (commands, push) =>
-      runServedHook(
-          repository,
-          "pre-receive",
-          [],
-          lines(commands),
-          push,
-          quarantined(push),
-        ) === 0
-        ? undefined
-        : "pre-receive hook declined",
-    update: (command, push) =>
-      runServedHook(
-          repository,
-          "update",
-          [command.name, command.oldId, command.newId],
-          undefined,
-          push,
-        ) === 0
-        ? undefined
-        : "hook declined",
-    postReceive: (commands, push) => {
-      runServedHook(repository, "post-receive", [], lines(commands), push);
-      runServedHook(
-        repository,
-        "post-update",
-        commands.map((command) => command.name),
-        undefined,
-        push,
-      );
-    },
-    updateWorktree: (command) => updateWorktree(repository, command),
+    ...receiveHooks(repository),
   };
-}
-
-/** Brings the worktree of a branch that was pushed to along. */
-function updateWorktree(repository: Repository, command: PushCommand): string | undefined {
-  const { index, dirty } = worktreeState(repository);
-  if (dirty) return "the working tree has uncommitted changes";
-  const before = repository.head();
-  const tree = (id: ByteString): ByteString => commitLinks(repository.objects, id).tree;
-  try {
-    using lock = repository.lockIndex();
-    switchTree(
-      repository,
-      index,
-      before === undefined ? undefined : tree(before),
-      tree(command.newId),
-      {},
-    );
-    repository.writeIndex(index, lock);
-    return undefined;
-  } catch (error) {
-    if (error instanceof SwitchError || error instanceof GitError) {
-      return "the pushed files cannot be checked out";
-    }
-    throw error;
-  }
-}
-
-function worktreeState(repository: Repository): { index: GitIndex; dirty: boolean } {
-  const index = repository.readIndex();
-  const head = repository.head();
-  const staged = diffTreeIndex(
-    repository,
-    head === undefined ? undefined : commitLinks(repository.objects, head).tree,
-    index,
-    { cached: false },
-  );
-  return { index, dirty: staged.length > 0 };
 }
 
 const FIRST_WORD = /"[^"]*"|'[^']*'|\S+/;

@@ -1,0 +1,110 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { serve } from "../../web/server/mod.ts";
+import { withProcess } from "../_process.ts";
+import { env } from "../methods/_test_repositories.ts";
+import { accessRules, createGitHost } from "../transport/host.ts";
+import { testWithGit } from "./_test_workshop.ts";
+
+const BARE = "git clone -q --bare up app.git; git -C app.git branch old";
+
+function host(root, options = { hooks: true }) {
+  const process = { cwd: root, env: { ...env, HOME: root, GIT_CONFIG_GLOBAL: `${root}/global` } };
+  const handler = withProcess(process, () => createGitHost({ root, ...options }));
+  return serve({ port: 0, hostname: "127.0.0.1" }, handler);
+}
+
+function hook(path, script) {
+  Deno.writeTextFileSync(path, `#!/bin/sh\n${script}\n`);
+  Deno.chmodSync(path, 0o755);
+}
+
+for (const name of ["pre-receive", "update", "reference-transaction"]) {
+  testWithGit(`the host refuses what the hook ${name} refuses`, async ({ root, sh }) => {
+    await sh(BARE);
+    hook(`${root}/app.git/hooks/${name}`, "echo protected >&2; exit 1");
+    const before = await sh("git ls-remote app.git");
+    await using server = host(root);
+
+    for (const base of [root, server.url]) {
+      const said = await sh(`! git -C up push ${base}/app.git main:new +main~:main :old 2>&1`);
+      assertStringIncludes(said, "protected");
+      assertEquals(await sh("git ls-remote app.git"), before);
+    }
+  });
+}
+
+testWithGit("the host's hooks see what Git's see", async ({ root, sh }) => {
+  await sh(`${BARE}; cd up; save a three`);
+  const id = await sh("git -C up rev-parse main");
+  for (const name of ["pre-receive", "update", "post-receive", "post-update"]) {
+    const report = `echo ${name} "$@" $GIT_DIR; cat; git cat-file -t ${id}`;
+    hook(`${root}/app.git/hooks/${name}`, `{ ${report}; } >> seen 2>&1`);
+  }
+  await sh("cp -R app.git twin.git");
+  await using server = host(root);
+
+  for (const url of ["../twin.git", `${server.url}/app.git`]) {
+    await sh(`cd up; git push ${url} main; git push ${url} :old`);
+  }
+  assertEquals(await sh("cat app.git/seen"), await sh("cat twin.git/seen"));
+});
+
+testWithGit("a hook knows the user, and can call its own host", async ({ root, sh }) => {
+  await sh(BARE);
+  await using server = host(root, { hooks: true, authorize: accessRules("ada pw write *") });
+  const url = `${server.url.replace("//", "//ada:pw@")}/app.git`;
+  hook(`${root}/app.git/hooks/post-receive`, `echo by $REMOTE_USER; git ls-remote ${url}`);
+
+  assertMatch(await sh(`git -C up push ${url} main:new 2>&1`), /by ada.*refs\/heads\/new/s);
+});
+
+testWithGit("the host obeys the user's global settings", async ({ root, sh }) => {
+  await sh(`${BARE}; mkdir guards; git config -f global receive.denyDeletes true
+    git config -f global core.hooksPath '~/guards'`);
+  hook(`${root}/guards/update`, "exit 1");
+  await using server = host(root);
+
+  const said = await sh(`! git -C up push ${server.url}/app.git :old main:new 2>&1`);
+  assertStringIncludes(said, "old (deletion prohibited)");
+  assertStringIncludes(said, "new (hook declined)");
+});
+
+testWithGit("a pushed file never runs as a hook", async ({ root, sh }) => {
+  await sh(`mkdir hosted; ln -s ../site hosted/site
+    git clone -q up site; git -C site config receive.denyCurrentBranch updateInstead
+    git init -q --bare up/inner; touch up/inner/objects/keep up/inner/refs/keep`);
+  hook(`${root}/up/inner/hooks/pre-receive`, `touch ${root}/ran`);
+  await using server = host(`${root}/hosted`);
+  await sh(`cd up; git add .; git commit -qm inner; git push ${server.url}/site main
+    test -x ../site/inner/hooks/pre-receive`);
+
+  for (
+    const [setup, name] of [
+      [":", "site/inner"],
+      ["ln -s ../../inner/hooks/pre-receive site/.git/hooks", "site"],
+      ["git -C site config core.hooksPath ../inner/hooks", "site"],
+    ]
+  ) {
+    const said = await sh(`${setup}; ! git -C up push ${server.url}/${name} main:new 2>&1`);
+    assertStringIncludes(said, "a push could have written");
+    await sh("test ! -e ran");
+  }
+});
+
+testWithGit("a host without the option warns once of a skipped hook", async ({ root, sh }) => {
+  await sh(BARE);
+  hook(`${root}/app.git/hooks/pre-receive`, "exit 1");
+  await using server = host(root, {});
+
+  const { warn } = console;
+  const warnings = [];
+  console.warn = (text) => warnings.push(text);
+  try {
+    await sh(`for name in b c; do git -C up push ${server.url}/app.git main:$name; done`);
+  } finally {
+    console.warn = warn;
+  }
+  assertEquals(warnings.length, 1);
+  assertMatch(warnings[0], /pre-receive.*hooks: true/);
+});
