@@ -9,6 +9,8 @@ import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { LockFile } from "./lock_file.ts";
 import { isHex } from "./objects/objects.ts";
 
+const LOCK_TIMEOUT_MS = 1000;
+
 /** The commits at which history ends; none in a complete repository. */
 export function readShallow(commonDir: ByteString): ObjectId[] {
   const text = readTextIfAny(`${commonDir}/shallow`);
@@ -24,10 +26,26 @@ export function writeShallow(
   commits: Iterable<ObjectId>,
   fsync = true,
 ): void {
-  using lock = LockFile.take(`${commonDir}/shallow`, 1000);
+  using lock = LockFile.take(`${commonDir}/shallow`, LOCK_TIMEOUT_MS);
+  commitShallow(lock, commits, fsync);
+}
+
+/** Drops the commits that `keep` rejects, without losing another process's change. */
+export function filterShallow(
+  commonDir: ByteString,
+  keep: (id: ObjectId) => boolean,
+  fsync: boolean,
+): void {
+  if (readShallow(commonDir).every(keep)) return;
+
+  using lock = LockFile.take(`${commonDir}/shallow`, LOCK_TIMEOUT_MS);
+  commitShallow(lock, readShallow(commonDir).filter(keep), fsync);
+}
+
+function commitShallow(lock: LockFile, commits: Iterable<ObjectId>, fsync: boolean): void {
   const sorted = [...new Set(commits)].sort();
   if (sorted.length === 0) {
-    removeFile(`${commonDir}/shallow`);
+    removeFile(lock.path);
     return;
   }
   lock.write(sorted.map((id) => `${id}\n`).join(""));

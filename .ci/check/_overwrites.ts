@@ -23,6 +23,10 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "file": POINTER,
   },
   "_raw_names.ts": { "file": SCRATCH, "path": "a folder that is only listed" },
+  "commands/_forget_pruned.ts": {
+    "`${objects.directory}/info/commit-graph`": OURS,
+    "`${objects.directory}/info/commit-graphs`": OURS,
+  },
   "commands/_pager.ts": { "directory": SCRATCH, "fifo": SCRATCH },
   "commands/_patch_mode.ts": { "file": OURS },
   "commands/_worktree_links.ts": { "file": POINTER },
@@ -86,6 +90,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "`${this.path}.lock`": "`LockFile`, whose callers are listed here",
   },
   "repository.ts": { "this.indexPath": OURS },
+  "shallow.ts": { "lock.path": OURS },
   "submodules.ts": {
     "`${workTree}/.git`": POINTER,
     "`${submoduleWorktree(outer, path)}/.git`": POINTER,

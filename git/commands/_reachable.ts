@@ -4,9 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
-import { corrupt } from "../errors.ts";
-import { readIndex } from "../index_file.ts";
+import { readTextIfAny, stat } from "../_files.ts";
+import { corrupt, GitError } from "../errors.ts";
+import { type GitIndex, readIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import type { FileRefStore } from "../refs/ref_store.ts";
@@ -14,6 +14,10 @@ import { openRefStore } from "../refs/reftable_store.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";
 import { listWorktrees } from "../worktree_list.ts";
+import { commitLinks } from "../merge_base.ts";
+import { type ObjectStore, readTag, readTree } from "../objects/object_store.ts";
+import { hasPromisor } from "../verbs/promisor.ts";
+import { idsInPacks } from "./_pack_ids.ts";
 
 /**
  * The objects that a worktree's refs and `HEAD` name. Throws `GitError` ("corrupt") for a damaged
@@ -39,6 +43,19 @@ export function requireSoundRefs(repository: Repository): void {
   }
 }
 
+/** The cached trees of an index, and the sides of its resolved conflicts. */
+function* idsInExtensions({ cacheTree, resolveUndo }: GitIndex): Generator<ObjectId> {
+  const trees = cacheTree === undefined ? [] : [cacheTree];
+  for (const { count, id, children } of trees) {
+    if (count >= 0) yield id;
+    for (const child of children.values()) trees.push(child);
+  }
+
+  for (const { ids, modes } of resolveUndo.values()) {
+    yield* ids.filter((_, at) => modes[at] !== 0 && !isGitlinkMode(modes[at]!));
+  }
+}
+
 /** Objects from which everything that is in use can be reached, with the paths of those in an index. */
 export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteString }[] {
   const out = new Map<ObjectId, ByteString>();
@@ -57,9 +74,12 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
         add(entry.newId);
       }
     }
-    for (const entry of readIndex(`${worktree.gitDir}/index`, algorithm).entries) {
+    const index = readIndex(`${worktree.gitDir}/index`, algorithm);
+    for (const entry of index.entries) {
       if (!isGitlinkMode(entry.mode)) add(entry.id, entry.path);
     }
+    for (const id of idsInExtensions(index)) add(id);
+
     // The objects that an unfinished operation still needs.
     for (
       const name of [
@@ -86,13 +106,87 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
   return [...out].map(([id, name]) => ({ id, name }));
 }
 
-/** Ids of everything in use. Objects that a partial clone left out are skipped. */
-export function objectsInUse(repository: Repository): Set<ObjectId> {
-  const out = new Set<ObjectId>();
-  for (
-    const object of walkObjects(repository.objects, {
-      include: rootsInUse(repository),
-    })
-  ) out.add(object.id);
-  return out;
+/** An object, with the name under which it was found. */
+interface Reached {
+  id: ObjectId;
+  path: ByteString;
+}
+
+/** The objects that a stored object names. */
+function linksOf(objects: ObjectStore, id: ObjectId): Reached[] {
+  switch (objects.describe(id)?.type) {
+    case "commit": {
+      const { tree, parents } = commitLinks(objects, id);
+      return [...parents, tree].map((id) => ({ id, path: "" }));
+    }
+    case "tree":
+      return readTree(objects, id).filter(({ mode }) => !isGitlinkMode(mode))
+        .map(({ id, name }) => ({ id, path: name }));
+    case "tag":
+      return [{ id: readTag(objects, id).object, path: "" }];
+    default:
+      return [];
+  }
+}
+
+/** Walks the stored objects that are not yet in `seen`, and adds them. Nothing is downloaded. */
+function* walkStored(
+  objects: ObjectStore,
+  roots: Iterable<ObjectId>,
+  seen: Set<ObjectId>,
+  follow: typeof linksOf,
+): Generator<Reached> {
+  const pending = Array.from(roots, (id) => ({ id, path: "" }));
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    if (seen.has(next.id)) continue;
+    seen.add(next.id);
+    if (!objects.has(next.id)) continue;
+
+    yield next;
+    for (const link of follow(objects, next.id)) if (!seen.has(link.id)) pending.push(link);
+  }
+}
+
+/** Everything in use, or reached from `more`. Objects that a partial clone left out are skipped. */
+export function objectsInUse(
+  repository: Repository,
+  more: readonly ObjectId[] = [],
+): Iterable<Reached> {
+  const { objects, config } = repository;
+  const include = [...rootsInUse(repository), ...more.map((id) => ({ id }))];
+  return hasPromisor(config)
+    ? walkStored(objects, include.map(({ id }) => id), new Set(), linksOf)
+    : walkObjects(objects, { include });
+}
+
+/** A damaged object that nothing uses must not stop the maintenance. */
+function readableLinksOf(objects: ObjectStore, id: ObjectId): Reached[] {
+  try {
+    return linksOf(objects, id);
+  } catch (error) {
+    if (error instanceof GitError) return [];
+    throw error;
+  }
+}
+
+/** The unused objects that were stored since a time (seconds), and all that they reach. */
+export function recentObjects(
+  { objects }: Repository,
+  inUse: ReadonlySet<ObjectId>,
+  since: number,
+): Set<ObjectId> {
+  const isRecent = (path: ByteString | undefined) =>
+    path !== undefined && (stat(path)?.mtime?.getTime() ?? Infinity) / 1000 >= since;
+  const packs = objects.packs().filter(({ path }) =>
+    path.startsWith(`${objects.directory}/`) && isRecent(`${path}.pack`)
+  );
+  const roots = [
+    ...[...objects.looseIds(true)].filter((id) =>
+      !inUse.has(id) && isRecent(objects.loosePath(id))
+    ),
+    ...[...idsInPacks(packs)].filter((id) => !inUse.has(id)),
+  ];
+
+  const reached = walkStored(objects, roots, new Set(inUse), readableLinksOf);
+  return new Set(Array.from(reached, ({ id }) => id));
 }

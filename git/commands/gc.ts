@@ -17,6 +17,7 @@ import { run as reflog } from "./reflog.ts";
 import { run as repack } from "./repack.ts";
 import { run as rerereCommand } from "./rerere.ts";
 import { run as worktreeCommand } from "./worktree.ts";
+import { expiryTime } from "./_revision_arguments.ts";
 
 /** The load of the fuller of the limits `gc.auto` and `gc.autoPackLimit`; above 1, it is exceeded. */
 function clutter({ repo: { config, objects } }: Cli): number {
@@ -100,12 +101,18 @@ function recordChores({ config }: Cli): Chore[] {
 }
 
 /** The chores that pack objects, by how long unreachable ones are spared. */
-function objectChores({ config }: Cli, o: Options): Chore[] {
+function objectChores(cli: Cli, o: Options): Chore[] {
+  const { config } = cli;
   if (config.bool("extensions.preciousobjects", false)) return [];
 
   const given = o.values.get("prune");
   const stated = typeof given === "string" ? given : config.get("gc.pruneexpire") ?? "2.weeks.ago";
   const grace = o.negated("prune") ? "never" : stated;
+
+  // A mistake must stop the run before its first chore. As in Git, only the flag takes "false".
+  expiryTime(cli, grace);
+  if (grace === "false" && given !== grace) die("gc.pruneExpire must be a time, 'now' or 'never'");
+
   const effort = Object.entries(o.flag("aggressive") ? { depth: 50, window: 250 } : {})
     .map(([name, usual]) => `--${name}=${config.int(`gc.aggressive${name}`) ?? usual}`);
 

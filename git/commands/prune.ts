@@ -6,21 +6,15 @@
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, removeEmptyDirectory, removeFile, removeTree, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "./_options.ts";
-import { objectsInUse } from "./_reachable.ts";
-import { timeArgument } from "./_revision_arguments.ts";
+import { objectsInUse, recentObjects } from "./_reachable.ts";
+import { expiryTime } from "./_revision_arguments.ts";
+import { forgetPruned } from "./_forget_pruned.ts";
 
 /** The name of a folder of loose objects. */
 const BUCKET = /^[0-9a-f]{2}$/;
-
-function limitOf(cli: Cli, text: ByteString): number {
-  if (text === "now" || text === "all") return Infinity;
-  if (text === "never" || text === "false") return -Infinity;
-  return timeArgument(cli, text);
-}
 
 const OPTIONS: OptionSpecs = [
   { names: ["n", "dry-run"] },
@@ -46,27 +40,17 @@ function inventory(root: ByteString): ByteString[] {
 function garbageAmong(
   cli: Cli,
   files: ByteString[],
-  isOld: (file: ByteString) => boolean,
+  limit: number,
   kept: ObjectId[],
 ): Map<ObjectId, ByteString> {
   const garbage = new Map(files.map((file) => [file.replace("/", ""), file]));
   if (garbage.size === 0) return garbage;
 
-  const spare = (ids: ObjectId[]): void => {
-    for (const { id } of walkObjects(cli.repo.objects, { include: ids.map((id) => ({ id })) })) {
-      garbage.delete(id);
-    }
-  };
-  spare(kept);
-  for (const id of objectsInUse(cli.repo)) garbage.delete(id);
+  const inUse = new Set(Array.from(objectsInUse(cli.repo, kept), ({ id }) => id));
+  for (const id of inUse) garbage.delete(id);
+  if (garbage.size === 0) return garbage;
 
-  const young = [...garbage].filter(([, file]) => !isOld(file)).map(([id]) => id);
-  for (const id of young) garbage.delete(id);
-  for (const id of young) {
-    try {
-      if (garbage.size > 0) spare([id]);
-    } catch { /* It leads to something that is gone already. */ }
-  }
+  for (const id of recentObjects(cli.repo, inUse, limit)) garbage.delete(id);
   return garbage;
 }
 
@@ -78,7 +62,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const kept = o.rest.map((name) =>
     cli.tryRevision(name) ?? die(`Cannot find an object named '${name}'`)
   );
-  const limit = limitOf(cli, o.text("expire") ?? "now");
+  const limit = expiryTime(cli, o.text("expire") ?? "now");
   if (config.bool("extensions.preciousobjects", false)) {
     die("Cannot delete objects: extensions.preciousObjects is set");
   }
@@ -90,7 +74,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const matching = (pattern: RegExp) => files.filter((file) => pattern.test(file));
   const stale = (pattern: RegExp) => matching(pattern).filter(isOld).map(pathOf);
   const loose = matching(new RegExp(`^../[0-9a-f]{${algorithm.hexSize - 2}}$`));
-  const garbage = garbageAmong(cli, loose, isOld, kept);
+  const garbage = garbageAmong(cli, loose, limit, kept);
   const unfinished = stale(/^..\/tmp_obj_/);
 
   const isDry = o.flag("dry-run");
@@ -105,5 +89,6 @@ export function run(cli: Cli, args: ByteString[]): number {
   ) removeFile(path);
   for (const path of stale(/^tmp_objdir-/)) removeTree(path);
   for (const bucket of matching(BUCKET)) removeEmptyDirectory(pathOf(bucket));
+  forgetPruned(cli.repo);
   return 0;
 }

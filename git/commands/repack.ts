@@ -15,16 +15,16 @@ import {
 import type { Pack } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
-import { walkObjects } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { idsInPacks } from "./_pack_ids.ts";
-import { rootsInUse } from "./_reachable.ts";
-import { timeArgument } from "./_revision_arguments.ts";
+import { objectsInUse, recentObjects } from "./_reachable.ts";
+import { expiryTime } from "./_revision_arguments.ts";
 import { run as multiPackIndex } from "./multi_pack_index.ts";
 import { run as prunePacked } from "./prune_packed.ts";
 import { run as updateServerInfo } from "./update_server_info.ts";
+import { forgetPruned } from "./_forget_pruned.ts";
 
 /** Options that say how a pack is written, with the configured values. */
 function writerOptions(cli: Cli, text: (name: string) => string | undefined): PackWriterOptions {
@@ -47,7 +47,9 @@ function spillOrphans(
   const staying = objects.packs().filter((pack) => !going.includes(pack));
   const survives = (id: ObjectId) =>
     staying.some((pack) => pack.find(id) >= 0) || objects.loosePath(id) !== undefined;
-  const rescued = [...lastSeen].filter(([id, time]) => time >= spared && !survives(id));
+  const hasExpired = [...lastSeen.values()].some((time) => time < spared);
+  const recent = hasExpired ? recentObjects(cli.repo, reachable, spared) : lastSeen;
+  const rescued = [...lastSeen].filter(([id]) => recent.has(id) && !survives(id));
 
   for (const [id, time] of rescued) {
     const object = objects.read(id);
@@ -155,7 +157,7 @@ function planOf({ repo, config }: Cli, o: Options): Plan {
     }
     preserved.add(id);
   };
-  for (const { id, path } of walkObjects(objects, { include: rootsInUse(repo) })) {
+  for (const { id, path } of objectsInUse(repo)) {
     preserve(id, path, trusted);
   }
   if (o.flag("keep-unreachable")) {
@@ -185,7 +187,7 @@ function carryOut(cli: Cli, o: Options, { contents, preserved, obsolete }: Plan)
       cli,
       obsolete,
       preserved,
-      limit === undefined ? -Infinity : timeArgument(cli, limit),
+      limit === undefined ? -Infinity : expiryTime(cli, limit),
     );
   }
 
@@ -203,6 +205,7 @@ function carryOut(cli: Cli, o: Options, { contents, preserved, obsolete }: Plan)
   if (o.flag("d")) {
     deletePacks(cli, directory, obsolete.filter(({ path }) => path !== written?.path));
     prunePacked(cli, ["-q"]);
+    forgetPruned(cli.repo);
   }
   if (!written && !["a", "A", "quiet"].some((name) => o.flag(name))) {
     cli.err("All objects are packed already.\n");
