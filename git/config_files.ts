@@ -188,3 +188,10 @@ function overrideKey(key: ByteString): ByteString {
 export function localValue(config: Config, key: ByteString): ByteString | undefined {
   return config.entries.findLast((entry) => entry.key === key && entry.scope === "local")?.value;
 }
+
+/** Whether the settings are those of a partial clone. */
+export function hasPromisor({ entries }: Config): boolean {
+  return entries.some(({ key, value }) =>
+    key === "extensions.partialclone" || (/^remote\..*\.promisor$/.test(key) && value !== "false")
+  );
+}

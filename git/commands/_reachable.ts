@@ -16,8 +16,8 @@ import { walkObjects } from "../rev_list.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import { commitLinks } from "../merge_base.ts";
 import { type ObjectStore, readTag, readTree } from "../objects/object_store.ts";
-import { hasPromisor } from "../verbs/promisor.ts";
 import { idsInPacks } from "./_pack_ids.ts";
+import { hasPromisor } from "../config_files.ts";
 
 /**
  * The objects that a worktree's refs and `HEAD` name. Throws `GitError` ("corrupt") for a damaged

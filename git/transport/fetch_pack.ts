@@ -5,7 +5,8 @@
  */
 import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import { realHistory, setShallow } from "../merge_base.ts";
+import { commitLinks, realHistory, setShallow, shallowCommits } from "../merge_base.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
 import { checkerSettings } from "../objects/fsck_settings.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -18,9 +19,10 @@ import { type NegotiationAlgorithm, Negotiator } from "./negotiator.ts";
 import { PackReceiver, type ReceivedPack } from "./pack_receiver.ts";
 import type { PacketStream } from "./packet_stream.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
-import { addShallowRoots } from "./shallow_roots.ts";
+import { newShallowRoots } from "./shallow_roots.ts";
 import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
+import { hasPromisor } from "../config_files.ts";
 
 /**
  * A ref of another repository.
@@ -273,7 +275,8 @@ export class FetchSession {
       repository,
       request,
       negotiator: this.#startNegotiation(repository, request),
-      own: readShallow(repository.paths.commonDir),
+      // The remote would take a pruned end for a commit that we have.
+      own: readShallow(repository.paths.commonDir).filter((id) => repository.objects.has(id)),
       filtered: request.filter !== undefined && this.supports("filter"),
       shallow: [],
       unshallow: [],
@@ -294,7 +297,8 @@ export class FetchSession {
     const offeredRoots = deepens ? [] : [...state.shallow, ...this.#remoteShallow];
     const shallowChanged = deepens || request.cloning
       ? moveEnds(state, [...state.shallow, ...offeredRoots])
-      : request.updateShallow === true && addShallowRoots(repository, request.wants, offeredRoots);
+      : request.updateShallow === true &&
+        moveEnds(state, newShallowRoots(repository, request.wants, offeredRoots));
     return { pack, filtered: state.filtered, shallowChanged, offeredRoots };
   }
 
@@ -488,11 +492,37 @@ function cutsHistory({ depth = 0, since, not = [] }: FetchRequest): boolean {
   return depth > 0 || since !== undefined || not.length > 0;
 }
 
+/** Whether the wanted history, and that below the lifted ends, is here down to `ends`. */
+function isWholeWithin(state: FetchState, ends: ReadonlySet<ObjectId>): boolean {
+  const { repository, request, own, filtered } = state;
+  const { objects, config } = repository;
+  const promised = filtered || hasPromisor(config);
+  const lifted = own.filter((id) => !ends.has(id));
+
+  using _real = realHistory(objects);
+  const before = shallowCommits(objects);
+  setShallow(objects, ends);
+  try {
+    // Our refs vouch only for the history above the old ends.
+    const isDeepened = promised ? hasAncestors(objects, lifted) : hasHistory(objects, lifted, []);
+    return isDeepened && isConnected(repository, request.wants, { promised });
+  } finally {
+    setShallow(objects, before);
+  }
+}
+
+function hasAncestors(store: FileObjectStore, commits: readonly ObjectId[]): boolean {
+  const reached = new Set(commits);
+  for (const id of reached) {
+    if (!store.has(id)) return false;
+    for (const parent of commitLinks(store, id).parents) reached.add(parent);
+  }
+  return true;
+}
+
 /** Records where the history ends once the pack is in place. Returns whether that has changed. */
-function moveEnds(
-  { repository, own, unshallow }: FetchState,
-  announced: readonly ObjectId[],
-): boolean {
+function moveEnds(state: FetchState, announced: readonly ObjectId[]): boolean {
+  const { repository, request, own, unshallow } = state;
   const { objects, paths, fsync } = repository;
   const lifted = new Set(unshallow);
   const ends = new Set(
@@ -500,6 +530,10 @@ function moveEnds(
   );
   if (ends.size === own.length && own.every((id) => ends.has(id))) return false;
 
+  // A clone has no history to lose.
+  if (!request.cloning && !isWholeWithin(state, ends)) {
+    throw new GitError("protocol", "The fetched history is incomplete, so its depth is unchanged");
+  }
   writeShallow(paths.commonDir, ends, fsync);
   setShallow(objects, ends);
   return true;
@@ -657,6 +691,14 @@ export function isConnected(
   using _real = realHistory(store);
   const known = repository.refs.list().filter((ref) => !ref.broken && store.has(ref.id))
     .map((ref) => ref.id);
+  return hasHistory(store, tips, known);
+}
+
+function hasHistory(
+  store: FileObjectStore,
+  tips: readonly ObjectId[],
+  known: readonly ObjectId[],
+): boolean {
   const has = (id: ObjectId): boolean => store.hasLocally(id);
   const walk = findUnconnected(store, tips, known, { has });
   for (let step = walk.next();; step = walk.next()) {

@@ -27,11 +27,11 @@ import {
   ProcessTransport,
   type Transport,
 } from "../transport/transport.ts";
-import { hasPromisor } from "./promisor.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { CommandCredentials } from "./credentials.ts";
 import { traced } from "./_packet_trace.ts";
 import { receiveHooks } from "../transport/receive_hooks.ts";
+import { hasPromisor } from "../config_files.ts";
 
 /** The environment of another repository. */
 function foreignEnvironment(context: Context): { get(name: string): ByteString | undefined } {

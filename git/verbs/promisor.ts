@@ -6,7 +6,6 @@
 import { type ByteString, decodeText, encodeText, joinLines } from "../_bytes.ts";
 import { currentProcess, ownCommand } from "../_process.ts";
 import { runChild, type Variables } from "../_program.ts";
-import type { Config } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Context } from "./context.ts";
 
@@ -79,12 +78,5 @@ function fetchPromised(
       input: joinLines(ids),
       stdout: "capture",
     }) === 0
-  );
-}
-
-/** Whether the settings are those of a partial clone. */
-export function hasPromisor({ entries }: Config): boolean {
-  return entries.some(({ key, value }) =>
-    key === "extensions.partialclone" || (/^remote\..*\.promisor$/.test(key) && value !== "false")
   );
 }

@@ -20,10 +20,10 @@ import { anonymousUrl, type Remote } from "../../transport/remote.ts";
 import { newShallowRoots } from "../../transport/shallow_roots.ts";
 import { hasWildcard } from "../../glob.ts";
 import { connect, protocolVersion, remoteMessages } from "../connect.ts";
-import { hasPromisor } from "../promisor.ts";
 import { parseRevs } from "../revisions.ts";
 import { type Context, die, Exit, refuse } from "../context.ts";
 import type { FetchOptions } from "../fetch.ts";
+import { hasPromisor } from "../../config_files.ts";
 
 const DEFAULT_UNPACK_LIMIT = 100;
 
