@@ -40,7 +40,7 @@ import { defaultRemoteName } from "./transport/remote.ts";
 import { configuredTrack, createBranch } from "./verbs/create_branch.ts";
 import { MissingObjects, prefetchChanges, withLazyFetch } from "./verbs/lazy_fetch.ts";
 import { completeCheckout } from "./verbs/lfs.ts";
-import type { Outcome } from "./verbs/nested.ts";
+import { nested, type Outcome } from "./verbs/nested.ts";
 import { checkSettings, exportSettings } from "./verbs/settings.ts";
 import { add } from "./verbs/add.ts";
 import { Bisect } from "./verbs/bisect.ts";
@@ -77,6 +77,7 @@ import {
   listTree,
   type ListTreeOptions,
 } from "./methods/trees.ts";
+import { undoMerge } from "./methods/undo_merge.ts";
 
 /**
  * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
@@ -120,6 +121,10 @@ function commitMerge(context: Context): number {
 function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
   const has = (file: string) => exists(context.gitPath(file));
   if (has("rebase-merge")) return resumeRebase(context, step);
+  if (has("rebase-apply")) {
+    const command = has("rebase-apply/applying") ? "am" : "rebase";
+    return nested(context, [command, `--${step}`]).then(({ code }) => code);
+  }
   if (has("MERGE_HEAD")) return step === "abort" ? endMerge(context, step) : commitMerge(context);
   if (has("CHERRY_PICK_HEAD")) return resumePick(context, "cherry-pick", step);
   if (has("REVERT_HEAD")) return resumePick(context, "revert", step);
@@ -128,11 +133,7 @@ function resume(context: Context, step: "continue" | "abort"): number | Promise<
   if (step === "continue" && squashMessage !== undefined) {
     return makeCommit(context, { message: [squashMessage], quiet: true });
   }
-  // A stash leaves conflicts without recording an operation.
-  const hasConflicts = unmergedPaths(context.repo.readIndex()).length > 0;
-  if (step === "abort" && (hasConflicts || squashMessage !== undefined)) {
-    return reset(context, "merge", "HEAD", [], { quiet: true });
-  }
+  if (step === "abort" && undoMerge(context)) return 0;
   throw new GitError("usage", "no merge, rebase, cherry-pick or revert is in progress");
 }
 
@@ -1278,8 +1279,9 @@ export class Git {
   }
 
   /**
-   * Aborts the operation that stopped at conflicts. After a squash merge or {@linkcode Git.stashPop} it
-   * is `git reset --merge`: everything staged or conflicted is discarded, and the stash is kept.
+   * Aborts a merge, rebase, cherry-pick, revert or `am`, as Git's `--abort` does. After a squash
+   * merge, or a {@linkcode Git.stashPop} with conflicts, it restores only the files that the
+   * operation changed, and the stash is kept. Throws `GitError` ("usage") in any other state.
    */
   async abort(): Promise<void> {
     checkCall("abort", arguments);

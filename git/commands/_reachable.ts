@@ -83,6 +83,8 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
     // The objects that an unfinished operation still needs.
     for (
       const name of [
+        "AUTO_MERGE_SQUASH",
+        "AUTO_MERGE_STASH",
         "MERGE_HEAD",
         "MERGE_AUTOSTASH",
         "rebase-merge/autostash",
@@ -91,8 +93,8 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
         "rebase-merge/orig-head",
       ]
     ) {
-      const id = readTextIfAny(`${worktree.gitDir}/${name}`)?.trim();
-      if (id !== undefined && /^[0-9a-f]{40,}$/.test(id)) add(id);
+      const text = readTextIfAny(`${worktree.gitDir}/${name}`);
+      for (const id of text?.match(/^[0-9a-f]{40,}$/gm) ?? []) add(id);
     }
     for (
       const line of (readTextIfAny(`${worktree.gitDir}/rebase-merge/git-rebase-todo`) ?? "").split(

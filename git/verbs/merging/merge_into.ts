@@ -231,11 +231,17 @@ function stageCombination(context: Context, head: ObjectId, request: MergeReques
 }
 
 /** Returns the files from which `git commit` could finish a staged merge. */
-function handoverFiles(context: Context, request: MergeRequest, { draft }: Staged): StateFiles {
+function handoverFiles(context: Context, request: MergeRequest, staged: Staged): StateFiles {
+  const { draft, commit } = staged;
   const { heads, message, cleanup } = request;
   const note = draft?.result.clean === false ? conflictNote(context, draft.result, cleanup) : "";
   if (request.stop === "squash") {
-    return { SQUASH_MSG: squashedLog(context, heads), ...note && { MERGE_MSG: note } };
+    const before = context.treeOf(context.repo.head());
+    return {
+      AUTO_MERGE_SQUASH: joinLines([before, draft?.result.tree ?? context.treeOf(commit)]),
+      SQUASH_MSG: squashedLog(context, heads),
+      ...note && { MERGE_MSG: note },
+    };
   }
 
   return draft === undefined ? {} : {

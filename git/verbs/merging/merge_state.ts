@@ -13,6 +13,9 @@ export type StateFiles = Readonly<Record<string, ByteString | undefined>>;
 /** The operation that each file belongs to. */
 const OWNERS = {
   AUTO_MERGE: "merge",
+  // Ours alone: the trees before and after a squash or a conflicting stash, for `Git.abort()`.
+  AUTO_MERGE_SQUASH: "squash",
+  AUTO_MERGE_STASH: "merge",
   CHERRY_PICK_HEAD: "pick",
   MERGE_HEAD: "merge",
   MERGE_MODE: "merge",

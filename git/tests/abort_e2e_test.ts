@@ -1,0 +1,79 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals, assertRejects } from "@std/assert";
+import { Git } from "../git.ts";
+import { env } from "../methods/_test_repositories.ts";
+import { testWithGit } from "./_test_workshop.ts";
+
+const BRANCHES = `cd up; git checkout -qb ahead; save b ahead
+  git checkout -qb side main~; save c side
+  git checkout -qb rival; save a rival; git checkout -q main`;
+const WORK = "cd up; echo work > k; git add k";
+const STATUS = "git -C up status --short";
+
+testWithGit("`Git.abort()` undoes only the squash merge", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+
+  for (const branch of ["ahead", "side", "rival"]) {
+    for (const message of [undefined, "Squash"]) {
+      await git.merge(branch, { squash: true, message });
+      await sh(WORK);
+      await git.abort();
+      assertEquals(await sh(`${STATUS}; git -C up reset -q --hard`), "A  k", branch);
+    }
+  }
+});
+
+testWithGit("`Git.abort()` keeps work that follows an abandoned squash", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+  await git.merge("side", { squash: true });
+  await git.run(["restore", "-SW", "."]);
+  await sh(`${WORK}; echo mine > c; git add c`);
+
+  await assertRejects(() => git.merge("rival"));
+  await git.abort();
+  assertEquals(await sh(STATUS), "A  c\nA  k");
+});
+
+testWithGit("`Git.abort()` leaves the conflicts of `checkout -m`", async ({ root, sh }) => {
+  const before = await sh(`${BRANCHES}; echo edit > a; git checkout -qm rival; cat a`);
+  const git = await Git.open(`${root}/up`, { env });
+
+  await sh("! git -C up merge --abort");
+  await assertRejects(() => git.abort(), Error, "in progress");
+  assertEquals(await sh("cat up/a"), before);
+});
+
+testWithGit("`Git.abort()` keeps what was staged before a stash", async ({ root, sh }) => {
+  await sh("cd up; echo stashed | tee a > new; git add .; git stash -q");
+  await sh(`${WORK}; echo staged > a; git add a; echo later > n; git add -N n`);
+  const state = `${STATUS}; git -C up diff HEAD; git -C up stash list`;
+  const before = await sh(state);
+  const git = await Git.open(`${root}/up`, { env });
+
+  assertEquals((await git.stashPop()).conflicts, ["a"]);
+  await git.run(["gc", "--prune=now"]);
+  await git.abort();
+  assertEquals(await sh(state), before);
+});
+
+testWithGit("`Git.abort()` ends a stopped `am`", async ({ root, sh }) => {
+  const patch = await sh(`${BRANCHES}; git format-patch -1 --stdout rival`);
+  const git = await Git.open(`${root}/up`, { env });
+  await assertRejects(() => git.run(["am", "-3"], patch));
+
+  await git.abort();
+  assertEquals(await sh(`test ! -e up/.git/rebase-apply; ${STATUS}`), "");
+});
+
+testWithGit("`Git.abort()` does not take a later stash for the squash", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+  await sh(`${WORK}; git stash -q`);
+  await git.merge("side", { squash: true });
+  await git.stashPop();
+
+  await git.abort();
+  assertEquals(await sh(STATUS), "A  k");
+});
