@@ -90,18 +90,33 @@ export class Pack {
   /** The pack. Throws when index and pack do not belong together. */
   get file(): PackFile {
     if (this.#file === undefined) {
+      const { index } = this;
       const file = PackFile.open(`${this.path}.pack`, this.#algorithm);
       const trailer = file.source.read(
         file.size - this.#algorithm.rawSize,
         this.#algorithm.rawSize,
       );
-      if (file.count !== this.index.count || toHex(trailer) !== toHex(this.index.packChecksum())) {
+      if (file.count !== index.count || toHex(trailer) !== toHex(index.packChecksum())) {
         file.close();
         throw corrupt(`The index of the pack ${this.name} was made for another pack`);
       }
       this.#file = file;
     }
     return this.#file;
+  }
+
+  /**
+   * Opens both files, so that they outlive a repack. Returns false if they are gone already.
+   *
+   * @internal
+   */
+  hold(): boolean {
+    try {
+      return this.file !== undefined;
+    } catch (error) {
+      // Any other failure is reported when an object is read.
+      return !isMissing(error);
+    }
   }
 
   /** Offset of an object, or -1. */
@@ -295,6 +310,17 @@ export class FileObjectStore implements ObjectStore {
     return this.#graph;
   }
 
+  #retained: Pack[] | undefined;
+
+  /**
+   * Keeps deleted packs open until the store is closed, for a transfer that copies from them.
+   *
+   * @internal
+   */
+  retainPacks(): void {
+    this.#retained ??= [];
+  }
+
   #scan(): Pack[] {
     this.#closeIndexes();
     const known = new Map((this.#packs ?? []).map((pack) => [pack.path, pack]));
@@ -312,7 +338,10 @@ export class FileObjectStore implements ObjectStore {
         known.delete(path);
       }
     }
-    for (const gone of known.values()) gone.close();
+    for (const gone of known.values()) {
+      if (this.#retained === undefined) gone.close();
+      else this.#retained.push(gone);
+    }
     if (this.#lastPack !== undefined && !packs.includes(this.#lastPack)) this.#lastPack = undefined;
     this.#stamps = stamps;
     packs.sort((a, b) => b.modified - a.modified);
@@ -357,7 +386,7 @@ export class FileObjectStore implements ObjectStore {
       ...indexes.map(({ file, packs }): Locator => (id) => {
         const found = file.find(id);
         const pack = found && packs[found.pack];
-        return pack && { pack, offset: found.offset };
+        return found && pack?.hold() ? { pack, offset: found.offset } : undefined;
       }),
     ];
   }
@@ -365,7 +394,7 @@ export class FileObjectStore implements ObjectStore {
   #findIn(pack: Pack, id: ObjectId): ReturnType<Locator> {
     try {
       const offset = pack.find(id);
-      if (offset < 0) return undefined;
+      if (offset < 0 || !pack.hold()) return undefined;
       this.#lastPack = pack;
       return { pack, offset };
     } catch (error) {
@@ -811,6 +840,7 @@ export class FileObjectStore implements ObjectStore {
     this.#graph?.close();
     this.#graph = null;
     for (const pack of this.#packs ?? []) pack.close();
+    for (const pack of this.#retained?.splice(0) ?? []) pack.close();
     this.#packs = undefined;
     this.#lastPack = undefined;
   }

@@ -125,7 +125,8 @@ export function* cloneObjects(
     yield PAUSE;
   }
   const tips = new Set(wants);
-  const pack = store.packs().toSorted((a, b) => b.index.count - a.index.count)[0];
+  const pack = store.packs().filter((pack) => pack.hold())
+    .toSorted((a, b) => b.index.count - a.index.count)[0];
   const latest = finished.get(directory);
   const known = latest?.packName === pack?.name ? latest : undefined;
   let result: Enumeration | undefined, failure: unknown;

@@ -440,6 +440,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
       if (found === undefined) Repository.init(path, { bare: true }).close();
       const repository = Repository.open(path, { environment });
       scope.onClose(() => repository.close());
+      repository.objects.retainPacks();
       const { config } = repository;
       if (config.bool(write ? "http.receivepack" : "http.uploadpack") === false) {
         return plain(403, "Forbidden by the repository's settings");

@@ -41,10 +41,12 @@ function foreignEnvironment(context: Context): { get(name: string): ByteString |
 /** Opens a repository on this machine that a transport serves. */
 export function openServed(context: Context, gitDir: ByteString): Repository {
   ensureSafe(gitDir, gitDir, foreignEnvironment(context));
-  return Repository.open(decodeText(gitDir), {
+  const repository = Repository.open(decodeText(gitDir), {
     environment: foreignEnvironment(context),
     fsync: context.env.get("GIT_TEST_FSYNC") !== "0",
   });
+  repository.objects.retainPacks();
+  return repository;
 }
 
 /** The settings and hooks of the serving side of push for a repository. */
