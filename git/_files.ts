@@ -15,6 +15,7 @@ import {
 import { currentProcess, withSlashes } from "./_process.ts";
 import { isRawName, listRawNames, onRawName } from "./_raw_names.ts";
 import { GitError } from "./errors.ts";
+import { share } from "./files/sharing.ts";
 
 /**
  * The platform path of a byte-string path. Throws `GitError` ("invalid") for a path with a NUL byte,
@@ -99,6 +100,9 @@ export function makeDirectories(path: ByteString, mode?: number): void {
     nativePath(path),
     mode === undefined ? { recursive: true } : { recursive: true, mode },
   );
+
+  let folder = nativePath(path);
+  while (share(folder)) folder = directoryName(folder);
 }
 
 /** An entry of a directory. */
@@ -179,6 +183,12 @@ export function temporaryName(prefix: ByteString): ByteString {
   }`;
 }
 
+/** Gives a finished file its name, with the permissions of a shared repository if it is in one. */
+export function publishFile(temporary: ByteString, path: ByteString): void {
+  share(nativePath(temporary));
+  Deno.renameSync(nativePath(temporary), nativePath(path));
+}
+
 /** Writes a file by temporary name, optional fsync, and rename. */
 export function writeFileAtomically(
   path: ByteString,
@@ -199,7 +209,7 @@ export function writeFileAtomically(
     } finally {
       file.close();
     }
-    Deno.renameSync(nativePath(temp), nativePath(path));
+    publishFile(temp, path);
   } catch (error) {
     removeFile(temp);
     throw error;
@@ -278,6 +288,7 @@ export function writeFile(
     typeof data === "string" ? fromByteString(data) : data,
     options,
   );
+  share(nativePath(path));
 }
 
 /** Whether anything is at a path, be it a dangling link. */
@@ -294,7 +305,7 @@ export function removeTree(path: ByteString): void {
 /** Moves a file or directory, and makes the directories above its new place. */
 export function movePath(from: ByteString, to: ByteString): void {
   makeDirectories(directoryName(to));
-  Deno.renameSync(nativePath(from), nativePath(to));
+  publishFile(from, to);
 }
 
 /** The last part of a path. */

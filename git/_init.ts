@@ -30,6 +30,7 @@ import { type HashAlgorithm, SHA1 } from "./objects/hash_algorithm.ts";
 import { isRefName } from "./refs/ref_name.ts";
 import { openRefStore } from "./refs/reftable_store.ts";
 import type { OpenOptions, RepositoryPaths } from "./repository.ts";
+import { declareSharing, sharedMode } from "./files/sharing.ts";
 
 /**
  * Options of {@linkcode Repository.init}.
@@ -77,6 +78,8 @@ export function writeRepository(
   const sharing = sharedValue(request.shared ?? "0");
   const design = designOf(placeRepository(target, request), request);
   const { paths, firstBranch } = design;
+  // A deleted repository may have had the same path.
+  if (firstBranch !== undefined) declareSharing(nativePath(paths.gitDir));
 
   for (const [path, create] of blueprintOf(design, request)) {
     if (!exists(path)) create(path);
@@ -258,22 +261,6 @@ function readdressWorktrees(commonDir: ByteString): void {
   }
 }
 
-const SET_GROUP_ID = 0o2000;
-/** The rights that `group` and `all` add. */
-const ADDED_RIGHTS: Readonly<Record<string, number>> = { "1": 0o660, "2": 0o664 };
-
-/** Returns the mode that sharing gives a file (git-init, `--shared`). */
-function sharedMode(mode: number, isDirectory: boolean, shared: ByteString): number {
-  const added = ADDED_RIGHTS[shared];
-  const rights = added ?? parseInt(shared, 8) & 0o666;
-
-  // Whoever may read may also execute, and nobody may do what the owner may not.
-  const owner = (mode >> 6) & 0o7;
-  const granted = (rights | (rights & 0o444) >> 2) & owner * 0o111;
-  const kept = added === undefined ? 0 : mode & 0o777;
-  return kept | granted | (isDirectory ? SET_GROUP_ID : 0);
-}
-
 /** Gives everything below a new repository the permissions of `core.sharedRepository`. */
 function shareFiles(path: ByteString, shared: ByteString): void {
   if (shared === "0" || Deno.build.os === "windows") return;
@@ -286,6 +273,17 @@ function shareFiles(path: ByteString, shared: ByteString): void {
     Deno.chmodSync(nativePath(file), sharedMode(info.mode ?? 0, info.isDirectory, shared));
     if (!info.isDirectory) continue;
     for (const { name } of listDirectory(file)) pending.push(`${file}/${name}`);
+  }
+}
+
+/** The stored form of `core.sharedRepository`. A wrong value must not stop `git config`. */
+export function configuredSharing(config: Config): ByteString | undefined {
+  const entry = config.entry("core.sharedrepository");
+  try {
+    return entry && sharedValue((entry.value ?? "true").toLowerCase() || "false");
+  } catch (error) {
+    if (error instanceof GitError) return undefined;
+    throw error;
   }
 }
 

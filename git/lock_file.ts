@@ -15,6 +15,7 @@ import {
   writeAll,
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
+import { share } from "./files/sharing.ts";
 
 /**
  * A lock that is held.
@@ -63,6 +64,8 @@ export class LockFile {
           createNew: true,
           ...(mode === undefined ? {} : { mode }),
         });
+        // A file with a mode of its own, such as one of passwords, is not for sharing.
+        if (mode === undefined) share(nativePath(`${path}.lock`));
         return new LockFile(path, file);
       } catch (error) {
         if (error instanceof Deno.errors.AlreadyExists) {

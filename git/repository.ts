@@ -4,9 +4,9 @@
  * @module
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
-import { absolutePath, directoryName, stat } from "./_files.ts";
+import { absolutePath, directoryName, nativePath, stat } from "./_files.ts";
 import { commonDirectory, holdsRepository, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
-import { type InitOptions, writeRepository } from "./_init.ts";
+import { configuredSharing, type InitOptions, writeRepository } from "./_init.ts";
 import type { Variables } from "./_program.ts";
 import { type Config, parseInt64 } from "./config.ts";
 import { loadConfig, localValue } from "./config_files.ts";
@@ -29,6 +29,7 @@ import { readShallow } from "./shallow.ts";
 import { collapseSparseIndex, expandSparseIndex } from "./sparse_checkout.ts";
 import { distrustRecentEntries } from "./status.ts";
 import { rememberIndex } from "./worktree_content.ts";
+import { declareSharing } from "./files/sharing.ts";
 
 /**
  * Where a repository's parts are.
@@ -166,6 +167,14 @@ export class Repository {
       algorithm,
       objectOptions,
     );
+    const sharing = configuredSharing(this.config);
+    for (const folder of [paths.commonDir, paths.gitDir, this.objects.directory]) {
+      declareSharing(nativePath(folder), sharing);
+    }
+    if (paths.workTree?.startsWith(`${paths.commonDir}/`)) {
+      declareSharing(nativePath(paths.workTree));
+    }
+
     const replace = this.environment.get("GIT_NO_REPLACE_OBJECTS") === undefined &&
       this.config.bool("core.usereplacerefs", true);
     if (replace) {

@@ -124,7 +124,8 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
 
 /** The gate, the calls that it is made of, and the folders that know no working tree. */
 const EXEMPT = /^git\/(?:worktree_gate\.ts|_files\.ts|(?:lfs|objects|refs|transport)\/)/;
-const HELPERS = "removeFile|removeTree|writeFile|writeFileAtomically|movePath|onRawName";
+const HELPERS =
+  "removeFile|removeTree|writeFile|writeFileAtomically|movePath|publishFile|onRawName";
 const OF_DENO = "remove|rename|writeFile|writeTextFile|copyFile|truncate|create|open";
 /** The start of a call, one of the helpers under another name, or a way around both. */
 const OVERWRITE = new RegExp(
@@ -161,7 +162,8 @@ export function overwritesIn(source: string): (Finding & { argument: string | un
       ? argumentsAt(source, index + call.length)
       : [];
     const onlyReads = call.startsWith("Deno.open") && others.length === 0;
-    const isSafe = IN_GIT_DIRECTORY.test(argument ?? "") && !/rename|copy|movePath/.test(call);
+    const isSafe = IN_GIT_DIRECTORY.test(argument ?? "") &&
+      !/rename|copy|movePath|publishFile/.test(call);
     if (COMMENT.test(line) || onlyReads || isSafe || HARMLESS.test(others.join())) return [];
 
     const message = `\`${call}\` may destroy uncommitted work: use \`WorktreeGate\` of ` +

@@ -16,6 +16,7 @@ import {
   listDirectory,
   makeDirectories,
   nativePath,
+  publishFile,
   readFileIfAny,
   readStartIfAny,
   readTextIfAny,
@@ -644,7 +645,7 @@ export class FileObjectStore implements ObjectStore {
       }
       const directory = `${this.directory}/${id.slice(0, 2)}`;
       makeDirectories(directory);
-      Deno.renameSync(nativePath(temp), nativePath(`${directory}/${id.slice(2)}`));
+      publishFile(temp, `${directory}/${id.slice(2)}`);
       if (this.#options.fsync !== false) {
         syncDirectory(directory);
         syncDirectory(this.directory);
@@ -757,7 +758,7 @@ export class FileObjectStore implements ObjectStore {
       } finally {
         file.close();
       }
-      Deno.renameSync(nativePath(temp), nativePath(path));
+      publishFile(temp, path);
     } catch (error) {
       removeFile(temp);
       throw error;

@@ -16,6 +16,7 @@ import { type ByteString, fromHex, offsetVarint, toHex } from "../_bytes.ts";
 import {
   directoryName,
   nativePath,
+  publishFile,
   readAt,
   removeFile,
   syncDirectory,
@@ -1074,7 +1075,7 @@ function writeOnePack(
     if (fsync) file.syncSync();
     const { checksum } = summary;
     const path = `${prefix}-${toHex(checksum)}`;
-    Deno.renameSync(nativePath(temp), nativePath(`${path}.pack`));
+    publishFile(temp, `${path}.pack`);
     const index = options.indexVersion === 1
       ? formatPackIndexV1(entries, checksum, store.algorithm)
       : formatPackIndex(entries, checksum, store.algorithm, options.largeOffsetsFrom);

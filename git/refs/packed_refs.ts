@@ -5,7 +5,7 @@
  * @module
  */
 import { type ByteString, fromByteString } from "../_bytes.ts";
-import { directoryName, nativePath, syncDirectory, writeAll } from "../_files.ts";
+import { directoryName, nativePath, publishFile, syncDirectory, writeAll } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { reason } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -87,6 +87,6 @@ export function writePackedRefs(path: ByteString, text: ByteString, fsync: boole
   } finally {
     file.close();
   }
-  Deno.renameSync(nativePath(`${path}.new`), nativePath(path));
+  publishFile(`${path}.new`, path);
   if (fsync) syncDirectory(directoryName(path));
 }

@@ -12,6 +12,7 @@ import { type ByteString, concatBytes, toHex } from "../_bytes.ts";
 import {
   makeDirectories,
   nativePath,
+  publishFile,
   removeFile,
   stat,
   syncDirectory,
@@ -240,7 +241,7 @@ export class PackReceiver {
       if (text !== undefined) writeFileAtomically(`${base}.${ending}`, text, { fsync });
     }
     Deno.chmodSync(nativePath(this.#path), 0o444);
-    Deno.renameSync(nativePath(this.#path), nativePath(`${base}.pack`));
+    publishFile(this.#path, `${base}.pack`);
     writeFileAtomically(`${base}.idx`, index, { fsync, mode: 0o444 });
     if (fsync) syncDirectory(`${this.#directory}/pack`);
   }

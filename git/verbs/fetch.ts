@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { nativePath, stat } from "../_files.ts";
+import { stat, writeFile } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, remoteNames } from "../transport/remote.ts";
@@ -231,7 +231,7 @@ async function fetchSeveral(
 ): Promise<number> {
   const keepsOldHeads = options.append || options.dryRun || options.writeFetchHead === false;
   if (!keepsOldHeads) {
-    Deno.writeFileSync(nativePath(`${context.repo.paths.gitDir}/FETCH_HEAD`), new Uint8Array(0));
+    writeFile(`${context.repo.paths.gitDir}/FETCH_HEAD`, "");
   }
 
   const codes = await Array.fromAsync(names, (name) => {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, joinLines } from "../../_bytes.ts";
-import { nativePath, readTextIfAny, removeFile, writeFile } from "../../_files.ts";
+import { type ByteString, joinLines } from "../../_bytes.ts";
+import { readTextIfAny, removeFile, writeFile } from "../../_files.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import type { Repository } from "../../repository.ts";
 
@@ -69,7 +69,7 @@ function updateFile(path: ByteString, text: ByteString): void {
   const old = readTextIfAny(path);
   if (old === undefined || !text.startsWith(old)) writeFile(path, text);
   else if (text !== old) {
-    Deno.writeFileSync(nativePath(path), fromByteString(text.slice(old.length)), { append: true });
+    writeFile(path, text.slice(old.length), { append: true });
   }
 }
 

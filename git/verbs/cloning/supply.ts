@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, joinLines } from "../../_bytes.ts";
+import { type ByteString, joinLines } from "../../_bytes.ts";
 import {
   absolutePath,
   isAbsolute,
@@ -12,6 +12,7 @@ import {
   nativePath,
   readTextIfAny,
   stat,
+  writeFile,
 } from "../../_files.ts";
 import { listedAlternates } from "../../objects/file_object_store.ts";
 import { findServedRepository } from "../../transport/transport.ts";
@@ -56,7 +57,7 @@ export function stock(to: ByteString, supplies: readonly Supply[]): void {
   const lenders = supplies.flatMap(lendersOf);
   if (lenders.length === 0) return;
   makeDirectories(`${to}/info`);
-  Deno.writeFileSync(nativePath(`${to}/info/alternates`), fromByteString(joinLines(lenders)), {
+  writeFile(`${to}/info/alternates`, joinLines(lenders), {
     append: true,
   });
 }

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, joinLines, shellQuote } from "../../_bytes.ts";
-import { exists, makeDirectories, nativePath, readTextIfAny, removeTree } from "../../_files.ts";
+import { type ByteString, joinLines, shellQuote } from "../../_bytes.ts";
+import { exists, makeDirectories, readTextIfAny, removeTree, writeFile } from "../../_files.ts";
 import { splitWords } from "../../_program.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { type Context, die } from "../context.ts";
@@ -135,7 +135,7 @@ export class RebaseFolder {
   }
 
   append(name: string, text: ByteString): void {
-    Deno.writeFileSync(nativePath(`${this.path}/${name}`), fromByteString(text), { append: true });
+    writeFile(`${this.path}/${name}`, text, { append: true });
   }
 
   /** Returns the start of a reflog message. */
