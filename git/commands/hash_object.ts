@@ -120,7 +120,7 @@ function hasherOf(cli: Cli, o: Options): (source: Source) => string | Promise<st
     const content = contentOf(cli, source);
     const data = convert?.(content, source) ?? content;
     const id = hashObject(algorithm, type, data, true);
-    if (store?.hasLocally(id) === false) store.writeLoose(id, type, data);
+    if (store?.renew(id) === false) store.writeLoose(id, type, data);
     return id;
   };
   if (store === undefined || convert !== undefined || type !== "blob") return inMemory;

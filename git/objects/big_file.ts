@@ -62,7 +62,7 @@ export function storeBigFile(store: FileObjectStore, path: ByteString, size: num
       file.syncSync();
     }
     const id = toHex(hasher.digest());
-    if (store.hasLocally(id)) return id;
+    if (store.renew(id)) return id;
     const directory = `${store.directory}/${id.slice(0, 2)}`;
     movePath(temporary, `${directory}/${id.slice(2)}`);
     syncDirectory(directory);

@@ -74,6 +74,7 @@ export class Pack {
   readonly #algorithm: HashAlgorithm;
   #index: PackIndex | undefined;
   #file: PackFile | undefined;
+  #isCruft: boolean | undefined;
 
   /** Names a pack; nothing is opened yet. */
   constructor(path: ByteString, modified: number, algorithm: HashAlgorithm) {
@@ -81,6 +82,15 @@ export class Pack {
     this.name = path.slice(path.lastIndexOf("/") + 1) + ".pack";
     this.modified = modified;
     this.#algorithm = algorithm;
+  }
+
+  /**
+   * Whether it holds unreachable objects, with their ages in a file beside it.
+   *
+   * @internal
+   */
+  get isCruft(): boolean {
+    return this.#isCruft ??= stat(`${this.path}.mtimes`) !== undefined;
   }
 
   /** The index. */
@@ -639,7 +649,7 @@ export class FileObjectStore implements ObjectStore {
         file.close();
       }
       const id = toHex(hasher.digest());
-      if (this.hasLocally(id)) {
+      if (this.renew(id)) {
         removeFile(temp);
         return id;
       }
@@ -716,10 +726,24 @@ export class FileObjectStore implements ObjectStore {
     return this.#findPacked(id) !== undefined || this.loosePath(id) !== undefined;
   }
 
+  /**
+   * Resets the age by which a stored object is pruned. Returns false if it has to be written.
+   *
+   * @internal
+   */
+  renew(id: ObjectId): boolean {
+    const pack = this.#findPacked(id)?.pack;
+    // A cruft pack records each object's age, so the time of its file does not count.
+    if (pack !== undefined && !pack.isCruft && touch(`${pack.path}.pack`)) return true;
+
+    const path = this.loosePath(id);
+    return path !== undefined && touch(path);
+  }
+
   /** Stores an object. */
   write(type: ObjectType, data: Uint8Array): ObjectId {
     const id = hashObject(this.algorithm, type, data, true);
-    if (this.hasLocally(id)) return id;
+    if (this.renew(id)) return id;
     this.writeLoose(id, type, data);
     return id;
   }
@@ -849,6 +873,17 @@ export class FileObjectStore implements ObjectStore {
   /** Closes all packs. */
   [Symbol.dispose](): void {
     this.close();
+  }
+}
+
+/** Sets a file's time to now. Returns false if it is gone, or is not ours to change. */
+function touch(path: ByteString): boolean {
+  const now = new Date(systemClock.now());
+  try {
+    Deno.utimeSync(nativePath(path), now, now);
+    return true;
+  } catch {
+    return false;
   }
 }
 

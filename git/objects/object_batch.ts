@@ -47,7 +47,7 @@ export class ObjectBatch implements ObjectStore {
 
   write(type: ObjectType, data: Uint8Array): ObjectId {
     const id = hashObject(this.algorithm, type, data, true);
-    if (this.#pending.has(id) || this.#store.hasLocally(id)) return id;
+    if (this.#pending.has(id) || this.#store.renew(id)) return id;
     this.#pending.set(id, { type, data: new Uint8Array(data) });
     if ((this.#pendingBytes += data.length) > MAX_PENDING_BYTES) this.flush();
     return id;
