@@ -5,7 +5,6 @@
  */
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
-import { listDirectory } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import type { IndexEntry } from "../index_file.ts";
@@ -234,8 +233,7 @@ export async function obtainRepository(
 ): Promise<void> {
   const folder = submoduleWorktree(repo, path);
   const attach = () => reviveSubmodule(repo, { name, path });
-  // A folder with files is left to `clone`, which refuses it.
-  if (listDirectory(folder).length === 0 && attach()) return;
+  if (attach()) return;
 
   const defaults = [
     `--separate-git-dir=${submoduleGitDir(repo, name)}`,

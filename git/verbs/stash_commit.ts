@@ -328,10 +328,11 @@ function reach(
   index: GitIndex,
   { start, files, wanted, replacesIndex }: Goal,
 ): void {
+  using lock = context.repo.lockIndex();
   if (replacesIndex) recordReset(context);
   applyMerge(context, index, start, files);
   restage(context.repo, index, { merged: files.tree, wanted, keepsNew: !replacesIndex });
-  context.repo.writeIndex(index);
+  context.repo.writeIndex(index, lock);
 
   const trees = files.clean ? undefined : joinLines([start, files.tree]);
   writeStateFiles(context, { AUTO_MERGE_STASH: trees });
