@@ -105,6 +105,16 @@ export interface Integration {
   conflicts: string[];
 }
 
+/**
+ * A changed file, as {@linkcode Git.status} reports it.
+ *
+ * @category Start here
+ */
+export interface GitStatusEntry extends StatusEntry {
+  /** The path as text, not as a byte string. */
+  readonly path: string;
+}
+
 type Verb<T> = (context: Context) => T | Promise<T>;
 
 /** Concludes a merge. A subject such as `#12 Merge` is the caller's text, not a comment. */
@@ -503,7 +513,7 @@ export class Git {
    * ]);
    * ```
    */
-  async status(options: StatusOptions = {}): Promise<StatusEntry[]> {
+  async status(options: StatusOptions = {}): Promise<GitStatusEntry[]> {
     const request = checkCall("status", arguments, options);
     return await this.#call(({ repo }) =>
       status(repo, request).map((

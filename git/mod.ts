@@ -4,7 +4,7 @@
  * Begin with these:
  *
  * - {@linkcode Git} has the everyday commands as methods, with text for names and paths.
- * - {@linkcode StatusEntry} describes a changed file.
+ * - {@linkcode GitStatusEntry} describes a changed file.
  * - {@linkcode GitError} is what its methods reject with.
  * - {@linkcode Repository} is a repository on disk, for the functions below `Git`.
  * - {@linkcode MemoryRepository} is one without files.
@@ -35,7 +35,7 @@
  * @module
  */
 export { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
-export { Git, type GitOptions, type Integration } from "./git.ts";
+export { Git, type GitOptions, type GitStatusEntry, type Integration } from "./git.ts";
 export type { CommitFilesOptions } from "./methods/commit_files.ts";
 export type { CommitSummary, GitLogOptions, LoggedCommit } from "./methods/history.ts";
 export type { GitDiffOptions } from "./methods/patch.ts";

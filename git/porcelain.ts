@@ -44,7 +44,7 @@ export type FileChange = "added" | "modified" | "deleted" | "type changed";
  * @category Start here
  */
 export interface StatusEntry {
-  /** The path. */
+  /** The path, with one character for each byte. {@linkcode decodeText} makes text of it. */
   readonly path: ByteString;
   /** The index against `HEAD`. */
   readonly staged: FileChange | undefined;
@@ -88,7 +88,8 @@ function headTree(repository: Repository): ObjectId | undefined {
 
 /**
  * The paths that differ between `HEAD`, the index and the worktree, sorted. Costs a `stat` for each
- * file, and reads those that may have changed.
+ * file, and reads those that may have changed. Paths are byte strings; {@linkcode Git.status}
+ * returns text.
  *
  * Throws `GitError` ("usage") for a bare repository, and the reason of an aborted signal.
  *
