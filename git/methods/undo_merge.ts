@@ -12,7 +12,7 @@ import type { Repository } from "../repository.ts";
 import { flattenTree, writeIndexTree } from "../status.ts";
 import type { Context } from "../verbs/context.ts";
 import { finishAutostash } from "../verbs/merging/autostash.ts";
-import { forgetOperations } from "../verbs/merging/merge_state.ts";
+import { forgetOperations, UNDO_VERSION } from "../verbs/merging/merge_state.ts";
 import { switchTree } from "../worktree.ts";
 
 /** The trees between which an operation has moved the index. */
@@ -22,8 +22,8 @@ interface Change {
 }
 
 function readChange(context: Context, file: string): Change | undefined {
-  const [before, after] = readTextIfAny(context.gitPath(file))?.split("\n") ?? [];
-  return before && after ? { before, after } : undefined;
+  const [version, before, after] = readTextIfAny(context.gitPath(file))?.split("\n") ?? [];
+  return version === UNDO_VERSION && before && after ? { before, after } : undefined;
 }
 
 /** The change that is still in progress. Git leaves our records behind, so they may be stale. */

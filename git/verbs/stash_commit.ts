@@ -24,7 +24,7 @@ import { checkoutFile, SwitchError } from "../worktree.ts";
 import { addPath } from "./add_path.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
-import { forgetOperations, writeStateFiles } from "./merging/merge_state.ts";
+import { forgetOperations, undoRecord, writeStateFiles } from "./merging/merge_state.ts";
 import { rerere } from "./merging/rerere.ts";
 import { stageFiles } from "./stage.ts";
 import { idAndSubject, switchMessage } from "./switch_messages.ts";
@@ -334,7 +334,7 @@ function reach(
   restage(context.repo, index, { merged: files.tree, wanted, keepsNew: !replacesIndex });
   context.repo.writeIndex(index, lock);
 
-  const trees = files.clean ? undefined : joinLines([start, files.tree]);
+  const trees = files.clean ? undefined : undoRecord(start, files.tree);
   writeStateFiles(context, { AUTO_MERGE_STASH: trees });
 }
 

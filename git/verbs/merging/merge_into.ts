@@ -22,7 +22,13 @@ import { type Context, Exit, refuse } from "../context.ts";
 import { beginAutostash, finishAutostash } from "./autostash.ts";
 import { type MergeHead, mergeTagHeaders, squashedLog } from "./merge_message.ts";
 import { conflictStyle, mergeSettings } from "./merge_settings.ts";
-import { forgetMerge, originOf, type StateFiles, writeStateFiles } from "./merge_state.ts";
+import {
+  forgetMerge,
+  originOf,
+  type StateFiles,
+  undoRecord,
+  writeStateFiles,
+} from "./merge_state.ts";
 import { cleanupMessage, commentCharacter, conflictNote, SCISSORS } from "../message.ts";
 import { nextParents, setOrigHead } from "../record_commit.ts";
 import { rerere } from "./rerere.ts";
@@ -238,7 +244,7 @@ function handoverFiles(context: Context, request: MergeRequest, staged: Staged):
   if (request.stop === "squash") {
     const before = context.treeOf(context.repo.head());
     return {
-      AUTO_MERGE_SQUASH: joinLines([before, draft?.result.tree ?? context.treeOf(commit)]),
+      AUTO_MERGE_SQUASH: undoRecord(before, draft?.result.tree ?? context.treeOf(commit)),
       SQUASH_MSG: squashedLog(context, heads),
       ...note && { MERGE_MSG: note },
     };

@@ -77,3 +77,11 @@ export function originOf(context: Context): CommitOrigin {
     return named.size === 1 && !named.has(undefined) && exists(context.gitPath(folder));
   })?.origin ?? "commit";
 }
+
+/** The first line of `AUTO_MERGE_SQUASH` and `AUTO_MERGE_STASH`. */
+export const UNDO_VERSION = "version 1";
+
+/** The content of those files: their version, and the trees before and after the operation. */
+export function undoRecord(before: string, after: string): string {
+  return `${UNDO_VERSION}\n${before}\n${after}\n`;
+}
