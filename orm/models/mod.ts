@@ -259,3 +259,4 @@ export type {
 export type { DatabaseOptions, LogEntry, Session, TransactionOptions } from "../session.ts";
 export type { Transaction } from "../transaction.ts";
 export type { Update } from "../update.ts";
+export type { DeadlineOptions } from "../_deadline.ts";

@@ -267,7 +267,7 @@ const PARAMETERS: Readonly<
     options.maxStatements = integer(name, value, MAX_NUMBER);
   },
   sslaccept(options, value, name) {
-    options.sslAccept = choice(name, value, ["strict", "accept_invalid_certs"]);
+    options.sslAccept = choice(name, value, ["strict", "accept_invalid_certs"] as const);
   },
   pgbouncer(options, value, name) {
     if (truth(name, value)) options.prepare = false;

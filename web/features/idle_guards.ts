@@ -115,7 +115,7 @@ function overlaps(first: Scope, second: Scope): boolean {
   for (let index = 0; index < Math.max(left.length, right.length); index++) {
     const pair = [left[index], right[index]];
     if (pair.some((segment) => /[*?{]/.test(segment ?? ""))) return true;
-    if (pair.includes(undefined)) return false;
+    if (pair.some((segment) => segment === undefined)) return false;
     if (pair[0] !== pair[1] && !pair.some((segment) => segment!.includes(":"))) return false;
   }
   return true;
