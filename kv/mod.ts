@@ -74,7 +74,16 @@ export {
   type FileFailure,
   MemoryFileSystem,
 } from "../_internal/disk/memory_file_system.ts";
-export * from "./operation.ts";
+export {
+  type CommittedBatch,
+  type CommittedOperation,
+  type DeleteOperation,
+  type DeleteRangeOperation,
+  type Operation,
+  type PutOperation,
+  type PutOptions,
+  type WriteOptions,
+} from "./operation.ts";
 export * from "./snapshot.ts";
 export { Transaction, type TransactionIsolation, type TransactionOptions } from "./transaction.ts";
 

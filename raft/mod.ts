@@ -37,7 +37,7 @@ export * from "./core.ts";
 export type { OperationOptions } from "./_deadline.ts";
 export * from "./describe.ts";
 export * from "./disk.ts";
-export * from "./errors.ts";
+export { RaftError, type RaftErrorCode } from "./errors.ts";
 export * from "./node.ts";
 export type { NodeLogEntry, NodeStatus, RaftNodeOptions } from "./node_options.ts";
 export type { Outcome, Position } from "./_replica.ts";

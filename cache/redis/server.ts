@@ -574,6 +574,14 @@ export class RedisServer implements AsyncDisposable {
    *
    * @throws {RedisServerError} `ERR_SAVE` when that fails. The server goes on running then; `{ force: true }` ends
    * it all the same.
+   *
+   * @example
+   * ```ts
+   * import { RedisServer } from "@groundwork/std/cache/redis";
+   *
+   * const server = await RedisServer.start({ port: 0 });
+   * await server.close({ save: false });
+   * ```
    */
   close(options: RedisCloseOptions = {}): Promise<void> {
     options = checkOptions("close()", options, { save: truthy, force: truthy });
