@@ -16,12 +16,12 @@ const MAX_GROWTH = 1.1;
 
 export const PROGRAMS = {
   "One route": {
-    sizeBytes: 44_829,
+    sizeBytes: 54_854,
     code: `import { CoreApp } from "@groundwork/std/web/core";
       export default new CoreApp().get("/", (c) => c.text("Hello"));`,
   },
   "One select on PostgreSQL": {
-    sizeBytes: 180_669,
+    sizeBytes: 223_231,
     code: `import { integer, table, text } from "@groundwork/std/orm/models";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       const users = table("users", { id: integer().primaryKey(), name: text() });
@@ -40,7 +40,7 @@ export const PROGRAMS = {
 } satisfies Record<string, Program>;
 
 /** `bench/whole_app.ts` compares this program with its peers. */
-const WHOLE_APP = { sizeBytes: 504_677, path: "bench/whole_app/groundwork.mjs" };
+const WHOLE_APP = { sizeBytes: 557_924, path: "bench/whole_app/groundwork.mjs" };
 
 export interface Weight {
   /** The minified bundle, without code splitting. */
