@@ -221,6 +221,20 @@ export class Repository {
   /**
    * Opens the repository at a directory: its worktree, a `.git` directory, or a bare one.
    * Throws `GitError` ("not_found").
+   *
+   * @example
+   * ```ts
+   * import { Repository } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const folder = Deno.makeTempDirSync();
+   * Repository.init(folder, { bare: true }).close();
+   *
+   * const repository = Repository.open(folder);
+   * assertEquals(repository.bare, true);
+   * repository.close();
+   * Deno.removeSync(folder, { recursive: true });
+   * ```
    */
   static open(path: string, options: OpenOptions = {}): Repository {
     const at = absolutePath(encodeText(path));
