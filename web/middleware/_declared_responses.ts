@@ -77,8 +77,9 @@ export function responseFilter(
     const filter = filters.get(keyOf(status, filters));
     if (filter === undefined && !response.ok) return response;
 
-    // The handler may return the same response again.
-    const copy = copyResponse(response);
+    // The handler may return the same response again, and a plain copy would share its stream.
+    const isStream = bodyOf(response) instanceof ReadableStream;
+    const copy = isStream ? response.clone() : copyResponse(response);
     try {
       const text = await copy.text();
       if (filter === undefined) throw new TypeError("the route declares no schema for it");
