@@ -117,6 +117,7 @@ export class FileReader<Source extends ReadRules> {
         const status = file.content.status();
         if (status.version !== file.status?.version) file.activeMs = nowMs;
         file.status = status;
+        if (file.isEmptyAndRotated && status.sizeBytes > 0) generations.isStale = true;
         const timeoutMs = status.isDeleted && file.hasRest ? deletedTimeoutMs : idleTimeoutMs;
         const mayClose = status.isDeleted || !file.hasRest;
         if (!mayClose || nowMs - file.activeMs < timeoutMs) continue;

@@ -86,6 +86,12 @@ export class FollowedFile {
     return !isSkipped && this.status !== undefined && this.status.version !== finished;
   }
 
+  /** Whether it was empty when it was rotated, so that it has no fingerprint. */
+  get isEmptyAndRotated(): boolean {
+    const { head, place, path } = this.position;
+    return head === "" && place !== path;
+  }
+
   /** The bytes that were not taken. For a compressed file it is an estimate. */
   get restBytes(): number {
     if (!this.hasRest) return 0;

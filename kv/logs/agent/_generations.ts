@@ -156,6 +156,14 @@ export class Generations<Source extends FileRules> {
       if (inode === undefined || taken.has(inode)) continue;
       const [found, source] = unknown.get(inode) ??
         [this.#findStray(file, strays), this.sourceOf(file)];
+      if (file.isEmptyAndRotated && unknown.has(inode) && found!.status.sizeBytes > 0) {
+        // Its bytes may be a copy of another generation, so it is identified like a new file.
+        file.close();
+        file.detach();
+        file.status = undefined;
+        continue;
+      }
+
       // An inode alone proves nothing once its file was closed, since the system reuses it.
       const isPlausible = found?.isCompressed === position.isCompressed &&
         (position.head !== "" || file.content !== undefined || found.family === position.family);

@@ -110,6 +110,27 @@ ifAllowed.test("FileReader follows a renamed or deleted file while its writer ha
   assertEquals(await rig.read(false), ["5"]);
 });
 
+ifAllowed.test("FileReader tells a copy from late lines in an empty rotated file", async () => {
+  for (const isCopy of [true, false]) {
+    for (const mustRestart of [true, false]) {
+      using rig = new Rig();
+      rig.append("");
+      await rig.read();
+      rig.move("app.log", "app.log.1");
+      rig.append("1\n");
+      assertEquals(await rig.read(), ["1"]);
+      if (mustRestart) rig.stop();
+
+      // A copy gets the same inode if it overwrites the file, or if the system reuses the number.
+      rig.append(isCopy ? "1\n" : "late\n", "app.log.1");
+      fs.writeFileSync(rig.path("app.log"), isCopy ? "2\n" : "1\n2\n");
+
+      const lines = [...await rig.read(false), ...await rig.read()];
+      assertEquals([lines, rig.problems], [isCopy ? ["2"] : ["late", "2"], []]);
+    }
+  }
+});
+
 ifAllowed.test("FileReader notices new contents, also beyond the offset and behind a banner", async () => {
   for (const banner of ["", `${"#".repeat(600)}\n`]) {
     using rig = new Rig();
