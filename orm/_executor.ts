@@ -46,6 +46,8 @@ export type HookMoment = "before" | "after";
 export interface Executor {
   /** How the database spells things. */
   readonly dialect: Dialect;
+  /** Whether the result of an awaited change gets the deprecated `run()`. */
+  readonly legacyRun?: boolean;
   /** Runs one statement; with `replica`, a read replica may serve it. */
   execute(
     query: CompiledQuery,

@@ -56,6 +56,7 @@ export const MISSING_IN_SELECT: Advice = {
   execute: "write find()",
   get: "write first()",
   executeTakeFirst: "write first()",
+  executeTakeFirstOrThrow: "write firstOrThrow()",
   for: "write forUpdate(), forNoKeyUpdate(), forShare() or forKeyShare()",
   toSQL: COMPILE,
   $dynamic: IMMUTABLE,

@@ -33,6 +33,7 @@ export const DATABASE_RULES = {
   log: "log",
   slowMs: AMOUNT,
   checkStoredValues: truthy,
+  legacyRun: "boolean",
   timeoutMs: "nonNegative",
   waitTimeoutMs: integer(0),
 } as const;

@@ -8,7 +8,7 @@ import { bounded, event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
 import { MISSING_IN_CHANGE } from "./_missing_members.ts";
-import { type Outcome, withRun } from "./_outcome.ts";
+import { type Outcome, requireRow, withRun } from "./_outcome.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
@@ -127,7 +127,7 @@ export interface ChangeResult {
 
 /**
  * The base class of inserts, updates and deletes. Each runs when it is awaited, once however often
- * that happens, and at each call of `run()`, `find()` and `first()`.
+ * that happens, and at each call of `run()`, `find()`, `first()` and `firstOrThrow()`.
  *
  * @example
  * ```ts
@@ -149,7 +149,15 @@ export interface ChangeResult {
  * @category Queries
  */
 export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
+  readonly #table: string | undefined;
+  readonly #addsRun: boolean;
   #outcome: Promise<Outcome<Row>> | undefined;
+
+  /** Programs call `db.insert()`, `db.update()` and `db.delete()`. */
+  constructor(executor?: Executor, table?: string) {
+    this.#table = table;
+    this.#addsRun = executor?.legacyRun !== false;
+  }
 
   /** Runs it. */
   protected abstract execute(options?: DeadlineOptions): Promise<ChangeResult>;
@@ -193,6 +201,33 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   }
 
   /**
+   * Runs it; returns the first of the rows that `returning()` asked for, which must exist.
+   *
+   * @throws {DatabaseError} With code `not_found` if there is no row. Without `returning()`, the
+   * code is `bad_query`, and nothing is changed.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values({ id: 1 }).run();
+   *
+   * const change = db.delete(users).where(eq(users.id, 1));
+   * assertEquals(await change.returning().firstOrThrow(), { id: 1 });
+   * ```
+   */
+  async firstOrThrow(options?: DeadlineOptions): Promise<Row> {
+    if (!this.returnsRows()) {
+      throw new DatabaseError("bad_query", "firstOrThrow() needs a row: call returning() first");
+    }
+    return requireRow(await this.first(options), this.#table);
+  }
+
+  /**
    * Runs it, unless an `await` has done so before: gives what `run()` gives, or after `returning()`
    * what `find()` gives.
    */
@@ -202,7 +237,8 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   ): Promise<A | B> {
     const run = async () => {
       const { changes, rows } = await this.execute();
-      return withRun(this.returnsRows() ? rows : changes) as unknown as Outcome<Row>;
+      const outcome = this.returnsRows() ? rows : changes;
+      return (this.#addsRun ? withRun(outcome) : outcome) as unknown as Outcome<Row>;
     };
     return (this.#outcome ??= run()).then(onFulfilled, onRejected);
   }
@@ -276,7 +312,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     operation: "update" | "delete",
     state: ChangeState = NO_CHANGE,
   ) {
-    super();
+    super(executor, info.name);
     this.#executor = executor;
     this.#info = info;
     this.#operation = operation;

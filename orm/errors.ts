@@ -9,6 +9,7 @@ import { CodedError } from "../_internal/coded_error.ts";
  * - `bad_query`: the builder was asked for an invalid or unsafe statement;
  * - `busy`: the database is locked by another connection, or held by a transaction for too long;
  * - `serialization`: a transaction has to be repeated;
+ * - `not_found`: `firstOrThrow()` found no row;
  * - `stale`: the row no longer has the expected version;
  * - `closed`: the database or the transaction has ended;
  * - `connection`: the server cannot be reached, or was lost before the statement was sent;
@@ -30,6 +31,7 @@ export type DatabaseErrorCode =
   | "bad_query"
   | "busy"
   | "serialization"
+  | "not_found"
   | "stale"
   | "closed"
   | "connection"

@@ -134,7 +134,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
   /** Programs call `db.insert()`. */
   constructor(executor: Executor, info: TableInfo, state?: InsertState) {
-    super();
+    super(executor, info.name);
     this.#executor = executor;
     this.#info = info;
     this.#state = state ??

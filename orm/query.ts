@@ -31,6 +31,7 @@ import {
 } from "./_mapper.ts";
 import { MISSING_IN_PREPARED, MISSING_IN_SELECT } from "./_missing_members.ts";
 import { BAD_QUERY, withBatchRows } from "./_options.ts";
+import { requireRow } from "./_outcome.ts";
 import {
   hasSelectHooks,
   noteSubquery,
@@ -289,6 +290,32 @@ export class PreparedQuery<Row> {
     return (await read(bounded(this.#executor, options), this.#compiled, values, 1))[0] as
       | Row
       | undefined;
+  }
+
+  /**
+   * Returns the first row, which must exist. The query itself should say `limit(1)`.
+   *
+   * @throws {DatabaseError} With code `not_found` if there is no row.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, placeholder, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values({ id: 1 }).run();
+   *
+   * const byId = db.select().from(users).where(eq(users.id, placeholder<number>("id"))).prepare();
+   * assertEquals(await byId.firstOrThrow({ id: 1 }), { id: 1 });
+   * ```
+   */
+  async firstOrThrow(
+    values: Readonly<Record<string, unknown>> = {},
+    options?: DeadlineOptions,
+  ): Promise<Row> {
+    return requireRow(await this.first(values, options), this.#compiled.shape.source?.name);
   }
 
   /** The rows, read in batches. */
@@ -1317,6 +1344,29 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   async first(options?: DeadlineOptions): Promise<ResultOf<F, S, J> | undefined> {
     refuseAllButOptions("first", arguments);
     return (await this.limit(this.#state.limit === 0 ? 0 : 1).find(options))[0];
+  }
+
+  /**
+   * Runs the query, and returns its first row, which must exist.
+   *
+   * @throws {DatabaseError} With code `not_found` if there is no row.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values({ id: 1 }).run();
+   *
+   * assertEquals(await db.select().from(users).where(eq(users.id, 1)).firstOrThrow(), { id: 1 });
+   * ```
+   */
+  async firstOrThrow(options?: DeadlineOptions): Promise<ResultOf<F, S, J>> {
+    refuseAllButOptions("firstOrThrow", arguments);
+    return requireRow(await this.first(options), this.#state.source?.name);
   }
 
   /**

@@ -4,6 +4,7 @@ import type { DeadlineOptions } from "./_deadline.ts";
 import { bounded, DETACHED, type Executor } from "./_executor.ts";
 import { fieldsOf } from "./_mapper.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./_options.ts";
+import { requireRow } from "./_outcome.ts";
 import { type RelatedRows, RelationLink } from "./_relation_link.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
@@ -23,6 +24,7 @@ const FIND_RULES = {
   offset: "any",
   with: "object",
   columns: "strings",
+  omit: "strings",
   count: "object",
   computed: "object",
   withDeleted: "boolean",
@@ -235,6 +237,8 @@ export interface FindOptions<T extends TableMap, R, K> {
   with?: Include<T, R, K> & Closed;
   /** The properties to read; all by default. */
   columns?: readonly (keyof T[K & string] & string)[];
+  /** The properties to leave out, even if `columns` names them. */
+  omit?: readonly (keyof T[K & string] & string)[];
   /** The relations whose rows are counted into `_count`: all of them, or those that meet a condition. */
   count?: { readonly [P in RelationNames<R, K>]?: true | Sql } & Closed;
   /** Further properties of each row, which the database computes. */
@@ -292,7 +296,10 @@ export type Loaded<T extends TableMap, R, K, O> = K extends string
  * @category Relations
  */
 export type ChosenRow<Row, O> =
-  & (O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row> : Row)
+  & (O extends { omit: readonly (infer X)[] }
+    ? Pick<Row, Exclude<O extends { columns: readonly (infer C)[] } ? C & keyof Row : keyof Row, X>>
+    : O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row>
+    : Row)
   & (O extends { count: infer C } ? { _count: { -readonly [P in keyof C]: number } } : unknown)
   & (O extends { computed: infer C } ? { -readonly [P in keyof C]: ValueOf<C[P]> } : unknown);
 
@@ -313,6 +320,7 @@ type AnyRow = Record<string, unknown>;
 interface AnyOptions extends RelatedRows {
   with?: Readonly<Record<string, unknown>>;
   columns?: readonly string[];
+  omit?: readonly string[];
   count?: Readonly<Record<string, unknown>>;
   computed?: Readonly<Record<string, unknown>>;
 }
@@ -659,6 +667,36 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   }
 
   /**
+   * Reads the first row, which must exist, with its relations.
+   *
+   * @throws {DatabaseError} With code `not_found` if there is no row.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, open, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values({ id: 1 }).run();
+   *
+   * const schema = new Schema({ users }, {});
+   * assertEquals(await schema.firstOrThrow(db, "users", { where: eq(users.id, 1) }), { id: 1 });
+   * ```
+   */
+  async firstOrThrow<
+    K extends keyof T & string,
+    const O extends FindOptions<T, R, K> & DeadlineOptions,
+  >(
+    session: Executor,
+    name: K,
+    options?: Spelt<O, FindOptions<T, R, K> & DeadlineOptions>,
+  ): Promise<Loaded<T, R, K, O>> {
+    return requireRow(await this.first<K, O>(session, name, options), this.#info(name).name);
+  }
+
+  /**
    * Reads the relations of rows that a program has already, and puts them into the rows.
    *
    * @example
@@ -771,11 +809,12 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   #fields(name: string, options: AnyOptions): Record<string, Sql> | undefined {
     options = checkOptions(`a query of ${name}`, options, FIND_RULES, BAD_QUERY);
     const computed = options.computed && this.#computed(name, options.computed);
-    if (options.columns === undefined) {
+    const keys = this.#chosenKeys(name, options);
+    if (keys === undefined) {
       return computed && { ...fieldsOf(this.#info(name)), ...computed };
     }
 
-    const chosen = options.columns.map((key) => this.#column(name, key));
+    const chosen = keys.map((key) => this.#column(name, key));
     const entries = (columns: Column[]) => columns.map((column) => [column.key, column]);
     return Object.fromEntries([
       ...entries(chosen),
@@ -784,9 +823,20 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     ]);
   }
 
+  /** The properties that `columns` and `omit` leave; `undefined` for all. */
+  #chosenKeys(name: string, { columns, omit }: AnyOptions): readonly string[] | undefined {
+    if (omit === undefined) return columns;
+
+    // A misspelt name must fail, or the column that it was meant to hide would be read.
+    const omitted = omit.map((key) => this.#column(name, key).key);
+    return (columns ?? [...this.#info(name).columns.keys()]).filter((key) =>
+      !omitted.includes(key)
+    );
+  }
+
   /** The columns that relations need, but that were not chosen. */
   #helperKeys(name: string, options: AnyOptions): Column[] {
-    const { columns } = options;
+    const columns = this.#chosenKeys(name, options);
     if (columns === undefined) return [];
     return [...asked(options.with), ...asked(options.count)]
       .flatMap(([key]) => this.#relation(name, key).link.from)

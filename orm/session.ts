@@ -69,6 +69,11 @@ export interface DatabaseOptions {
    */
   checkStoredValues?: boolean;
   /**
+   * Supports the deprecated `(await change).run()`, for which the first awaited change adds `run()`
+   * to `Number.prototype`. Set it to `false` on every database to prevent that. True by default.
+   */
+  legacyRun?: boolean;
+  /**
    * How long a caller waits for one savepoint, or on SQLite for one transaction, to end before it fails
    * with code `busy`, in milliseconds; 10,000 by default, and 0 for no limit.
    */
@@ -115,6 +120,8 @@ const SQLITE = { "db.system.name": "sqlite" };
 export abstract class Session implements Executor {
   /** How the database spells things. */
   readonly dialect: Dialect;
+  /** Whether the result of an awaited change gets the deprecated `run()`. */
+  readonly legacyRun: boolean;
   /** By moment, operation and table; shared by a database and its transactions. */
   readonly #hooks: Map<string, Hook[]>;
   readonly #options: DatabaseOptions;
@@ -129,6 +136,7 @@ export abstract class Session implements Executor {
     hooks: Map<string, Hook[]>,
   ) {
     this.dialect = dialect;
+    this.legacyRun = options.legacyRun !== false;
     this.#options = options;
     this.#hooks = hooks;
     this.#isSqlite = dialect.name === "sqlite";
