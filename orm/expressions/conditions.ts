@@ -1,0 +1,352 @@
+/** Comparisons, tests and their combinations. */
+import { conditionOf, isNothing, negated, nothing, refuseExtra } from "../_conditions.ts";
+import { isFractionFor } from "../_integer_sums.ts";
+import { converted, expressionOf, join, Sql, sql, type SqlSource, value } from "../sql.ts";
+import { EQUALITY_KEY, keyForEquality, SORT_KEY } from "../values/keys.ts";
+import { typed } from "../values/kinds.ts";
+import { asOperand, BINDING } from "../values/precedence.ts";
+import {
+  asTested,
+  dialectCondition,
+  enclosed,
+  leftSide,
+  type Operand,
+  operand,
+} from "./operands.ts";
+
+function compare(left: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
+  const key = sorts ? SORT_KEY : keyForEquality(expressionOf(left), [right]);
+  const binding = sorts ? BINDING.order : BINDING.equality;
+  const first = asOperand(leftSide(left, key, right), binding);
+  const second = asOperand(operand(left, right, key), binding + 1, "right");
+  return new Sql([...first.chunks, operator, ...second.chunks], "boolean");
+}
+
+/**
+ * `left = right`.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   and,
+ *   between,
+ *   eq,
+ *   gt,
+ *   gte,
+ *   inArray,
+ *   integer,
+ *   isNotNull,
+ *   isNull,
+ *   lt,
+ *   lte,
+ *   memory,
+ *   ne,
+ *   not,
+ *   notInArray,
+ *   or,
+ *   Sql,
+ *   table,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { age: integer() });
+ * await using db = memory();
+ * await db.createTables(users);
+ * await db.insert(users).values([{ age: 17 }, { age: 30 }, { age: null }]).run();
+ *
+ * const { age } = users;
+ * const matches = (condition: Sql) => db.select().from(users).where(condition).count();
+ * assertEquals(await matches(eq(age, 30)), 1);
+ * assertEquals(await matches(and(gte(age, 18), lte(age, 65), ne(age, 40))), 1);
+ * assertEquals(await matches(or(lt(age, 18), gt(age, 65), isNull(age))), 2);
+ * assertEquals(await matches(and(isNotNull(age), not(between(age, 18, 65)))), 1);
+ * assertEquals(await matches(and(inArray(age, [17, 30]), notInArray(age, [30]))), 1);
+ * ```
+ *
+ * @category Start here
+ */
+export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("eq", arguments, 2);
+  return compare(left, " = ", right);
+}
+
+/**
+ * `left <> right`.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("ne", arguments, 2);
+  return compare(left, " <> ", right);
+}
+
+/**
+ * `left < right`.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("lt", arguments, 2);
+  return compare(left, " < ", right, true);
+}
+
+/**
+ * `left <= right`.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("lte", arguments, 2);
+  return compare(left, " <= ", right, true);
+}
+
+/**
+ * `left > right`.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("gt", arguments, 2);
+  return compare(left, " > ", right, true);
+}
+
+/**
+ * `left >= right`.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function gte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("gte", arguments, 2);
+  return compare(left, " >= ", right, true);
+}
+
+function combine(name: "and" | "or", conditions: readonly (Sql | undefined)[]): Sql<boolean> {
+  const isAnd = name === "and";
+  const given = conditions.filter((condition) => condition !== undefined)
+    .map((condition) => conditionOf(condition, `${name}()`));
+  // What says nothing is left out, as undefined is.
+  const said = given.filter(({ chunks }) => !(chunks.length === 1 && isNothing(chunks[0], isAnd)));
+  if (said.length === 0) return nothing(isAnd);
+  if (said.length === 1) return said[0] as Sql<boolean>;
+  const inner = join(said.map((condition) => sql`(${condition})`), isAnd ? " AND " : " OR ");
+  return new Sql<boolean>(inner.chunks, "boolean");
+}
+
+/**
+ * All of them; conditions that are `undefined` are left out. True where none is left: a select then
+ * gives every row, and a change is refused.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
+  return combine("and", conditions);
+}
+
+/**
+ * One of them; conditions that are `undefined` are left out. False where none is left: a select then
+ * gives no row, and a change is refused. For filters that may all be absent, use {@linkcode optionalOr}.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
+  return combine("or", conditions);
+}
+
+/**
+ * Like {@linkcode or}, but `undefined` where no condition is left, as in drizzle: `and()`, `or()` and
+ * `where()` then leave it out. A change with no other condition is refused. Do not use it for
+ * permissions, where an empty list must allow nothing.
+ *
+ * @example
+ * ```ts
+ * import { and, eq, integer, memory, optionalOr, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const items = table("items", { id: integer().primaryKey() });
+ * await using db = memory();
+ * await db.createTables(items);
+ * await db.insert(items).values({ id: 1 }).run();
+ *
+ * const filter = and(eq(items.id, 1), optionalOr(undefined, undefined));
+ * assertEquals(await db.select().from(items).where(filter).find(), [{ id: 1 }]);
+ * ```
+ *
+ * @category Expressions
+ */
+export function optionalOr(...conditions: (Sql | undefined)[]): Sql<boolean> | undefined {
+  const given = conditions.filter((condition) => {
+    if (condition === undefined) return false;
+    // An empty `and()` is a group of absent filters.
+    const { chunks } = conditionOf(condition, "optionalOr()");
+    return !(chunks.length === 1 && isNothing(chunks[0], true));
+  });
+  return given.length === 0 ? undefined : combine("or", given);
+}
+
+/**
+ * Negates a condition.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function not(condition: Sql): Sql<boolean> {
+  refuseExtra("not", arguments, 1);
+  const { chunks } = conditionOf(condition, "not()");
+  const [only] = chunks;
+  if (chunks.length === 1 && isNothing(only)) return nothing(!only.holds);
+  return new Sql(["NOT (", ...negated(chunks), ")"], "boolean");
+}
+
+/**
+ * `left IN (…)`; false for an empty list.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function inArray<T>(
+  left: Sql<T>,
+  right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
+): Sql<boolean> {
+  refuseExtra("inArray", arguments, 2);
+  return membership(left, "IN", "1 = 0", right);
+}
+
+/**
+ * `left NOT IN (…)`; true for an empty list.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function notInArray<T>(
+  left: Sql<T>,
+  right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
+): Sql<boolean> {
+  refuseExtra("notInArray", arguments, 2);
+  return membership(left, "NOT IN", "1 = 1", right);
+}
+
+function membership(left: Sql, operator: string, empty: string, right: unknown): Sql<boolean> {
+  if (!Array.isArray(right)) return compare(left, ` ${operator} `, right);
+  if (right.length === 0) return new Sql([empty], "boolean");
+  if (
+    right.length > MAX_SEPARATE && left.kind !== "dynamic" && !left.kind?.endsWith("[]") &&
+    !right.some((item) => item === null || item instanceof Sql || isFractionFor(left, item))
+  ) {
+    const list = {
+      type: "list",
+      target: left,
+      values: left.codec ? right.map((item) => converted(item, left.codec?.write)) : right,
+      kind: left.kind,
+      negated: operator !== "IN",
+    } as const;
+    return dialectCondition([...asTested(leftSide(left, EQUALITY_KEY)).chunks, list]);
+  }
+  const key = keyForEquality(expressionOf(left), right);
+  const { chunks } = asTested(leftSide(left, key));
+  const items = join(right.map((item) => operand(left, item, key)));
+  return new Sql([...chunks, ` ${operator} (`, ...items.chunks, ")"], "boolean");
+}
+
+/** Longer lists are sent as one parameter: any number of values fits, in one and the same statement. */
+const MAX_SEPARATE = 8;
+/**
+ * `low <= left <= high`.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function between<T>(
+  left: Sql<T>,
+  low: NoInfer<Operand<T>>,
+  high: NoInfer<Operand<T>>,
+): Sql<boolean> {
+  refuseExtra("between", arguments, 3);
+  const [from, to] = [low, high].map((bound) =>
+    asOperand(operand(expressionOf(left), bound, SORT_KEY), BINDING.order, "right")
+  );
+  return sql<boolean>`${asTested(leftSide(left, SORT_KEY, low))} BETWEEN ${from} AND ${to}`.reads(
+    "boolean",
+  );
+}
+
+/**
+ * Whether it is NULL.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function isNull(expression: Sql): Sql<boolean> {
+  refuseExtra("isNull", arguments, 1);
+  return sql<boolean>`${asTested(typed(enclosed(expression), true))} IS NULL`.reads("boolean");
+}
+
+/**
+ * Whether it is not NULL.
+ *
+ * @see {@linkcode eq} for an example.
+ *
+ * @category Expressions
+ */
+export function isNotNull(expression: Sql): Sql<boolean> {
+  refuseExtra("isNotNull", arguments, 1);
+  return sql<boolean>`${asTested(typed(enclosed(expression), true))} IS NOT NULL`.reads("boolean");
+}
+
+/**
+ * Whether a query gives a row.
+ *
+ * @example
+ * ```ts
+ * import { eq, exists, integer, memory, notExists, SqlSource, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const users = table("users", { id: integer().primaryKey() });
+ * const posts = table("posts", { authorId: integer().notNull() });
+ * await using db = memory();
+ * await db.createTables(users);
+ * await db.createTables(posts);
+ * await db.insert(users).values([{ id: 1 }, { id: 2 }]).run();
+ * await db.insert(posts).values({ authorId: 1 }).run();
+ *
+ * const written: SqlSource = db.select().from(posts).where(eq(posts.authorId, users.id));
+ * assertEquals(await db.select().from(users).where(exists(written)).find(), [{ id: 1 }]);
+ * assertEquals(await db.select().from(users).where(notExists(written)).find(), [{ id: 2 }]);
+ * ```
+ *
+ * @category Expressions
+ */
+export function exists(query: SqlSource): Sql<boolean> {
+  refuseExtra("exists", arguments, 1);
+  return sql<boolean>`EXISTS ${value(query)}`.reads("boolean");
+}
+
+/**
+ * Whether a query gives no row.
+ *
+ * @see {@linkcode exists} for an example.
+ *
+ * @category Expressions
+ */
+export function notExists(query: SqlSource): Sql<boolean> {
+  refuseExtra("notExists", arguments, 1);
+  return sql<boolean>`NOT EXISTS ${value(query)}`.reads("boolean");
+}

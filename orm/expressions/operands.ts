@@ -1,0 +1,113 @@
+/** Brings the sides of a comparison into the form in which the database compares them. */
+import { isNothing } from "../_conditions.ts";
+import { isFractionFor } from "../_integer_sums.ts";
+import type { Dialect, ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import {
+  type DialectText,
+  expressionOf,
+  raw,
+  Sql,
+  sql,
+  type SqlChunk,
+  SqlSource,
+  value,
+  valueFor,
+} from "../sql.ts";
+import { EQUALITY_KEY, isKeyed, type Key, keyed } from "../values/keys.ts";
+import { comparedWith, hasMilliseconds, typed, withNow } from "../values/kinds.ts";
+import { asOperand, BINDING } from "../values/precedence.ts";
+
+/**
+ * A value, an expression, or a query of one column.
+ *
+ * @category Expressions
+ */
+export type Operand<T> = T | Sql<T> | Sql<NonNullable<T>> | Sql<T | null> | SqlSource;
+
+/** A piece of SQL that each dialect spells in its own way. */
+export function text(render: (dialect: Dialect) => string): DialectText {
+  return { type: "dialect", render };
+}
+
+/**
+ * An expression in the form in which the database compares it as the kind demands.
+ *
+ * @internal
+ */
+export function comparable(
+  expression: Sql,
+  kind: ValueKind | undefined = expressionOf(expression).kind,
+): Sql {
+  return keyed(expression, kind, EQUALITY_KEY);
+}
+
+/** The right side of a comparison, in the form in which it compares with `left`. */
+export function operand(left: Sql, right: unknown, key: Key = EQUALITY_KEY): Sql {
+  if (right === null) {
+    throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
+  }
+  if (isFractionFor(left, right)) return value(right);
+
+  const { kind } = left;
+  if (!isKeyed(kind)) {
+    const given = valueFor(left, right);
+    if (right instanceof SqlSource && given.kind !== kind) {
+      const row = comparedWith(left, raw("v").reads(given.kind!));
+      return eachRow(
+        right,
+        (dialect) => dialect.name === "sqlite" ? row.prepare(dialect).text : undefined,
+      );
+    }
+    if (!(right instanceof Sql)) return given;
+    return comparedWith(left, hasMilliseconds(kind) ? withNow(given, "compared") : enclosed(given));
+  }
+  if (!(right instanceof SqlSource)) return keyed(valueFor(left, right), kind, key);
+  return eachRow(right, (dialect) => key(dialect, kind)?.join("v"));
+}
+
+/** A query of one column, with each row in the form that compares. `form` calls the column `v`. */
+function eachRow(query: SqlSource, form: (dialect: Dialect) => string | undefined): Sql {
+  return new Sql([
+    text((dialect) => {
+      const field = form(dialect);
+      if (field === undefined) return "(";
+      return `(SELECT ${field} FROM (SELECT NULL AS v WHERE 1 = 0 UNION ALL SELECT * FROM (`;
+    }),
+    ...query.toSql().chunks,
+    text((dialect) => form(dialect) === undefined ? ")" : ")))"),
+  ]);
+}
+
+/** Puts a condition that is an operand into parentheses: `a = b IS NULL` would bind otherwise. */
+export function enclosed(expression: Sql): Sql {
+  const { kind, chunks } = expressionOf(expression);
+  const isCondition = kind === "boolean" &&
+    chunks.some((chunk) => typeof chunk === "string" ? OPERATOR.test(chunk) : isNothing(chunk));
+  return isCondition || DIALECT_CONDITIONS.has(expression)
+    ? sql`(${expression})`.reads("boolean")
+    : expression;
+}
+
+const OPERATOR = /[<=>]|\b(?:AND|OR|NOT|IN|IS)\b/;
+/** The conditions whose operator the dialect writes. */
+const DIALECT_CONDITIONS = new WeakSet<Sql>();
+
+/** A condition whose operator the dialect writes. */
+export function dialectCondition(chunks: readonly SqlChunk[]): Sql<boolean> {
+  const condition = new Sql<boolean>(chunks, "boolean");
+  DIALECT_CONDITIONS.add(condition);
+  return condition;
+}
+
+/** The left side of a comparison. */
+export function leftSide(left: Sql, key: Key, right?: unknown): Sql {
+  const meetsMilliseconds = right instanceof Sql && hasMilliseconds(right.kind);
+  const given = typed(enclosed(left));
+  return keyed(meetsMilliseconds ? withNow(given, "compared") : given, left.kind, key);
+}
+
+/** The expression before IS, IN or BETWEEN. */
+export function asTested(expression: Sql): Sql {
+  return asOperand(expression, BINDING.equality);
+}

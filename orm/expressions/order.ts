@@ -1,0 +1,119 @@
+/** The terms of an ORDER BY. */
+import { Column } from "../column.ts";
+import { DatabaseError } from "../errors.ts";
+import { type DialectText, expressionOf, join, Sql } from "../sql.ts";
+import { keyed, SORT_KEY } from "../values/keys.ts";
+import { text } from "./operands.ts";
+
+/**
+ * An expression to sort by.
+ *
+ * @see {@linkcode Select} for an example.
+ *
+ * @category Expressions
+ */
+export class Order {
+  /** What to sort by. */
+  readonly expression: Sql;
+  /** The direction. */
+  readonly direction: "ASC" | "DESC";
+  /** Where NULL goes; where it is not said, last when sorting upwards and first downwards. */
+  readonly nulls: "FIRST" | "LAST" | undefined;
+
+  /** Makes an order; programs call {@linkcode asc} and {@linkcode desc}. */
+  constructor(expression: Sql, direction: "ASC" | "DESC", nulls?: "FIRST" | "LAST") {
+    this.expression = expressionOf(expression);
+    this.direction = direction;
+    this.nulls = nulls;
+  }
+
+  /** Sorts NULL before all values. */
+  nullsFirst(): Order {
+    return new Order(this.expression, this.direction, "FIRST");
+  }
+
+  /**
+   * Sorts NULL after all values.
+   *
+   * @example
+   * ```ts
+   * import { desc, integer, open, table, text } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const users = table("users", { id: integer().primaryKey(), name: text() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(users);
+   * await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]).run();
+   *
+   * await db.insert(users).values({ name: null }).run();
+   * const result = await db.select({ id: users.id }).from(users).orderBy(desc(users.name).nullsLast()).first();
+   * assertEquals(result, { id: 2 });
+   * ```
+   */
+  nullsLast(): Order {
+    return new Order(this.expression, this.direction, "LAST");
+  }
+
+  /** The clause, with the expression replaced where a caller needs another spelling. */
+  toSql(expression: Sql = this.expression, nullable = true): Sql {
+    const { direction, nulls } = this;
+    const { kind } = this.expression;
+    const sorted = keyed(expression, kind, SORT_KEY);
+    // Databases differ in where NULL goes by themselves. Where there is none they need not be told,
+    // and use an index more freely.
+    const tail: DialectText | string = nulls !== undefined
+      ? ` NULLS ${nulls}`
+      : nullable || !(this.expression instanceof Column && this.expression.definition.notNull)
+      ? text((dialect) => dialect.nullOrder(direction))
+      : "";
+    return new Sql([...sorted.chunks, ` ${direction}`, tail]);
+  }
+}
+
+/**
+ * Sorts in ascending order.
+ *
+ * @see {@linkcode Select} for an example.
+ *
+ * @category Expressions
+ */
+export function asc(expression: Sql): Order {
+  return new Order(expression, "ASC");
+}
+
+/**
+ * Sorts in descending order.
+ *
+ * @see {@linkcode Select} for an example.
+ *
+ * @category Expressions
+ */
+export function desc(expression: Sql): Order {
+  return new Order(expression, "DESC");
+}
+
+/**
+ * Sorts in a direction that a user chose.
+ *
+ * @throws {DatabaseError} With code `bad_query` if it is neither `asc` nor `desc`.
+ *
+ * @internal
+ */
+export function orderOf(expression: Sql, direction: string): Order {
+  const upper = direction.toUpperCase();
+  if (upper !== "ASC" && upper !== "DESC") {
+    throw new DatabaseError("bad_query", "A sort direction must be asc or desc");
+  }
+  return new Order(expression, upper);
+}
+
+/**
+ * The terms of an ORDER BY; `nullable` says that an outer join may make NULL of any column.
+ *
+ * @internal
+ */
+export function orderList(orders: readonly (Sql | Order)[], nullable = true): Sql {
+  return join(
+    orders.map((one) => (one instanceof Order ? one : asc(one)).toSql(undefined, nullable)),
+  );
+}

@@ -1,0 +1,99 @@
+/** Choices among values, casts and the clock. */
+import { isFractionFor, showsDigits, withAllDigits } from "../_integer_sums.ts";
+import type { Dialect, ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import { join, Sql, sql, value, valueFor } from "../sql.ts";
+import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
+import { type Operand, text } from "./operands.ts";
+
+/**
+ * The first of the values that is not NULL.
+ *
+ * @see {@linkcode add} for an example.
+ *
+ * @category Expressions
+ */
+export function coalesce<T>(
+  expression: Sql<T | null> | Sql<T>,
+  ...others: NoInfer<Operand<T>>[]
+): Sql<NonNullable<T>> {
+  // A plain value takes the kind of the first operand, unless that would lose its fraction.
+  const rest = others.map((other) =>
+    isFractionFor(expression, other) ? value(other) : valueFor(expression, other)
+  );
+  const result = oneOf([expression, ...rest], (results) => sql`coalesce(${join(results)})`);
+  return (result.kind === undefined ? result.reads("text") : result) as Sql<NonNullable<T>>;
+}
+
+/**
+ * `CASE WHEN … THEN … ELSE … END`.
+ *
+ * @see {@linkcode add} for an example.
+ *
+ * @category Expressions
+ */
+export function caseWhen<T>(
+  branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
+  otherwise: NoInfer<Sql<T>>,
+): Sql<T>;
+/** `CASE WHEN … THEN … END`, which is NULL where no condition is met. */
+export function caseWhen<T>(
+  branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
+  otherwise?: NoInfer<Sql<T | null>>,
+): Sql<T | null>;
+export function caseWhen<T>(
+  branches: readonly (readonly [Sql, Sql<T>])[],
+  otherwise?: Sql<T | null>,
+): Sql<T | null> {
+  if (branches.length === 0) throw new DatabaseError("bad_query", "caseWhen() needs a branch");
+  const given: unknown[] = branches.map(([, result]) => result);
+  if (otherwise !== undefined) given.push(otherwise);
+
+  return oneOf(given.map((result) => value(result)), (results) => {
+    const whens = branches.map(([when], at) => sql`WHEN ${when} THEN ${results[at]}`);
+    const rest = otherwise === undefined ? sql`` : sql` ELSE ${results.at(-1)}`;
+    return sql`CASE ${join(whens, " ")}${rest} END`;
+  });
+}
+
+/**
+ * A value brought into a kind by the database: `CAST(… AS …)`, with PostgreSQL's result on SQLite too.
+ * Days and times of day are those of UTC. A value that the kind does not have fails with `bad_value`.
+ *
+ * @see {@linkcode add} for an example.
+ *
+ * @category Expressions
+ */
+export function cast<T = unknown>(
+  expression: Sql | string | number | bigint,
+  kind: ValueKind,
+): Sql<T> {
+  const source = value<unknown>(expression);
+  const given = withoutSortKey(typed(showsDigits(kind) ? withAllDigits(source) : source));
+  const part = (index: 0 | 1) => text((dialect) => castSpelling(dialect, given, kind)[index]);
+  return new Sql<T>([part(0), ...given.chunks, part(1)], kind);
+}
+
+function castSpelling(dialect: Dialect, given: Sql, to: ValueKind): readonly [string, string] {
+  const type: string | undefined = dialect.castName(to);
+  if (type === undefined) throw new DatabaseError("bad_query", "There is no such kind of value");
+  if (dialect.name === "sqlite") return conversionOf(given, to) ?? ["CAST(", ` AS ${type})`];
+
+  // PostgreSQL has these casts for integers of 32 bits only.
+  const kinds = [kindOf(given), to];
+  if (kinds.includes("boolean") && (kinds.includes("integer") || kinds.includes("bigint"))) {
+    return to === "boolean" ? ["(", " <> 0)"] : ["CAST(CAST(", ` AS integer) AS ${type})`];
+  }
+  return ["CAST(", ` AS ${type})`];
+}
+
+/**
+ * The present moment by the database's clock: for a default, or to compare with.
+ *
+ * @see {@linkcode timestamp} for an example.
+ *
+ * @category Expressions
+ */
+export function now<T extends Date | string | null = Date>(): Sql<T> {
+  return new Sql<T>([NOW], "timestamp");
+}

@@ -1,0 +1,148 @@
+/** Patterns and letter case. */
+import { checkOptions } from "../../_internal/options.ts";
+import { refuseExtra } from "../_conditions.ts";
+import { BAD_QUERY } from "../_options.ts";
+import { type Derived, expressionOf, Sql, sql, value } from "../sql.ts";
+import { asOperand, BINDING } from "../values/precedence.ts";
+import { dialectCondition, text } from "./operands.ts";
+
+/**
+ * Whether text fits a pattern of `%` and `_`; a backslash makes them plain ({@linkcode escapeLike}).
+ * Case matters, on every database.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   eq,
+ *   escapeLike,
+ *   ilike,
+ *   like,
+ *   lower,
+ *   memory,
+ *   Sql,
+ *   table,
+ *   text,
+ *   upper,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const offers = table("offers", { title: text().notNull() });
+ * await using db = memory();
+ * await db.createTables(offers);
+ * await db.insert(offers).values([{ title: "Tea, 50% off" }, { title: "500 teas" }]).run();
+ *
+ * const { title } = offers;
+ * const matches = (condition: Sql) => db.select().from(offers).where(condition).count();
+ * assertEquals(await matches(like(title, `%${escapeLike("50%")}%`)), 1);
+ * assertEquals(await matches(ilike(title, "%TEA%")), 2);
+ * assertEquals(await matches(like(lower(title), "tea%")), 1);
+ * assertEquals(await matches(eq(upper(title), "500 TEAS")), 1);
+ * ```
+ *
+ * @category Expressions
+ */
+export function like(left: Sql<string> | Sql<string | null>, pattern: string | Sql): Sql<boolean> {
+  refuseExtra("like", arguments, 2);
+  return likeness(left, pattern, false);
+}
+
+/**
+ * Case-insensitive {@linkcode like}. It covers the same letters as {@linkcode lower}.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export function ilike(
+  left: Sql<string> | Sql<string | null>,
+  pattern: string | Sql,
+  options?: CaseOptions,
+): Sql<boolean> {
+  refuseExtra("ilike", arguments, 3);
+  if (!isUnicode("ilike()", options)) return likeness(left, pattern, true);
+  return likeness(inUnicode("lower", left), inUnicode("lower", value(pattern, "text")), false);
+}
+
+function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<boolean> {
+  const part = (index: 0 | 1 | 2) => text((dialect) => dialect.like(insensitive)[index]);
+  const [first, second] = [left, value(pattern, "text")].map((side) =>
+    asOperand(side, BINDING.order)
+  );
+  return dialectCondition([part(0), ...first!.chunks, part(1), ...second!.chunks, part(2)]);
+}
+
+/**
+ * Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export function escapeLike(content: string): string {
+  return content.replaceAll(/[\\%_]/g, "\\$&");
+}
+
+/**
+ * Options of {@linkcode lower}, {@linkcode upper} and {@linkcode ilike}.
+ *
+ * @category Expressions
+ */
+export interface CaseOptions {
+  /**
+   * Covers all letters, not only A to Z. PostgreSQL takes them from the database's locale, which
+   * must not be `C`. A schema of SQLite cannot use this. False by default.
+   */
+  unicode?: boolean;
+}
+
+function isUnicode(caller: string, options: CaseOptions | undefined): boolean {
+  // `columns.map(lower)` passes an index.
+  if (typeof options === "number" || options === undefined) return false;
+  return checkOptions(caller, options, { unicode: "boolean" }, BAD_QUERY).unicode === true;
+}
+
+/** Converts the case of all letters. The result sorts by its bytes, as a `text()` column does. */
+function inUnicode(name: "lower" | "upper", expression: Sql): Sql<string> {
+  return new Sql([
+    text((dialect) => dialect.name === "sqlite" ? `unicode_${name}(` : `(${name}((`),
+    ...expressionOf(expression).chunks,
+    text((dialect) => dialect.name === "sqlite" ? ")" : ')::text COLLATE "default") COLLATE "C")'),
+  ], "text");
+}
+
+/**
+ * Converts text to lower case. Without `{ unicode: true }`, only A to Z are converted on SQLite, and
+ * in PostgreSQL columns with `COLLATE "C"`, which `text()` and `varchar()` create.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export function lower<E extends Sql<string | null>>(
+  expression: Sql<string> | E,
+  options?: CaseOptions,
+): Derived<string, E>;
+/** Converts the letters A to Z to lower case, and others where the column's collation has them. */
+export function lower(expression: Sql<string> | Sql<string | null>): Sql<string>;
+export function lower(expression: Sql, options?: CaseOptions): Sql<string> {
+  if (isUnicode("lower()", options)) return inUnicode("lower", expression);
+  return sql<string>`lower(${expression})`.reads("text");
+}
+
+/**
+ * Converts text to upper case. It covers the same letters as {@linkcode lower}.
+ *
+ * @see {@linkcode like} for an example.
+ *
+ * @category Expressions
+ */
+export function upper<E extends Sql<string | null>>(
+  expression: Sql<string> | E,
+  options?: CaseOptions,
+): Derived<string, E>;
+/** Converts the letters A to Z to upper case, and others where the column's collation has them. */
+export function upper(expression: Sql<string> | Sql<string | null>): Sql<string>;
+export function upper(expression: Sql, options?: CaseOptions): Sql<string> {
+  if (isUnicode("upper()", options)) return inUnicode("upper", expression);
+  return sql<string>`upper(${expression})`.reads("text");
+}

@@ -1,0 +1,325 @@
+/** Windows and their functions. */
+import { checkOptions } from "../../_internal/options.ts";
+import { BAD_QUERY } from "../_options.ts";
+import { DatabaseError } from "../errors.ts";
+import { join, raw, Sql, sql, valueFor } from "../sql.ts";
+import { oneOf, typed } from "../values/kinds.ts";
+import { comparable, type Operand, text } from "./operands.ts";
+import { Order, orderList } from "./order.ts";
+
+/**
+ * Where a window's frame begins or ends.
+ *
+ * @category Expressions
+ */
+export type FrameBound =
+  | "unbounded preceding"
+  | "current row"
+  | "unbounded following"
+  | { readonly preceding: number }
+  | { readonly following: number };
+
+/**
+ * Which rows of its group a window function sees.
+ *
+ * @category Expressions
+ */
+export interface WindowFrame {
+  /** What the bounds count: rows, values, or groups of equal values. */
+  unit: "rows" | "range" | "groups";
+  /** The first row. */
+  start: FrameBound;
+  /** The last row; the current one where it is left out. */
+  end?: FrameBound;
+  /** What is left out all the same. */
+  exclude?: "current row" | "group" | "ties";
+}
+
+/**
+ * A window.
+ *
+ * @category Expressions
+ */
+export interface WindowOptions {
+  /** What makes the groups. */
+  partitionBy?: readonly Sql[];
+  /** The order within a group. */
+  orderBy?: readonly (Sql | Order)[];
+  /** The rows that count; those up to the current one where it is left out. */
+  frame?: WindowFrame;
+}
+
+const WINDOW_RULES = { partitionBy: "array", orderBy: "array", frame: "object" } as const;
+const UNITS = ["rows", "range", "groups"];
+const BOUNDS = ["unbounded preceding", "current row", "unbounded following"];
+const EXCLUSIONS = ["current row", "group", "ties"];
+
+function word(allowed: readonly string[], given: string): string {
+  if (!allowed.includes(given)) {
+    throw new DatabaseError("bad_query", `A frame takes ${allowed.join(", ")}`);
+  }
+  return given.toUpperCase();
+}
+
+function bound(given: FrameBound): string {
+  if (typeof given === "string") return word(BOUNDS, given);
+  const [direction, distance] = Object.entries(given)[0] ?? [];
+  if (!Number.isSafeInteger(distance) || distance! < 0) {
+    throw new DatabaseError("bad_query", "A frame's distance must be a whole number from 0");
+  }
+  return `${distance} ${direction === "preceding" ? "PRECEDING" : "FOLLOWING"}`;
+}
+
+function frameText({ unit, start, end = "current row", exclude }: WindowFrame): string {
+  const tail = exclude === undefined ? "" : ` EXCLUDE ${word(EXCLUSIONS, exclude)}`;
+  return `${word(UNITS, unit)} BETWEEN ${bound(start)} AND ${bound(end)}${tail}`;
+}
+
+/** SQLite would measure a distance between the keys of decimals, not between their values. */
+function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
+  const { kind } = (order instanceof Order ? order.expression : order) ?? {};
+  const hasDistance = frame?.unit === "range" &&
+    [frame.start, frame.end].some((bound) => typeof bound === "object");
+  if (!hasDistance || kind !== "numeric") return [];
+
+  return [
+    new Sql([text(({ name }) => {
+      if (name !== "sqlite") return "";
+      throw new DatabaseError(
+        "bad_query",
+        'Cannot use a range with a distance over decimals on SQLite: order by cast(…, "real")',
+      );
+    })]),
+  ];
+}
+
+/**
+ * Computes an aggregate or a window function over a window.
+ *
+ * @example
+ * ```ts
+ * import {
+ *   cumeDist,
+ *   denseRank,
+ *   firstValue,
+ *   integer,
+ *   lag,
+ *   lastValue,
+ *   lead,
+ *   memory,
+ *   nthValue,
+ *   ntile,
+ *   over,
+ *   percentRank,
+ *   rank,
+ *   rowNumber,
+ *   Sql,
+ *   table,
+ * } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const scores = table("scores", { points: integer().notNull() });
+ * await using db = memory();
+ * await db.createTables(scores);
+ * await db.insert(scores).values([10, 10, 20, 30].map((points) => ({ points }))).run();
+ *
+ * const { points } = scores;
+ * const column = async <T>(expression: Sql<T>) => {
+ *   const rows = await db.select({ cell: over(expression, { orderBy: [points] }) }).from(scores)
+ *     .find();
+ *   return rows.map(({ cell }) => cell);
+ * };
+ * assertEquals(await column(rowNumber()), [1, 2, 3, 4]);
+ * assertEquals(await column(rank()), [1, 1, 3, 4]);
+ * assertEquals(await column(denseRank()), [1, 1, 2, 3]);
+ * assertEquals(await column(percentRank()), [0, 0, 2 / 3, 1]);
+ * assertEquals(await column(cumeDist()), [0.5, 0.5, 0.75, 1]);
+ * assertEquals(await column(ntile(2)), [1, 1, 2, 2]);
+ * assertEquals(await column(lag(points)), [null, 10, 10, 20]);
+ * assertEquals(await column(lead(points)), [10, 20, 30, null]);
+ * assertEquals(await column(firstValue(points)), [10, 10, 10, 10]);
+ * assertEquals(await column(lastValue(points)), [10, 10, 20, 30]);
+ * assertEquals(await column(nthValue(points, 3)), [null, null, 20, 20]);
+ * ```
+ *
+ * @category Expressions
+ */
+export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> {
+  window = checkOptions("over()", window, WINDOW_RULES, BAD_QUERY);
+  const parts: Sql[] = [];
+  if (window.partitionBy?.length) {
+    parts.push(sql`PARTITION BY ${join(window.partitionBy.map((one) => comparable(one)))}`);
+  }
+  if (window.orderBy?.length) parts.push(sql`ORDER BY ${orderList(window.orderBy)}`);
+  if (window.frame) parts.push(raw(frameText(window.frame)), ...rangeCheck(window));
+  return new Sql(
+    [...expression.chunks, " OVER (", ...join(parts, " ").chunks, ")"],
+    expression.kind,
+    expression.codec,
+  );
+}
+
+/**
+ * The row's number within its window, from 1.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function rowNumber(): Sql<number> {
+  return new Sql(["row_number()"], "integer");
+}
+
+/**
+ * The row's rank within its window, from 1, with gaps after ties.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function rank(): Sql<number> {
+  return new Sql(["rank()"], "integer");
+}
+
+/**
+ * The row's rank within its window, from 1, without gaps.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function denseRank(): Sql<number> {
+  return new Sql(["dense_rank()"], "integer");
+}
+
+/**
+ * The row's rank as a fraction from 0 to 1.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function percentRank(): Sql<number> {
+  return new Sql(["percent_rank()"], "real");
+}
+
+/**
+ * The fraction of the rows that come before the row or with it.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function cumeDist(): Sql<number> {
+  return new Sql(["cume_dist()"], "real");
+}
+
+/**
+ * The number, from 1, of the row's bucket out of so many.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function ntile(buckets: number): Sql<number> {
+  return new Sql([`ntile(${whole(buckets, 1)})`], "integer");
+}
+
+/**
+ * The value of the row so many rows before; null, or what is given, where there is none.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function lag<T>(
+  expression: Sql<T>,
+  offset = 1,
+  otherwise?: NoInfer<Operand<T>>,
+): Sql<T | null> {
+  return shifted("lag", expression, offset, otherwise);
+}
+
+/**
+ * The value of the row so many rows after; null, or what is given, where there is none.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function lead<T>(
+  expression: Sql<T>,
+  offset = 1,
+  otherwise?: NoInfer<Operand<T>>,
+): Sql<T | null> {
+  return shifted("lead", expression, offset, otherwise);
+}
+
+/**
+ * The value of the frame's first row.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function firstValue<T>(expression: Sql<T>): Sql<T> {
+  return new Sql<T>(
+    ["first_value(", ...typed(expression, true).chunks, ")"],
+    expression.kind,
+    expression.codec,
+  );
+}
+
+/**
+ * The value of the frame's last row.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function lastValue<T>(expression: Sql<T>): Sql<T> {
+  return new Sql<T>(
+    ["last_value(", ...typed(expression, true).chunks, ")"],
+    expression.kind,
+    expression.codec,
+  );
+}
+
+/**
+ * The value of the frame's row with this number, from 1; null where there is none.
+ *
+ * @see {@linkcode over} for an example.
+ *
+ * @category Expressions
+ */
+export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
+  const tail = `, ${whole(number, 1)})`;
+  return new Sql<T | null>(
+    ["nth_value(", ...typed(expression, true).chunks, tail],
+    expression.kind,
+    expression.codec,
+  );
+}
+
+function shifted<T>(
+  name: string,
+  expression: Sql<T>,
+  offset: number,
+  otherwise: unknown,
+): Sql<T | null> {
+  const distance = raw(String(whole(offset, 0)));
+  const given = otherwise === undefined
+    ? [expression]
+    : [expression, valueFor(expression, otherwise)];
+  return oneOf(
+    given,
+    ([first, ...rest]) => sql`${raw(name)}(${join([typed(first!, true), distance, ...rest])})`,
+  );
+}
+
+function whole(number: number, least: number): number {
+  if (!Number.isSafeInteger(number) || number < least) {
+    throw new DatabaseError("bad_query", `A window function takes a whole number from ${least}`);
+  }
+  return number;
+}

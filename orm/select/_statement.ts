@@ -1,0 +1,418 @@
+/** Writes the SQL of a select, with its subqueries and set operations. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { DETACHED } from "../_executor.ts";
+import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../_integer_sums.ts";
+import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../_mapper.ts";
+import { noteSubquery } from "../_select_hooks.ts";
+import { Column } from "../column.ts";
+import type { ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import { and, asc, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";
+import { dialectText, identifier, join, Sql, sql, type SqlChunk, value } from "../sql.ts";
+import {
+  computedColumn,
+  makeTable,
+  sourceSql,
+  TABLE,
+  type TableBase,
+  type TableInfo,
+} from "../table.ts";
+import {
+  combinedRows,
+  distinctRows,
+  type Fields,
+  hasAmbiguousRows,
+  hasMixedForms,
+  hasMixedScales,
+  hasSeveralSpellings,
+  leadingField,
+} from "../values/equal_rows.ts";
+import { isKeyed } from "../values/keys.ts";
+import { difference, inFormatOf, inTypeOf, withPlainList } from "../values/kinds.ts";
+import { EMPTY, type SelectState, type SetOperand } from "./_state.ts";
+
+const LATERAL = dialectText(({ name }) => {
+  if (name !== "sqlite") return "LATERAL ";
+  throw new DatabaseError(
+    "bad_query",
+    "SQLite has no LATERAL: use a relation with a limit, or distinctOn()",
+  );
+});
+
+/** Why SQLite may tell rows apart that are equal on PostgreSQL. */
+export const BY_STORED_VALUES = "it compares the stored values";
+
+/** The fields of the first select of a compound, which the others follow. */
+type FirstFields = Pick<Selection, "names" | "expressions">;
+
+/**
+ * Renders an operand of a set operation with its fields in the order and the formats of `first`.
+ * `compared` says that the operation compares its rows.
+ */
+export function aligned({ query, state }: SetOperand, first: FirstFields, compared: boolean): Sql {
+  return state ? inOrderOf(state, first, compared) : query.toSql();
+}
+
+/** The fields of an operand's selects, for each of the first select's. Unknown for plain SQL. */
+export function fieldsBeside({ state }: SetOperand, { names }: FirstFields): Fields[] {
+  const unknown = names.map(() => [new Sql([])]);
+  if (!state) return unknown;
+
+  const selection = selectionOf(state);
+  const fields = fieldsOfAll(state, selection);
+  return positionsOf(names, selection)?.map((at) => fields[at]!) ?? unknown;
+}
+
+/** A select under a name, with a column for each field. */
+export function subqueryOf(state: SelectState, name: string): TableBase {
+  const selection = selectionOf(state);
+  const { names, expressions } = selection;
+  const columns = new Map(names.map((key, index) => {
+    const inner = expressions[index]!;
+    if (!(inner instanceof Column)) return [key, computedColumn(name, key, inner)];
+    const { kind, codec } = inner.definition;
+    return [key, new Column(name, key, { kind, ...(codec && { codec }) })];
+  }));
+  const info: TableInfo = {
+    name,
+    alias: name,
+    columns,
+    options: { primaryKey: [] },
+    source: statementOf(state, true),
+  };
+  noteSubquery(info, state);
+  const subquery = makeTable(info);
+
+  const { distinct, compounds } = state;
+  const comparesRows = distinct || compounds.length > 0;
+  if (!comparesRows && expressions.some((one) => DECIMAL_FRACTIONS.has(one))) {
+    FRACTION_QUERIES.set(subquery, (keys) => subqueryOf(withAllDigitsIn(state, keys), name));
+  }
+  if (compounds.length > 0) {
+    FRACTION_QUERIES.set(subquery, () => {
+      const widest = fieldsOfAll(state, selection).map((fields, at) =>
+        [names[at]!, computedColumn(name, names[at]!, leadingField(fields))] as const
+      );
+      return makeTable({ ...info, columns: new Map(widest) });
+    });
+  }
+  return subquery;
+}
+
+function withAllDigitsIn(state: SelectState, keys: readonly string[]): SelectState {
+  const { names, expressions } = selectionOf(state);
+  const fields = names.map((key, at) => {
+    const field = expressions[at]!;
+    return [key, keys.includes(key) ? withAllDigits(field) : field];
+  });
+  return ({ ...state, fields: Object.fromEntries(fields) });
+}
+
+/** For each field, the fields that all selects of the compound have there. */
+function fieldsOfAll(state: SelectState, selection: Selection): Fields[] {
+  const others = state.compounds.map((other) => fieldsBeside(other, selection));
+  return selection.expressions.map((field, at) => [field, ...others.flatMap((all) => all[at]!)]);
+}
+
+/** Brings a field into the form of the first select's. A view keeps the SQL of earlier releases. */
+function inFormOf(state: SelectState, first: Sql, field: Sql): Sql {
+  return state.executor === DETACHED ? inFormatOf(first, field) : inTypeOf(first, field);
+}
+
+function inOrderOf(state: SelectState, first: FirstFields, compared: boolean): Sql {
+  const selection = selectionOf(state);
+  const positions = positionsOf(first.names, selection);
+  if (positions === undefined) return statementOf(state, true, selection, compared);
+
+  const names = positions.map((at) => selection.names[at]!);
+  const fields = positions.map((at) => selection.expressions[at]!);
+  const expressions = fields.map((field, at) => inFormOf(state, first.expressions[at]!, field));
+  const isSame = expressions.every((field, at) =>
+    field === selection.expressions[at] && names[at] === selection.names[at]
+  );
+  if (isSame) return statementOf(state, true, selection, compared);
+
+  if (state.compounds.length > 0 || state.distinctOn.length > 0) {
+    const list = names.map((name, at) => {
+      const field = new Sql(identifier(name).chunks, fields[at]!.kind);
+      const converted = inFormOf(state, first.expressions[at]!, field);
+      return converted === field ? field : sql`${converted} AS ${identifier(name)}`;
+    });
+    const inner = statementOf(state, true, selection, compared);
+    return sql`SELECT ${join(list)} FROM (${inner}) AS ${identifier("aligned")}`;
+  }
+  // A subquery would not do here: SQLite refuses one in the step of a recursive query.
+  return statementOf(state, true, { ...selection, names, expressions }, compared);
+}
+
+/** The fields of a select, and how its rows are read. */
+export function selectionOf(state: SelectState): Selection {
+  const selection = layOutSelect(state);
+  if (state.compounds.length === 0) return selection;
+  return fieldsOfAll(state, selection).some(hasMixedScales)
+    ? { ...selection, mapper: (dialect) => selection.mapper(dialect, true) }
+    : selection;
+}
+
+function layOutSelect(state: SelectState): Selection {
+  const { fields, source, joins } = state;
+  if (fields !== undefined) return layOut(fields);
+  if (source === undefined) throw new DatabaseError("bad_query", "A select needs from()");
+  if (joins.length === 0) return layOutTable(source);
+  return layOutJoin([source, ...joins.map((one) => one.source)]);
+}
+
+function fromItem(state: SelectState, info: TableInfo, alive: Sql | undefined): Sql {
+  if (info.source === undefined && alive === undefined) return sourceSql(info);
+  const name = identifier(info.alias);
+  const known = state.with.some((other) => other.source === info.source);
+  if (info.source !== undefined && known) return name;
+  const renamed = sourceSql(info);
+  return info.source !== undefined || alive === undefined
+    ? renamed
+    : sql`(SELECT * FROM ${renamed} WHERE ${alive}) AS ${name}`;
+}
+
+function aliveCondition(state: SelectState, info: TableInfo): Sql | undefined {
+  const column = state.deleted ? undefined : info.options.softDelete;
+  return column && sql`${column} IS NULL`;
+}
+
+/** DISTINCT ON by a window function, which both databases have. */
+function firstOfEach(
+  state: SelectState,
+  { names, expressions }: Selection,
+  compared: boolean,
+): Sql {
+  const { distinctOn, orderBy, limit, offset, compounds } = state;
+  if (compounds.length > 0) {
+    throw new DatabaseError(
+      "bad_query",
+      "Name a query with distinctOn() by as() before combining it",
+    );
+  }
+  const orders = orderBy.map((one) => one instanceof Order ? one : asc(one));
+  const place = over(rowNumber(), { partitionBy: distinctOn, orderBy });
+  const all = [...expressions, ...orders.map(({ expression }) => expression), place];
+  const fields = Object.fromEntries(all.map((expression, at) => [`c${at}`, expression]));
+  const ranked = {
+    ...state,
+    fields,
+    distinctOn: [],
+    orderBy: [],
+    limit: undefined,
+    offset: undefined,
+  };
+  const source = subqueryOf(ranked, "ranked")[TABLE];
+
+  const columns = [...source.columns.values()];
+  const outer = {
+    ...EMPTY,
+    executor: state.executor,
+    source,
+    where: sql`${columns.at(-1)} = 1`,
+    orderBy: orders.map(({ direction, nulls }, at) =>
+      new Order(columns[names.length + at]!, direction, nulls)
+    ),
+    limit,
+    offset,
+  };
+  const selection = { ...selectionOf(state), expressions: columns.slice(0, names.length) };
+  return statementOf(outer, true, selection, compared);
+}
+
+function comparesWholeRows(state: SelectState): boolean {
+  const { distinct, compounds } = state;
+  return distinct || compounds.some(({ operator }) => operator !== "UNION ALL");
+}
+
+/** The fields by whose keys SQLite has to compare whole rows. A view must do without our functions. */
+function keyedFieldsOf(state: SelectState, selection: Selection): Selection | undefined {
+  if (!comparesWholeRows(state) || state.executor === DETACHED) return undefined;
+  if (state.executor.dialect.name !== "sqlite") return undefined;
+
+  const fields = fieldsOfAll(state, selection);
+  const isSelected = (order: Sql | Order) =>
+    selection.expressions.includes(order instanceof Order ? order.expression : order);
+  return fields.some(hasSeveralSpellings) && state.orderBy.every(isSelected)
+    ? { ...selection, expressions: fields.map(leadingField) }
+    : undefined;
+}
+
+/** Whether SQLite may tell rows apart that are equal on PostgreSQL. */
+function mayMissEqualRows(state: SelectState, selection: Selection): boolean {
+  if (!comparesWholeRows(state)) return false;
+  const positions = fieldsOfAll(state, selection);
+  const converted = positions.map((fields) =>
+    fields.map((one) => inFormOf(state, fields[0]!, one))
+  );
+  if (converted.some(hasMixedForms)) return true;
+
+  return state.executor === DETACHED &&
+    hasAmbiguousRows(
+      positions,
+      (fields) => hasSeveralSpellings(fields) || fields[0]!.kind === "json",
+    );
+}
+
+/** The SQL of a select. `named` labels its fields; `compared` says that its rows are compared. */
+export function statementOf(
+  state: SelectState,
+  named: boolean,
+  selection: Selection = selectionOf(state),
+  compared = false,
+): Sql {
+  if (state.distinctOn.length > 0) return firstOfEach(state, selection, compared);
+  const keyedFields = compared ? undefined : keyedFieldsOf(state, selection);
+  const comparesKeys = keyedFields !== undefined;
+  const compound = state.compounds.length > 0 || comparesKeys;
+  // PostgreSQL sees two expressions where one and the same value has two numbers.
+  const grouped = state.groupBy.length > 0 || (state.distinct && state.orderBy.length > 0);
+  const share = grouped ? sharing() : same;
+  compared ||= comparesWholeRows(state);
+  // Where whole rows are compared, JSON must not differ by the order of its keys.
+  const expressions = compared
+    ? selection.expressions.map((one) => one.kind === "json" ? comparable(one) : one)
+    : selection.expressions;
+  const list = named || compound
+    ? join(
+      expressions.map((expression, index) =>
+        sql`${withPlainList(expression)} AS ${identifier(selection.names[index]!)}`
+      ),
+    )
+    : state.distinct
+    ? join(expressions)
+    : listOf(selection);
+
+  const parts: Sql[] = [];
+  if (state.with.length > 0) {
+    const common = state.with.map((info) => {
+      const names = join([...info.columns.keys()].map((key) => identifier(key)));
+      return sql`${identifier(info.alias)} (${names}) AS (${info.source!})`;
+    });
+    const recursive = state.with.some((info) => info.recursive);
+    parts.push(sql`${new Sql([recursive ? "WITH RECURSIVE " : "WITH "])}${join(common)}`);
+  }
+
+  let body: Sql[] = [
+    clause(state.distinct ? "SELECT DISTINCT " : "SELECT ", share(list)),
+  ];
+  // Where rows of a table may come back as NULL, what is deleted must go before the join.
+  const early = state.joins.some(({ kind }) => kind === "RIGHT JOIN" || kind === "FULL JOIN");
+  const read = (info: TableInfo) =>
+    fromItem(state, info, early ? aliveCondition(state, info) : undefined);
+  if (state.source !== undefined) body.push(clause("FROM ", read(state.source)));
+  for (const { kind, source, on, lateral } of state.joins) {
+    const alive = early ? undefined : aliveCondition(state, source);
+    const condition = on === undefined ? alive : alive === undefined ? on : and(on, alive);
+    const head = `${condition && !on ? "INNER JOIN" : kind} `;
+    body.push(clause(head, lateral ? sql`${LATERAL}${read(source)}` : read(source)));
+    if (condition !== undefined) body.push(clause("ON ", condition));
+  }
+
+  const alive = early ? undefined : state.source && aliveCondition(state, state.source);
+  const where = alive === undefined ? state.where : and(state.where, alive);
+  if (where !== undefined) body.push(clause("WHERE ", where));
+  if (state.groupBy.length > 0) {
+    body.push(sql`GROUP BY ${share(join(state.groupBy.map((one) => comparable(one))))}`);
+  }
+  if (state.having !== undefined) body.push(sql`HAVING ${share(state.having)}`);
+
+  if (comparesKeys && state.distinct) body = [distinctRows(join(body, " "), keyedFields)];
+  for (const [index, operand] of state.compounds.entries()) {
+    const { operator } = operand;
+    const other = aligned(operand, selection, compared && !comparesKeys);
+    if (comparesKeys && operator !== "UNION ALL") {
+      body = [combinedRows(join(body, " "), operator, other, keyedFields)];
+      continue;
+    }
+    // INTERSECT binds closer than the others in PostgreSQL, and as close as they in SQLite.
+    if (operator === "INTERSECT" && index > 0) {
+      body = [sql`SELECT * FROM (${join(body, " ")}) AS ${identifier("compound")}`];
+    }
+    body.push(
+      new Sql([
+        `${operator} `,
+        ...sql`SELECT * FROM (${other}) AS ${identifier("other")}`
+          .chunks,
+      ]),
+    );
+  }
+  parts.push(...body);
+
+  const orders = compound
+    ? state.orderBy.map((order) => orderByName(order, selection, fieldsOfAll(state, selection)))
+    : state.orderBy;
+  if (compound && orders.map(kindOf).some(isKeyed)) {
+    // A compound is sorted by names only, and decimals, intervals, JSON and lists need more than that.
+    const inner = parts.splice(state.with.length > 0 ? 1 : 0);
+    parts.push(sql`SELECT * FROM (${join(inner, " ")}) AS ${identifier("compound")}`);
+  }
+  if (state.orderBy.length > 0) {
+    const outer = state.joins.some(({ kind }) => kind !== "INNER JOIN" && kind !== "CROSS JOIN");
+    parts.push(sql`ORDER BY ${share(orderList(orders, outer || compound))}`);
+  }
+  if (state.limit !== undefined) parts.push(sql`LIMIT ${value(state.limit, "integer")}`);
+  if (state.offset !== undefined) {
+    // SQLite has no OFFSET without a LIMIT.
+    if (state.limit === undefined) parts.push(dialectText((to) => to.noLimit));
+    parts.push(sql`OFFSET ${value(state.offset, "integer")}`);
+  }
+
+  let result = join(parts, " ");
+  if (mayMissEqualRows(state, selection)) {
+    const place = `the distinct rows of (${selection.names.join(", ")})`;
+    result = join([result, difference(place, BY_STORED_VALUES)], "");
+  }
+  const { lock } = state;
+  if (lock === undefined) return result;
+  // A lock holds names only, no values.
+  return sql`${result}${
+    dialectText((dialect) => dialect.hasRowLocks ? lock.prepare(dialect).text : "")
+  }`;
+}
+
+/** A keyword and what follows it, without the cost of a template. */
+const clause = (keyword: string, { chunks }: Sql): Sql => new Sql([keyword, ...chunks]);
+
+const same = (piece: Sql): Sql => piece;
+
+/** Makes equal values of several clauses one parameter. */
+function sharing(): (piece: Sql) => Sql {
+  const known = new Map<string, SqlChunk>();
+  return (piece) => {
+    const chunks = piece.chunks.map((chunk) => {
+      if (typeof chunk !== "object" || chunk.type !== "parameter") return chunk;
+      const { kind, value: content } = chunk;
+      if (typeof content === "object" && !(content instanceof Date)) return chunk;
+      const key = `${kind} ${typeof content} ${Number(content)} ${content}`;
+      return getOrInsert(known, key, () => ({ ...chunk, shared: true }));
+    });
+    return new Sql(chunks, piece.kind);
+  };
+}
+
+/** Fields are matched by name if both sides have the same names, and otherwise by position. */
+function positionsOf(first: readonly string[], { names }: Selection): number[] | undefined {
+  if (first.length !== names.length) return undefined;
+  const isByName = first.every((name) => names.includes(name));
+  return first.map((name, at) => isByName ? names.indexOf(name) : at);
+}
+
+function orderByName(
+  order: Sql | Order,
+  { names, expressions }: Selection,
+  fields: readonly Fields[],
+): Order {
+  const { expression, direction, nulls } = order instanceof Order ? order : new Order(order, "ASC");
+  const index = expressions.indexOf(expression);
+  if (index < 0) {
+    throw new DatabaseError("bad_query", "A compound query is ordered by what it selects");
+  }
+  const name = new Sql(identifier(names[index]!).chunks, leadingField(fields[index]!).kind);
+  return new Order(name, direction, nulls);
+}
+
+function kindOf(order: Sql | Order): ValueKind | undefined {
+  return order instanceof Order ? order.expression.kind : order.kind;
+}
