@@ -77,6 +77,7 @@ import {
   listTree,
   type ListTreeOptions,
 } from "./methods/trees.ts";
+import { keepingStagedWork } from "./methods/abort.ts";
 import { undoMerge } from "./methods/undo_merge.ts";
 
 /**
@@ -127,17 +128,29 @@ function commitMerge(context: Context): number {
   return makeCommit(context, { message: [cleanupMessage(message!, "scissors", comment)] });
 }
 
-/** Continues or aborts whichever operation has stopped. */
-function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
+/** The call that continues or aborts the operation that Git's files record, if there is one. */
+function resumption(
+  context: Context,
+  step: "continue" | "abort",
+): (() => number | Promise<number>) | undefined {
   const has = (file: string) => exists(context.gitPath(file));
-  if (has("rebase-merge")) return resumeRebase(context, step);
+  if (has("rebase-merge")) return () => resumeRebase(context, step, { keepsUnstaged: true });
   if (has("rebase-apply")) {
     const command = has("rebase-apply/applying") ? "am" : "rebase";
-    return nested(context, [command, `--${step}`]).then(({ code }) => code);
+    return () => nested(context, [command, `--${step}`]).then(({ code }) => code);
   }
-  if (has("MERGE_HEAD")) return step === "abort" ? endMerge(context, step) : commitMerge(context);
-  if (has("CHERRY_PICK_HEAD")) return resumePick(context, "cherry-pick", step);
-  if (has("REVERT_HEAD")) return resumePick(context, "revert", step);
+  if (has("MERGE_HEAD")) {
+    return () => step === "abort" ? endMerge(context, step) : commitMerge(context);
+  }
+  if (has("CHERRY_PICK_HEAD")) return () => resumePick(context, "cherry-pick", step);
+  if (has("REVERT_HEAD")) return () => resumePick(context, "revert", step);
+  return undefined;
+}
+
+/** Continues or aborts whichever operation has stopped. */
+function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
+  const run = resumption(context, step);
+  if (run !== undefined) return step === "abort" ? keepingStagedWork(context, run) : run();
 
   const squashMessage = readTextIfAny(context.gitPath("SQUASH_MSG"));
   if (step === "continue" && squashMessage !== undefined) {
@@ -1289,9 +1302,11 @@ export class Git {
   }
 
   /**
-   * Aborts a merge, rebase, cherry-pick, revert or `am`, as Git's `--abort` does. After a squash
-   * merge, or a {@linkcode Git.stashPop} with conflicts, it restores only the files that the
-   * operation changed, and the stash is kept. Throws `GitError` ("usage") in any other state.
+   * Aborts a merge, squash merge, rebase, cherry-pick, revert or `am`, or a
+   * {@linkcode Git.stashPop} with conflicts, whose stash is kept. It discards the operation's
+   * changes and the resolutions of its conflicts. Unlike Git's `--abort`, it keeps all other work,
+   * staged or not, and throws `GitError` ("conflict") if that is in the way. Throws `GitError`
+   * ("usage") if nothing is in progress.
    */
   async abort(): Promise<void> {
     checkCall("abort", arguments);

@@ -77,3 +77,62 @@ testWithGit("`Git.abort()` does not take a later stash for the squash", async ({
   await git.abort();
   assertEquals(await sh(STATUS), "A  k");
 });
+
+// `busy` conflicts with `main` in `a`. It also adds, deletes and edits files without a conflict.
+const BUSY = `cd up; for name in gone shared staged edited removed; do seq 9 > $name; done
+  git add .; git commit -qm files; git checkout -qb busy
+  git rm -q gone; echo 10 >> shared; echo new > new; git add .; save a busy
+  git format-patch -1 --stdout > ../patch; git checkout -q main; seq 0 9 > shared
+  git add .; save a main; save a last`;
+const MORE_WORK = `${WORK}; echo more >> k; echo mine | tee staged edited > intended
+  git add staged; git add -N intended; git rm -q removed`;
+const STATE = "cd up; git status; git diff; git diff --cached";
+
+for (
+  const line of ["merge busy", "cherry-pick busy", "revert HEAD~", "rebase busy", "am -3 ../patch"]
+) {
+  testWithGit(`\`Git.abort()\` keeps the work done since \`${line}\``, async ({ root, sh }) => {
+    await sh(`${BUSY}; cd ..; ${MORE_WORK}`);
+    const expected = await sh(STATE);
+    const git = await Git.open(`${root}/up`, { env });
+
+    for (const begin of [() => sh(`git -C up ${line}`), () => git.run(line.split(" "))]) {
+      for (const resolution of [":", "echo both > a; git add a"]) {
+        await sh("git -C up reset -q --hard");
+        await assertRejects(begin);
+        await sh(`${MORE_WORK}; ${resolution}`);
+
+        await git.abort();
+        assertEquals(await sh(STATE), expected, resolution);
+      }
+    }
+  });
+}
+
+testWithGit("`Git.abort()` keeps a popped stash and a merged file's edit", async ({ root, sh }) => {
+  await sh(`${BUSY}; cd ..; ${WORK}; git stash -q; git merge busy || git add a
+    echo mine >> new; git add new; git stash pop`);
+
+  await (await Git.open(`${root}/up`, { env })).abort();
+  assertEquals(await sh(`${STATUS}; cat up/new`), "A  k\nA  new\nnew\nmine");
+});
+
+testWithGit("`Git.abort()` changes nothing if later work is in its way", async ({ root, sh }) => {
+  await sh(`${BUSY}; ! git rebase busy`);
+  const git = await Git.open(`${root}/up`, { env });
+
+  for (const work of ["echo mine >> new", "git add new"]) {
+    const before = await sh(`(cd up; ${work}); ${STATE}`);
+    await assertRejects(() => git.abort(), Error, "new");
+    assertEquals(await sh(STATE), before);
+  }
+});
+
+for (const line of ["side ahead", "-X theirs rival", "-s resolve side", "-s ours rival"]) {
+  testWithGit(`\`Git.abort()\` undoes all of \`merge ${line}\``, async ({ root, sh }) => {
+    await sh(`${BRANCHES}; git merge --no-commit ${line}; cd ..; ${WORK}`);
+
+    await (await Git.open(`${root}/up`, { env })).abort();
+    assertEquals(await sh(STATUS), "A  k");
+  });
+}

@@ -93,6 +93,7 @@ function openRebase(context: Context): RebaseFolder {
 export async function resumeRebase(
   context: Context,
   step: "continue" | "skip" | "abort" | "quit" | "edit-todo" | "show-current-patch",
+  options: { keepsUnstaged?: boolean } = {},
 ): Promise<number> {
   const folder = openRebase(context);
   if (!folder.exists) die("There is no unfinished rebase");
@@ -116,7 +117,7 @@ export async function resumeRebase(
       return (await nested(context, ["show", id, "--"])).code;
     }
     default:
-      return takeUp(folder, step);
+      return takeUp(folder, step, options);
   }
 }
 

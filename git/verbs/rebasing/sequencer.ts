@@ -278,7 +278,11 @@ function goOn(folder: RebaseFolder): number {
 }
 
 /** Takes up a halted rebase; returns the exit code. */
-export function takeUp(folder: RebaseFolder, request: "continue" | "skip" | "abort"): number {
+export function takeUp(
+  folder: RebaseFolder,
+  request: "continue" | "skip" | "abort",
+  { keepsUnstaged = false }: { keepsUnstaged?: boolean },
+): number {
   const { context } = folder;
   if (request === "continue") return goOn(folder);
 
@@ -290,7 +294,8 @@ export function takeUp(folder: RebaseFolder, request: "continue" | "skip" | "abo
     );
   }
   const failure = { code: 128, verb: "reset", text: `fatal: Cannot return to ${target}\n` };
-  checkOutOrExit(context, target, failure, { force: "tracked" });
+  const discards = keepsUnstaged ? { discardIndex: true } : { force: "tracked" as const };
+  checkOutOrExit(context, target, failure, discards);
 
   // Records of that work go only now, so that a failure above loses nothing.
   finishAutostash(context, false);
