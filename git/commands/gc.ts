@@ -86,7 +86,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["auto"] },
   { names: ["cruft"], unread: "harmless" },
   { names: ["force"] },
-  { names: ["keep-largest-pack"], unread: "harmless" },
+  { names: ["keep-largest-pack"] },
   { names: ["prune"], kind: "optional" },
   { names: ["q", "quiet"] },
 ];
@@ -98,6 +98,21 @@ type Chore = readonly [run: (cli: Cli, args: ByteString[]) => unknown, ...args: 
 function recordChores({ config }: Cli): Chore[] {
   const chores: Chore[] = [[rerereCommand, "gc"], [reflog, "expire", "--all"]];
   return config.bool("gc.packrefs", true) ? [...chores, [packRefs, "--all", "--prune"]] : chores;
+}
+
+/** The names of the packs that stay as they are, with any unreachable objects in them. */
+function keptPacks({ config, repo: { objects } }: Cli, o: Options): ByteString[] {
+  const packs = objects.packs().filter(({ path }) => path.startsWith(`${objects.directory}/`))
+    .map(({ name, path }) => ({ name, size: stat(`${path}.pack`)?.size ?? 0 }))
+    .sort((a, b) => b.size - a.size);
+  const threshold = config.int("gc.bigpackthreshold") || Infinity;
+  const big = packs.filter(({ size }) => size >= threshold);
+
+  // Too many kept packs would make every later `--auto` due.
+  const areTooMany = o.flag("auto") &&
+    big.length >= (config.int("gc.autopacklimit", 50) || Infinity);
+  const kept = o.flag("keep-largest-pack") || areTooMany ? packs.slice(0, 1) : big;
+  return kept.map(({ name }) => name);
 }
 
 /** The chores that pack objects, by how long unreachable ones are spared. */
@@ -115,9 +130,10 @@ function objectChores(cli: Cli, o: Options): Chore[] {
 
   const effort = Object.entries(o.flag("aggressive") ? { depth: 50, window: 250 } : {})
     .map(([name, usual]) => `--${name}=${config.int(`gc.aggressive${name}`) ?? usual}`);
+  const kept = keptPacks(cli, o).map((name) => `--keep-pack=${name}`);
 
   // One date serves both commands, with "now" and "never" as the ends of the scale.
-  return [[repack, "-Adlq", `--unpack-unreachable=${grace}`, ...effort], [
+  return [[repack, "-Adlq", `--unpack-unreachable=${grace}`, ...effort, ...kept], [
     prune,
     `--expire=${grace}`,
   ]];

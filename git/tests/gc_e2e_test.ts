@@ -60,3 +60,14 @@ for (const filter of ["blob:none", "tree:0"]) {
     await sh("cd part; git fsck; git gc -q");
   });
 }
+
+for (const line of ["gc --keep-largest-pack", "-c gc.bigPackThreshold=200 gc"]) {
+  testWithGit(`\`${line}\` keeps the pack that Git keeps`, async ({ sh, ours }) => {
+    await sh(`cd up; git repack -adq; ${FORGET}
+      echo garbage | git hash-object -w --stdin | git pack-objects -q .git/objects/pack/pack
+      ${AGE}; cp -Rp . ../twin; git -C ../twin ${line}`);
+    await ours(`-C up ${line}`);
+
+    assertEquals(await sh(`git -C up ${OBJECTS}`), await sh(`git -C twin ${OBJECTS}`));
+  });
+}
