@@ -3,15 +3,8 @@
  *
  * @module
  */
-import { type ByteString, joinLines } from "../_bytes.ts";
-import {
-  directoryName,
-  listDirectory,
-  makeDirectories,
-  readTextIfAny,
-  writeFileAtomically,
-} from "../_files.ts";
-import { peelTo } from "../objects/object_store.ts";
+import type { ByteString } from "../_bytes.ts";
+import { writeServerInfo } from "../transport/server_info.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";
 
@@ -23,25 +16,6 @@ export function run(cli: Cli, args: ByteString[]): number {
     [{ names: ["f", "force"] }],
     "git update-server-info [options]",
   );
-  const { refs, objects, paths } = cli.repo;
-  const update = (path: ByteString, lines: ByteString[]): void => {
-    makeDirectories(directoryName(path));
-    if (o.flag("force") || readTextIfAny(path) !== joinLines(lines)) {
-      writeFileAtomically(path, joinLines(lines));
-    }
-  };
-  update(
-    `${paths.commonDir}/info/refs`,
-    refs.list().filter(({ broken }) => !broken).flatMap(({ id, name }) => {
-      const peeled = peelTo(objects, id, "any") ?? id;
-      return [`${id}\t${name}`, ...(peeled === id ? [] : [`${peeled}\t${name}^{}`])];
-    }),
-  );
-  update(`${objects.directory}/info/packs`, [
-    ...listDirectory(`${objects.directory}/pack`).filter(({ name }) => name.endsWith(".pack")).map((
-      { name },
-    ) => `P ${name}`).sort(),
-    "",
-  ]);
+  writeServerInfo(cli.repo, { force: o.flag("force") });
   return 0;
 }

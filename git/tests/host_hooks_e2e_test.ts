@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { existsSync } from "node:fs";
 import { serve } from "../../web/server/mod.ts";
 import { withProcess } from "../_process.ts";
 import { env } from "../methods/_test_repositories.ts";
@@ -107,4 +108,35 @@ testWithGit("a host without the option warns once of a skipped hook", async ({ r
   }
   assertEquals(warnings.length, 1);
   assertMatch(warnings[0], /pre-receive.*hooks: true/);
+});
+
+for (const name of ["pre-receive", "update", "post-receive"]) {
+  testWithGit(`the host kills the hook ${name} after \`timeoutMs\``, async ({ root, sh }) => {
+    await sh(BARE);
+    hook(`${root}/app.git/hooks/${name}`, "trap '' TERM; echo $$ > id; mv id ..; exec sleep 900");
+
+    // On a busy machine, the time can run out before the hook has started.
+    for (let timeoutMs = 300; !existsSync(`${root}/id`); timeoutMs *= 2) {
+      await using server = host(root, { hooks: true, timeoutMs });
+      await sh(`cd up; save a ${timeoutMs}; git push ${server.url}/app.git main:new || :`);
+    }
+    await sh(`while kill -0 $(cat id) || ls -d app.git/objects/tmp_*; do sleep 0.05; done`);
+
+    const branch = await sh("git -C app.git branch --list new");
+    assertEquals(branch.trim(), name === "post-receive" ? "new" : "");
+
+    await using server = host(root);
+    await sh(`rm app.git/hooks/${name}; cd up; save a last
+      git push ${server.url}/app.git main:new`);
+  });
+}
+
+testWithGit("the host obeys receive.updateServerInfo", async ({ root, sh }) => {
+  await sh(`${BARE}; git -C app.git config receive.updateServerInfo true; cp -R app.git twin.git`);
+  await using server = host(root);
+
+  for (const url of ["../twin.git", `${server.url}/app.git`]) {
+    await sh(`git -C up push ${url} main:new :old`);
+  }
+  assertEquals(await sh("cat app.git/info/refs"), await sh("cat twin.git/info/refs"));
 });

@@ -29,6 +29,7 @@ import { inNamespace, namespacePrefix } from "./namespace.ts";
 import { PackReceiver } from "./pack_receiver.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { packet } from "./pkt_line.ts";
+import { writeServerInfo } from "./server_info.ts";
 import { addShallowRoots, lacksParents } from "./shallow_roots.ts";
 import { IncomingPush } from "./_incoming_push.ts";
 import { leadsToHidden } from "./hidden_refs.ts";
@@ -367,7 +368,19 @@ async function* writeRefs(reception: Reception): AsyncGenerator<Uint8Array> {
   }
 
   const changed = push.standing.filter((command) => !needless.has(command));
-  if (changed.length > 0) await options.postReceive?.(changed, context);
+  if (changed.length === 0) return;
+
+  await options.postReceive?.(changed, context);
+  refreshServerInfo(reception);
+}
+
+/** The refs have changed already, so a failure is only a warning. */
+function refreshServerInfo({ repository, push }: Reception): void {
+  try {
+    if (repository.config.bool("receive.updateserverinfo")) writeServerInfo(repository);
+  } catch (error) {
+    push.say(`warning: info/refs is out of date: ${describeFailure(error)}\n`);
+  }
 }
 
 /** An update of a ref, with the commands that ask for it. */
