@@ -182,7 +182,12 @@ function goesBefore(first: Waiting, second: Waiting): boolean {
   return first.time === second.time ? first.order < second.order : first.time > second.time;
 }
 
-/** A priority queue, largest time first, first in first out among equals. */
+/**
+ * A priority queue, largest time first, first in first out among equals.
+ *
+ * It cannot use the `BinaryHeap` of `@std`: the command restarts itself without an import map (see
+ * `ownCommand()`), so nothing that it loads may import a package.
+ */
 export class TimeQueue {
   /** A binary heap: the children of the entry at `i` are at `2i + 1` and `2i + 2`. */
   readonly #heap: Waiting[] = [];
