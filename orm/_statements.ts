@@ -1,5 +1,5 @@
 /** Quoted parts, comments, words and single characters. What is not closed reaches to the end. */
-const COMMON = /'[^']*'?|"[^"]*"?|--[^\n]*|[\p{L}\p{N}_][\p{L}\p{N}_$]*|\S/u.source;
+const COMMON = /'[^']*'?|"[^"]*"?|--[^\r\n]*|[\p{L}\p{N}_][\p{L}\p{N}_$]*|\S/u.source;
 const SQLITE = /`[^`]*`?|\[[^\]]*\]?|\/\*[^]*?(?:\*\/|$)/.source;
 const POSTGRES =
   /[eE]'[^'\\]*(?:(?:\\[^]|'')[^'\\]*)*'?|(\$(?:[\p{L}_][\p{L}\p{N}_]*)?\$)[^]*?(?:\1|$)|\/\*|\\(?:un)?restrict .*/u

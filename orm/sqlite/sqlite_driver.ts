@@ -21,6 +21,7 @@ import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { dialectOf } from "./_exact_dialect.ts";
 import type { sqliteDialect } from "./sqlite_dialect.ts";
+import { wholeText } from "./_whole_text.ts";
 
 /** How many compiled statements are kept. */
 const MAX_STATEMENTS = 256;
@@ -309,7 +310,7 @@ export class SqliteDriver implements Driver {
     this.#forget();
     try {
       this.#refresh();
-      this.#database.exec(text);
+      this.#database.exec(wholeText(text));
     } catch (error) {
       throw translate(error, text);
     }

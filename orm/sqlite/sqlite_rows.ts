@@ -10,10 +10,11 @@ import type { DriverValue } from "../dialect.ts";
 import type { StreamQueryOptions } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
+import { wholeText } from "./_whole_text.ts";
 
 /** Compiles a statement that gives its rows as arrays; with `wide`, its integers as `bigint`. */
 export function prepareArrays(database: DatabaseSync, text: string, wide: boolean): StatementSync {
-  const statement = database.prepare(text);
+  const statement = database.prepare(wholeText(text));
   // Missing from the types of node:sqlite.
   (statement as unknown as { setReturnArrays(on: boolean): void }).setReturnArrays(true);
   if (wide) statement.setReadBigInts(true);

@@ -1,0 +1,39 @@
+// @ts-nocheck Tests need no types.
+import { assertEquals, assertRejects } from "@std/assert";
+import { statementsIn } from "../_statements.ts";
+import { DatabaseError, memory, migrateUp, raw } from "../mod.ts";
+
+const CUT_OFF = [
+  ["CREATE TABLE a (n);\0CREATE TABLE b (n);", "NUL"],
+  ["CREATE TABLE a (n); -- \0\nCREATE TABLE b (n);", "NUL"],
+  ["-- Two tables\rCREATE TABLE a (n);\rCREATE TABLE b (n);\r", "carriage return"],
+];
+
+Deno.test("A migration of which SQLite would skip a part fails, and stays pending", async () => {
+  for (const [up, reason] of CUT_OFF) {
+    await using db = memory();
+    await assertRejects(() => migrateUp(db, [{ name: "0001", up, down: "" }]), Error, reason);
+    await assertRejects(() => db.script(up), DatabaseError, reason);
+
+    const mended = up.replaceAll(/[\0\r]/g, "\n");
+    await migrateUp(db, [{ name: "0001", up: mended, down: "" }]);
+    assertEquals(await db.query(raw("SELECT * FROM b")), []);
+  }
+});
+
+Deno.test("A statement does not lose its condition to a NUL or a carriage return", async () => {
+  await using db = memory();
+  await db.script("CREATE TABLE a (n); -- CRLF\r\nINSERT INTO a\rVALUES ('--\rx'); -- end\r-- .\r");
+
+  for (const gap of ["\0", "-- old rows\r"]) {
+    await assertRejects(() => db.run(raw(`DELETE FROM a ${gap}WHERE n = 1`)), DatabaseError);
+  }
+  assertEquals(await db.query(raw("SELECT n FROM a")), [{ n: "--\rx" }]);
+});
+
+Deno.test("A script with CR line ends is split into all of its statements", () => {
+  for (const dialect of ["sqlite", "postgres"]) {
+    const statements = statementsIn("-- one\rSELECT 1;\r-- two\rSELECT 2;\r", dialect);
+    assertEquals(statements, [{ text: "SELECT 1;" }, { text: "SELECT 2;" }]);
+  }
+});
