@@ -1,6 +1,7 @@
 import type { Wrapping } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import type { OnDifference } from "./_differences.ts";
+import { type OnDifference, reasonFor } from "./_differences.ts";
+import { conversion } from "./_stored_forms.ts";
 
 const OPERATOR = "(?:<=|>=|<>|!=|==|=|<|>)";
 const LITERAL = "(?:-?\\d+(?:\\.\\d+)?|'[^']*')";
@@ -68,8 +69,9 @@ export function compareDecimals(
     }
     if (CAST.test(left) && TO_INTEGER.test(right)) {
       // PostgreSQL rounds, where SQLite cuts.
-      texts[at]!.push("json_extract(cast_value(");
-      texts[at + 1]!.unshift(", 'numeric', 'bigint'), '$')");
+      const [head, tail] = conversion("numeric", "bigint");
+      texts[at]!.push(head);
+      texts[at + 1]!.unshift(tail);
       continue;
     }
     if (BETWEEN.test(right)) {
@@ -78,7 +80,7 @@ export function compareDecimals(
       const tail = rest.slice(bounds?.[0].length).split(VALUE)[0]!;
       if (bounds === null || !ENDS.test(tail)) {
         if (right.replace(BETWEEN, "").trim() === "") refuse();
-        onDifference(`\`${strings.join("…").slice(0, 200)}\``, "it compares decimals as text");
+        onDifference(`\`${strings.join("…").slice(0, 200)}\``, reasonFor("numeric"));
         continue;
       }
 

@@ -1,6 +1,7 @@
 /** What becomes of SQL that runs on SQLite, but may not give PostgreSQL's result. */
 import { DatabaseError } from "../errors.ts";
 import type { PlainType } from "./_plain_checker.ts";
+import { isEpoch } from "./_stored_forms.ts";
 
 /**
  * Is told where such SQL stands, and what SQLite does with it. If `isLikely` is false, only unusual values
@@ -11,7 +12,7 @@ export type OnDifference = (place: string, reason: string, isLikely?: boolean) =
 /** The reason for SQL that only the option `exact` edits. */
 export const NEEDS_EXACT = "it works on the stored values; use the builders, or the option `exact`";
 
-const TIMES = "it takes dates, times and intervals as text; use dateAdd(), dateTrunc(), cast(), " +
+const TIME_BUILDERS = "replace the plain SQL with the ORM's dateAdd(), dateTrunc(), cast(), " +
   "sum(), max(), gt() and the like, or name the kind with reads()";
 const DOUBLES = "it calculates with doubles here, not with decimals; use multiply(), round() and " +
   "cast() with decimals";
@@ -27,13 +28,24 @@ const REASONS: Partial<Record<PlainType, string>> = {
   json:
     'it takes JSON as text; use jsonGet(), eq() and the like, or name the kind with reads("json")',
   member: "its ->> gives numbers and booleans, not their text; use jsonText() or jsonNumber()",
-  clock: "its clock has another format; use now()",
+  clock: "its clock has another format; use now(), with dateAdd() or dateSubtract()",
   null: "it sorts NULL first; write NULLS LAST, or use asc() or desc()",
 };
 
 /** Says what SQLite does with plain SQL on values of a type, and what to write instead. */
 export function reasonFor(type: PlainType): string {
-  return REASONS[type] ?? TIMES;
+  return REASONS[type] ?? `${storageOf(type)}; ${TIME_BUILDERS}`;
+}
+
+/** The same for plain SQL that is right, but whose result reaches a builder without its kind. */
+export function reasonForResult(type: PlainType): string {
+  return REASONS[type] ?? `${storageOf(type)}; add .reads("${type}") to say what this SQL returns`;
+}
+
+function storageOf(type: PlainType): string {
+  return isEpoch(type)
+    ? `it stores these times as integers (${type} since 1970)`
+    : "it takes dates, times and intervals as text";
 }
 
 /** The places warned of so far: one command creates its tables several times, and a query runs again. */

@@ -10,7 +10,17 @@ import { isDated, readInstant, readMoment } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { type Columns, COMPARISON } from "./_definition_tokens.ts";
 import { PlainParser, type Rules, type Span } from "./_plain_parser.ts";
-import { hasSeveralFormats, isTemporal, storedConstant } from "./_plain_times.ts";
+import {
+  ADDED_DAYS,
+  conversion,
+  DAY_NUMBER,
+  hasSeveralFormats,
+  isEpoch,
+  isShortLowerBound,
+  isTemporal,
+  storedConstant,
+  WHOLE_DAYS,
+} from "./_stored_forms.ts";
 
 /**
  * The kind of a value, or one of these. PostgreSQL has a decimal where SQLite has its nearest double
@@ -42,6 +52,8 @@ interface Term extends Span {
   readonly fit?: "binary" | "whole" | undefined;
   /** Whether SQLite may print it with other digits. */
   readonly hasOtherDigits?: boolean | undefined;
+  /** For a call of a time function of SQLite, the kinds that its result compares rightly with. */
+  readonly comparesWith?: readonly ValueKind[] | undefined;
 }
 
 /** Where plain SQL stands. */
@@ -94,6 +106,13 @@ const RANKS: readonly PlainType[] = [
   "unknown",
   "fraction",
 ];
+/** SQLite's time functions, with the kinds whose stored values sort among their results. */
+const OWN_TIMES = new Map<string, readonly ValueKind[]>([
+  ["datetime", ["datetime", "date"]],
+  ["date", ["date", "datetime", "timestamp", "instant"]],
+  ["unixepoch", ["seconds"]],
+  ["julianday", []],
+]);
 const WHOLE_DOUBLE = { type: "fraction", fit: "whole", hasOtherDigits: true } as const;
 const NOW = "strftime('%Y-%m-%dT%H:%M:%fZ', 'now')";
 
@@ -135,6 +154,7 @@ class Checker implements Rules<Term> {
     if (root !== undefined && target !== undefined) {
       if (use === "stored") this.#store(root, target);
       else this.#meet(root, target.kind);
+      if (use === "compared") this.#checkOwnTime(root, target.kind);
       const showsDigits = use === "read" && /^(?:numeric|text)$/.test(target.kind);
       if (showsDigits && root.hasOtherDigits) this.#distrust(root, false);
     }
@@ -201,7 +221,8 @@ class Checker implements Rules<Term> {
     const isRead = /^(?:[-+*/(]|CASE|coalesce|nullif|abs|round|AS (?:NUMERIC|INT|INTEGER|BIGINT))$/;
     const isOpaque = !isRead.test(name) ||
       operands.some((term) => term.isOpaque || !(NUMBER.test(term.type) || term.type === "null"));
-    return { isOpaque, ...this.#result(name, operands), ...span };
+    const comparesWith = OWN_TIMES.get(name);
+    return { isOpaque, comparesWith, ...this.#result(name, operands), ...span };
   }
 
   #result(name: string, operands: readonly Term[]): Omit<Term, keyof Span> {
@@ -356,11 +377,9 @@ class Checker implements Rules<Term> {
 
     let hasOtherFormat = false;
     for (const term of terms) {
-      // The start of a text, such as '09:00', sorts just before the whole.
-      const isLowerBound = term === terms[1] && /^(?:>=|<|BETWEEN)$/.test(operator);
-      const stored = isLowerBound && term.type === "string" && kind !== "interval" &&
-        storedConstant(term.text ?? "", kind);
-      if (stored && stored.startsWith(`'${term.text}`)) continue;
+      const isBound = term === terms[1] && term.type === "string";
+      if (isBound && isShortLowerBound(operator, term.text ?? "", kind)) continue;
+      this.#checkOwnTime(term, kind);
       hasOtherFormat ||= term.type === "clock" ||
         (term.text !== undefined && storedConstant(term.text, kind) !== quoteText(term.text));
 
@@ -376,6 +395,12 @@ class Checker implements Rules<Term> {
     // Plain SQL may have stored rows in that other format.
     if (!hasOtherFormat || !hasSeveralFormats(kind) || this.#columns) return;
     for (const term of times) if (term.type === kind) this.#convert(term, "text", kind);
+  }
+
+  /** Doubts a value such as `datetime('now')` beside a column of another format. */
+  #checkOwnTime({ type, comparesWith }: Term, kind: ValueKind): void {
+    if (type !== "unknown" || comparesWith === undefined || !isDated(kind)) return;
+    if (!comparesWith.includes(kind)) this.#distrust({ type: "clock" });
   }
 
   /** Replaces SQLite's clock, which has another format and no milliseconds. Returns the new type. */
@@ -463,15 +488,15 @@ class Checker implements Rules<Term> {
     const whole = { ...left, end: right.end };
     if (left.type === "date" && /^[-+]$/.test(operator) && right.type === "integer") {
       this.#wrap(left, "", ", (", isFlat);
-      this.#wrap(whole, "date(", ") || ' days')", isFlat);
+      this.#wrap(whole, ...ADDED_DAYS, isFlat);
       return { type: "date", isFlat };
     }
     if (operator === "-" && terms.every(({ type }) => type === "date" || type === "string")) {
       for (const term of terms) {
         this.#toKind(term, "date", isFlat);
-        this.#wrap({ ...term, type: "date" }, "julianday(date(", "))", isFlat);
+        this.#wrap({ ...term, type: "date" }, ...DAY_NUMBER, isFlat);
       }
-      this.#wrap(whole, "CAST(", " AS INTEGER)", isFlat);
+      this.#wrap(whole, ...WHOLE_DAYS, isFlat);
       return { type: "integer", isFlat, isOpaque: false };
     }
 
@@ -535,7 +560,7 @@ class Checker implements Rules<Term> {
       this.#print(term);
       return { type: "text" };
     }
-    if (isTime(type) || type === "json") return this.#distrust(term, !/seconds$/.test(type));
+    if (isTime(type) || type === "json") return this.#distrust(term, !isEpoch(type));
     if (/^(?:REAL|FLOAT8?|DOUBLE PRECISION)$/.test(to)) return { type: "real" };
     if (/^(?:INT|INTEGER|BIGINT)$/.test(to)) {
       // PostgreSQL rounds, where SQLite cuts.
@@ -557,7 +582,7 @@ class Checker implements Rules<Term> {
   }
 
   #convert(term: Term, from: PlainType, to: ValueKind, isCovered = false): void {
-    this.#wrap(term, "json_extract(cast_value(", `, '${from}', '${to}'), '$')`, isCovered);
+    this.#wrap(term, ...conversion(from, to), isCovered);
   }
 
   /** Checks a value that a builder compares or combines with a column, or reads as its kind. */

@@ -4,55 +4,33 @@
  *
  * @module
  */
-import { quoteText, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
-import {
-  intervalLength,
-  isDated,
-  readInstant,
-  writeInterval,
-  writeMoment,
-  writeTime,
-} from "../_times.ts";
+import { tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
+import { intervalLength, writeInterval } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
 import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";
-import type { OnDifference } from "./_differences.ts";
+import { type OnDifference, reasonFor } from "./_differences.ts";
+import {
+  ADDED_DAYS,
+  DAY_NUMBER,
+  hasSeveralFormats,
+  isEpoch,
+  isShortLowerBound,
+  isTemporal,
+  storedConstant,
+  WHOLE_DAYS,
+} from "./_stored_forms.ts";
 
 const EQUALITY = /^(?:==?|<>|!=)$/;
 const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER)\b/i;
-const AS_TEXT = "it takes dates, times and intervals as text";
+const AS_TEXT = /* @__PURE__ */ reasonFor("timestamp");
 
 /** A column, a constant, or a sum of them. A string has no kind until it meets a column. */
 interface Operand extends Rewritten {
   readonly kind: ValueKind | undefined;
 }
 
-/** Whether values of a kind are days, times or intervals. */
-export const isTemporal = (kind: ValueKind | undefined): kind is ValueKind =>
-  isDated(kind) || kind === "time" || kind === "interval";
-/** Whether rows that plain SQL wrote may have other texts than ours for a value of this kind. */
-export const hasSeveralFormats = (kind: ValueKind): boolean =>
-  /^(?:timestamp|datetime|instant|time)$/.test(kind);
-/** SQL that was written for SQLite may well calculate with these. */
-const isEpoch = (kind: ValueKind | undefined) => kind === "seconds" || kind === "milliseconds";
 const stringOf = (token: string) => /^'(?<content>[^']*)'$/.exec(token)?.groups?.content;
-
-/** The SQL for the value that a column of this kind stores for a string; `undefined` if there is none. */
-export function storedConstant(content: string, kind: ValueKind): string | undefined {
-  if (kind === "interval" || kind === "time") {
-    const written = kind === "time"
-      ? writeTime(content.replace(/^\d:/, "0$&"))
-      : writeInterval(content);
-    return written && quoteText(written);
-  }
-
-  const instant = readInstant(content);
-  if (instant === undefined) return undefined;
-  if (kind === "instant") return quoteText(instant);
-  if (kind === "date") return quoteText(content.slice(0, 10));
-  const stored = writeMoment(new Date(instant), kind);
-  return typeof stored === "string" ? quoteText(stored) : String(stored);
-}
 
 /** The microseconds of a stored interval, such as `P1DT2H`. As in PostgreSQL, a month has 30 days. */
 function lengthOf(name: string): string {
@@ -84,7 +62,7 @@ function calculated(left: Operand, operator: string, right: Operand): Operand | 
     return { text: `${left.text} ${operator} ${right.text}`, kind: "integer", end };
   }
   if (left.kind === "date" && right.kind === "integer") {
-    const text = `date(${left.text}, (${operator} ${right.text}) || ' days')`;
+    const text = ADDED_DAYS.join(`${left.text}, (${operator} ${right.text}`);
     return { text, kind: "date", end };
   }
 
@@ -92,7 +70,7 @@ function calculated(left: Operand, operator: string, right: Operand): Operand | 
   if (operator !== "-" || (left.kind ?? right.kind) !== "date" || days.includes(undefined)) {
     return undefined;
   }
-  const text = `CAST(julianday(date(${days[0]})) - julianday(date(${days[1]})) AS INTEGER)`;
+  const text = WHOLE_DAYS.join(days.map((day) => DAY_NUMBER.join(day)).join(" - "));
   return { text, kind: "integer", end };
 }
 
@@ -175,11 +153,8 @@ class Rewriter {
     const length = this.#isQuery ? (value: string) => `interval_key(${value})` : lengthOf;
     const texts = operands.map((operand) => comparable(operand, kind, length));
     if (texts.includes(undefined)) return undefined;
-    // The start of a text, such as '09:00', sorts just before the whole.
-    const isLowerBound = word === ">=" || word === "<" || word === "BETWEEN";
-    const bound = operands[1]!.text;
-    const isStart = stringOf(bound) !== undefined && texts[1]!.startsWith(bound.slice(0, -1));
-    if (isLowerBound && isStart) texts[1] = bound;
+    const bound = stringOf(operands[1]!.text);
+    if (bound !== undefined && isShortLowerBound(word, bound, kind)) texts[1] = operands[1]!.text;
     // Plain SQL may have stored rows in the constant's form, which a rewritten one would misplace.
     const isRewritten = texts.some((text, at) => text !== operands[at]!.text);
     if (this.#isQuery && isRewritten && hasSeveralFormats(kind)) {

@@ -328,3 +328,55 @@ Deno.test("Plain SQL that is cut off or nested very deeply keeps its text", () =
     assertEquals(template(text).compile(orm.sqliteDialect).text, text);
   }
 });
+
+const stamps = orm.table("stamps", {
+  iso: timestamp(),
+  spaced: timestamp({ format: "datetime" }),
+  seconds: timestamp({ format: "seconds" }),
+  ms: timestamp({ format: "milliseconds" }),
+});
+
+Deno.test("A comparison with SQLite's time functions warns if the formats differ", async () => {
+  await using db = orm.memory();
+  await db.createTables(stamps);
+  const cases = [
+    ["$iso > datetime('now')", 1],
+    ["(DATETIME('now', '-1 hour')) <= $iso", 1],
+    ["$seconds BETWEEN datetime('now', '-1 day') AND datetime()", 1],
+    ["$seconds > date('now')", 1],
+    ["$ms > unixepoch()", 1],
+    ["$iso > julianday('now')", 1],
+    ["$spaced < datetime('now')", 0],
+    ["datetime($iso) > datetime('now')", 0],
+    ["$iso >= date('now')", 0],
+    ["$seconds < unixepoch()", 0],
+    ["$ms > unixepoch() * 1000", 0],
+  ];
+  const count = async (query) => (await warningsOf(() => query.find())).length;
+  const all = db.select().from(stamps);
+
+  for (const [text, warnings] of cases) {
+    assertEquals(await count(all.where(template(text, stamps))), warnings, text);
+  }
+
+  const clock = sql`datetime('now', '-2 hours')`;
+  assertEquals(await count(db.select({ at: clock.reads("timestamp") })), 0);
+  assertEquals(await count(db.update(stamps).set({ iso: clock }).all()), 0);
+  assertEquals(await count(all.where(orm.gt(stamps.iso, clock))), 1);
+});
+
+Deno.test("`exact` says how a time is stored, and its advice works", async () => {
+  await using db = orm.memory({ exact: true });
+  await db.createTables(stamps);
+  const at = new Date(5_000);
+  await db.insert(stamps).values({ iso: at, seconds: at, ms: at }).run();
+  const read = (v) => db.select({ v }).from(stamps).first();
+
+  for (const [key, stored] of [["seconds", "integers"], ["ms", "integers"], ["iso", "text"]]) {
+    const { kind } = stamps[key];
+    const latest = sql`max(${stamps[key]})`;
+    const { message } = await assertRejects(() => read(latest), DatabaseError, `.reads("${kind}")`);
+    assert(message.includes(`as ${stored}`) && !message.includes("max()"), message);
+    assertEquals(await read(latest.reads(kind)), { v: at });
+  }
+});

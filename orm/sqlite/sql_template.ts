@@ -20,7 +20,7 @@ import {
   textsOf,
 } from "../sql.ts";
 import { EXTREMES } from "../values/kinds.ts";
-import { NEEDS_EXACT, reasonFor } from "./_differences.ts";
+import { NEEDS_EXACT, reasonFor, reasonForResult } from "./_differences.ts";
 import {
   checkPlainSql,
   HOLE,
@@ -252,8 +252,9 @@ class Template<T = unknown> extends Sql<T> {
 
     const verdict = verdictOf(text, setting);
     const { text: edited, type, doubt, isLikely } = verdict;
-    const edits = edited.split(HOLES);
-    const body = isLikely || texts.length !== pieces.length + 1
+    const edits = isLikely ? texts : edited.split(HOLES);
+    // Under `exact` only the checker edits or refuses a query. The gaps hold the rewriters' edits.
+    const body = texts.length !== pieces.length + 1
       ? this.#written
       : texts.flatMap((own, at): SqlChunk[] => [
         own === edits[at] && gaps[at]!.every((chunk) => typeof chunk === "string") ? own : {
@@ -292,7 +293,7 @@ class Template<T = unknown> extends Sql<T> {
       const needs = placed(verdict, before, neighbor(dialect, chunks, start + body.length + 1, 1));
       if (typeof needs !== "string" && dialect.isExact) return needs[side];
       if (side === 0) return "";
-      if (typeof needs === "string") report(dialect, reasonFor(type!), needs === "likely");
+      if (typeof needs === "string") report(dialect, reasonForResult(type!), needs === "likely");
       else if (needs[0].includes("_key(")) report(dialect, NEEDS_EXACT, true);
       return "";
     };
