@@ -92,8 +92,7 @@ postgresTest(
     const counts = Object.entries(found).map(([verdict, { length }]) => `${length} ${verdict}`);
     console.log(`seed ${seed}: ${counts.join(", ")}`);
     assertEquals(found.differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
-    if (!IS_SOAK) return;
     assert(found.refused.length <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
-    assertEquals([...unused], []);
+    if (IS_SOAK) assertEquals([...unused], []);
   },
 );
