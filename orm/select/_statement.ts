@@ -105,7 +105,7 @@ function withAllDigitsIn(state: SelectState, keys: readonly string[]): SelectSta
     const field = expressions[at]!;
     return [key, keys.includes(key) ? withAllDigits(field) : field];
   });
-  return ({ ...state, fields: Object.fromEntries(fields) });
+  return { ...state, fields: Object.fromEntries(fields) };
 }
 
 /** For each field, the fields that all selects of the compound have there. */
@@ -263,11 +263,13 @@ export function statementOf(
   compared = false,
 ): Sql {
   if (state.distinctOn.length > 0) return firstOfEach(state, selection, compared);
+
+  const { joins, groupBy, having, orderBy, limit, offset, distinct, compounds, lock } = state;
   const keyedFields = compared ? undefined : keyedFieldsOf(state, selection);
   const comparesKeys = keyedFields !== undefined;
-  const compound = state.compounds.length > 0 || comparesKeys;
+  const compound = compounds.length > 0 || comparesKeys;
   // PostgreSQL sees two expressions where one and the same value has two numbers.
-  const grouped = state.groupBy.length > 0 || (state.distinct && state.orderBy.length > 0);
+  const grouped = groupBy.length > 0 || (distinct && orderBy.length > 0);
   const share = grouped ? sharing() : same;
   compared ||= comparesWholeRows(state);
   // Where whole rows are compared, JSON must not differ by the order of its keys.
@@ -280,7 +282,7 @@ export function statementOf(
         sql`${withPlainList(expression)} AS ${identifier(selection.names[index]!)}`
       ),
     )
-    : state.distinct
+    : distinct
     ? join(expressions)
     : listOf(selection);
 
@@ -295,14 +297,14 @@ export function statementOf(
   }
 
   let body: Sql[] = [
-    clause(state.distinct ? "SELECT DISTINCT " : "SELECT ", share(list)),
+    clause(distinct ? "SELECT DISTINCT " : "SELECT ", share(list)),
   ];
   // Where rows of a table may come back as NULL, what is deleted must go before the join.
-  const early = state.joins.some(({ kind }) => kind === "RIGHT JOIN" || kind === "FULL JOIN");
+  const early = joins.some(({ kind }) => kind === "RIGHT JOIN" || kind === "FULL JOIN");
   const read = (info: TableInfo) =>
     fromItem(state, info, early ? aliveCondition(state, info) : undefined);
   if (state.source !== undefined) body.push(clause("FROM ", read(state.source)));
-  for (const { kind, source, on, lateral } of state.joins) {
+  for (const { kind, source, on, lateral } of joins) {
     const alive = early ? undefined : aliveCondition(state, source);
     const condition = on === undefined ? alive : alive === undefined ? on : and(on, alive);
     const head = `${condition && !on ? "INNER JOIN" : kind} `;
@@ -313,13 +315,13 @@ export function statementOf(
   const alive = early ? undefined : state.source && aliveCondition(state, state.source);
   const where = alive === undefined ? state.where : and(state.where, alive);
   if (where !== undefined) body.push(clause("WHERE ", where));
-  if (state.groupBy.length > 0) {
-    body.push(sql`GROUP BY ${share(join(state.groupBy.map((one) => comparable(one))))}`);
+  if (groupBy.length > 0) {
+    body.push(sql`GROUP BY ${share(join(groupBy.map((one) => comparable(one))))}`);
   }
-  if (state.having !== undefined) body.push(sql`HAVING ${share(state.having)}`);
+  if (having !== undefined) body.push(sql`HAVING ${share(having)}`);
 
-  if (comparesKeys && state.distinct) body = [distinctRows(join(body, " "), keyedFields)];
-  for (const [index, operand] of state.compounds.entries()) {
+  if (comparesKeys && distinct) body = [distinctRows(join(body, " "), keyedFields)];
+  for (const [index, operand] of compounds.entries()) {
     const { operator } = operand;
     const other = aligned(operand, selection, compared && !comparesKeys);
     if (comparesKeys && operator !== "UNION ALL") {
@@ -341,22 +343,22 @@ export function statementOf(
   parts.push(...body);
 
   const orders = compound
-    ? state.orderBy.map((order) => orderByName(order, selection, fieldsOfAll(state, selection)))
-    : state.orderBy;
+    ? orderBy.map((order) => orderByName(order, selection, fieldsOfAll(state, selection)))
+    : orderBy;
   if (compound && orders.map(kindOf).some(isKeyed)) {
     // A compound is sorted by names only, and decimals, intervals, JSON and lists need more than that.
     const inner = parts.splice(state.with.length > 0 ? 1 : 0);
     parts.push(sql`SELECT * FROM (${join(inner, " ")}) AS ${identifier("compound")}`);
   }
-  if (state.orderBy.length > 0) {
-    const outer = state.joins.some(({ kind }) => kind !== "INNER JOIN" && kind !== "CROSS JOIN");
+  if (orderBy.length > 0) {
+    const outer = joins.some(({ kind }) => kind !== "INNER JOIN" && kind !== "CROSS JOIN");
     parts.push(sql`ORDER BY ${share(orderList(orders, outer || compound))}`);
   }
-  if (state.limit !== undefined) parts.push(sql`LIMIT ${value(state.limit, "integer")}`);
-  if (state.offset !== undefined) {
+  if (limit !== undefined) parts.push(sql`LIMIT ${value(limit, "integer")}`);
+  if (offset !== undefined) {
     // SQLite has no OFFSET without a LIMIT.
-    if (state.limit === undefined) parts.push(dialectText((to) => to.noLimit));
-    parts.push(sql`OFFSET ${value(state.offset, "integer")}`);
+    if (limit === undefined) parts.push(dialectText((to) => to.noLimit));
+    parts.push(sql`OFFSET ${value(offset, "integer")}`);
   }
 
   let result = join(parts, " ");
@@ -364,7 +366,6 @@ export function statementOf(
     const place = `the distinct rows of (${selection.names.join(", ")})`;
     result = join([result, difference(place, BY_STORED_VALUES)], "");
   }
-  const { lock } = state;
   if (lock === undefined) return result;
   // A lock holds names only, no values.
   return sql`${result}${
