@@ -107,6 +107,11 @@ export function orderOf(expression: Sql, direction: string): Order {
   return new Order(expression, upper);
 }
 
+/** An expression by itself sorts in ascending order. */
+export function toOrder(term: Sql | Order): Order {
+  return term instanceof Order ? term : asc(term);
+}
+
 /**
  * The terms of an ORDER BY; `nullable` says that an outer join may make NULL of any column.
  *
@@ -114,6 +119,6 @@ export function orderOf(expression: Sql, direction: string): Order {
  */
 export function orderList(orders: readonly (Sql | Order)[], nullable = true): Sql {
   return join(
-    orders.map((one) => (one instanceof Order ? one : asc(one)).toSql(undefined, nullable)),
+    orders.map((one) => toOrder(one).toSql(undefined, nullable)),
   );
 }

@@ -5,9 +5,9 @@ import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../_integer_
 import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../_mapper.ts";
 import { noteSubquery } from "../_select_hooks.ts";
 import { Column } from "../column.ts";
-import type { ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { and, asc, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";
+import { and, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";
+import { toOrder } from "../expressions/order.ts";
 import { dialectText, identifier, join, Sql, sql, type SqlChunk, value } from "../sql.ts";
 import {
   computedColumn,
@@ -191,7 +191,7 @@ function firstOfEach(
       "Name a query with distinctOn() by as() before combining it",
     );
   }
-  const orders = orderBy.map((one) => one instanceof Order ? one : asc(one));
+  const orders = orderBy.map(toOrder);
   const place = over(rowNumber(), { partitionBy: distinctOn, orderBy });
   const all = [...expressions, ...orders.map(({ expression }) => expression), place];
   const fields = Object.fromEntries(all.map((expression, at) => [`c${at}`, expression]));
@@ -233,7 +233,7 @@ function keyedFieldsOf(state: SelectState, selection: Selection): Selection | un
 
   const fields = fieldsOfAll(state, selection);
   const isSelected = (order: Sql | Order) =>
-    selection.expressions.includes(order instanceof Order ? order.expression : order);
+    selection.expressions.includes(toOrder(order).expression);
   return fields.some(hasSeveralSpellings) && state.orderBy.every(isSelected)
     ? { ...selection, expressions: fields.map(leadingField) }
     : undefined;
@@ -345,7 +345,7 @@ export function statementOf(
   const orders = compound
     ? orderBy.map((order) => orderByName(order, selection, fieldsOfAll(state, selection)))
     : orderBy;
-  if (compound && orders.map(kindOf).some(isKeyed)) {
+  if (compound && orders.some((order) => isKeyed(toOrder(order).expression.kind))) {
     // A compound is sorted by names only, and decimals, intervals, JSON and lists need more than that.
     const inner = parts.splice(state.with.length > 0 ? 1 : 0);
     parts.push(sql`SELECT * FROM (${join(inner, " ")}) AS ${identifier("compound")}`);
@@ -405,15 +405,11 @@ function orderByName(
   { names, expressions }: Selection,
   fields: readonly Fields[],
 ): Order {
-  const { expression, direction, nulls } = order instanceof Order ? order : new Order(order, "ASC");
+  const { expression, direction, nulls } = toOrder(order);
   const index = expressions.indexOf(expression);
   if (index < 0) {
     throw new DatabaseError("bad_query", "A compound query is ordered by what it selects");
   }
   const name = new Sql(identifier(names[index]!).chunks, leadingField(fields[index]!).kind);
   return new Order(name, direction, nulls);
-}
-
-function kindOf(order: Sql | Order): ValueKind | undefined {
-  return order instanceof Order ? order.expression.kind : order.kind;
 }
