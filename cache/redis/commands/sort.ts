@@ -127,17 +127,20 @@ function scoreOf(weight: string | undefined): number {
   return score;
 }
 
-function orderByWeight({ db }: Caller, value: Value | undefined, query: Query): string[] {
+function orderByWeight({ db, engine }: Caller, value: Value | undefined, query: Query): string[] {
   const { by = ITSELF, isAlphabetic, direction } = query;
   const elements = elementsOf(value);
+  // A replica must store the same result, and may have a set of texts in another order.
+  const mayBeStored = query.target !== undefined || engine.script !== undefined;
+  if (mayBeStored && value instanceof SetValue && value.encoding !== "intset") elements.sort();
+
   const weights = elements.map(compilePattern(db, by));
   const rows = elements.map((element, i): Row => {
     const weight = weights[i];
     if (!isAlphabetic) return { element, score: scoreOf(weight), text: "", tieBreaker: element };
 
-    // Missing texts come first. Equal texts keep the order of a list, which replicas have too.
-    const tieBreaker = value instanceof ListValue ? "" : element;
-    return { element, score: Number(weight !== undefined), text: weight ?? "", tieBreaker };
+    // Missing texts come first. Equal texts keep the order of the collection, in both directions.
+    return { element, score: Number(weight !== undefined), text: weight ?? "", tieBreaker: "" };
   });
 
   rows.sort(direction === 1 ? ascending : (a, b) => ascending(b, a));
