@@ -29,6 +29,7 @@ const VERSIONS: Readonly<Record<string, readonly string[]>> = {
   "portfinder": ["1.0.38"],
   "reflect-metadata": ["0.2.2"],
   "tsyringe": ["4.10.0"],
+  "turbo": ["2.11.18"],
   "vite": ["6.4.6"],
   "vitest": ["1.6.1", "2.1.9", "3.2.7", "4.1.12", "5.1.2"],
   "zod": ["4.6.7"],

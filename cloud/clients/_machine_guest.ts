@@ -36,7 +36,8 @@ function localPortOf(
 ): number | undefined {
   if (port === undefined) throw new Unsupported("a Unix socket");
   if (host === undefined || LOCAL_NAMES.test(host)) {
-    return detours.find(({ from }) => from === port)?.to ?? port;
+    const detour = detours.find(({ from }) => from === port);
+    return detour === undefined ? port : detour.to;
   }
 
   const service = services.find(({ hostnames }) => hostnames.includes(host));

@@ -3,7 +3,6 @@ import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { forgive } from "../compose_file/compose_error.ts";
 import { type Project, readProject } from "../compose_file/project.ts";
 import type { ContainerSpec, Healthcheck, ServerSpec } from "../host/container_spec.ts";
 import { variableNames } from "../host/variables.ts";
@@ -179,15 +178,4 @@ export function readFiles(selection: ComposeSelection): Project {
 /** @throws {ComposeError} For a mistake in a file or in a service that would run, or if none would. */
 export async function readTestPlan(selection: ComposeSelection): Promise<TestPlan> {
   return await planProject(readFiles(selection), selection);
-}
-
-/** Returns the ports of the nearest Compose file's services, or none if it is missing or has a mistake. */
-export async function readNearestPorts(): Promise<readonly DeclaredPort[]> {
-  try {
-    const project = readProject({ env: process.env, warn: () => {} });
-    using plan = await planProject(project, { allowShell: false, mayBeSkipped: true });
-    return plan.ports;
-  } catch (error) {
-    return forgive(error) ?? [];
-  }
 }

@@ -33,8 +33,8 @@ const OWN_COMMAND =
   /^(?:i|install|add|remove|uninstall|update|upgrade|rebuild|link|config|cache|audit|publish|pack|version)$/;
 const BEFORE_PACKAGE = /^(?:workspace|--workspace|--filter|-F|--prefix|--cwd|--dir|-C)$/;
 const BEFORE_OTHER_VALUE = /^--(?:exclude|include|from|jobs|loglevel|workspace-concurrency)$/;
-const SEQUENCER = /^(?:npm-run-all2?|run-[sp]|concurrently)$/;
-const SHELL = /^(?:ba|z|da)?sh$/;
+export const SEQUENCER = /^(?:npm-run-all2?|run-[sp]|concurrently)$/;
+export const SHELL = /^(?:ba|z|da)?sh$/;
 const MAX_DEPTH = 8;
 
 /** Reads the `package.json` of a folder. One that is missing or broken is for its own tools to report. */
@@ -62,7 +62,9 @@ function withoutWrappers(words: readonly string[]): readonly string[] {
 }
 
 /** Puts a script's name first, and sets a package manager's options aside. */
-function plainWordsOf({ words: given }: ShellCommand): Omit<Invocation, "command" | "isInScript"> {
+export function plainWordsOf(
+  { words: given }: ShellCommand,
+): Omit<Invocation, "command" | "isInScript"> {
   const [path = "", ...rest] = withoutWrappers(given).filter((word) => word !== "--");
   const program = basename(path);
   const isManaged = MANAGER.test(program) || program === "node" && rest[0] === "--run";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { removeAfterKill } from "../runtime/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
 import type { Detour } from "./preload/detours.ts";
-import { PIPES_VARIABLE } from "./preload/variables.ts";
+import { PIPES_VARIABLE, VARIABLES_FILE } from "./preload/variables.ts";
 
 /** The file from which preloads read their detours, in a private folder. */
 export class DetourTable implements Disposable {
@@ -36,6 +36,11 @@ export class DetourTable implements Disposable {
     if (detours.length > 0) this.#detours.set(owner, detours);
     else this.#detours.delete(owner);
     this.#write();
+  }
+
+  /** Saves the command's variables, for the preload to restore where a task runner drops them. */
+  keepVariables(variables: Readonly<Record<string, string>>): void {
+    writeFileSync(join(this.#folder, VARIABLES_FILE), JSON.stringify(variables));
   }
 
   #write(): void {

@@ -3,7 +3,21 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import type { Preparation } from "../compose/for_tests.ts";
 import { listInvocations, readManifest } from "../compose/package_scripts.ts";
 import { shellWord } from "../stack/program.ts";
+import { listProjectFiles, textOf } from "./_project_files.ts";
+import { findPreparation } from "./_wanted.ts";
 import { findDependent } from "./_workspace_packages.ts";
+
+/** The packages that connect to each service. */
+const DRIVERS: Readonly<Record<string, RegExp>> = {
+  postgres: /^(?:pg(?:-promise|-boss)?|postgres|slonik|graphile-worker)$|\/(?:adapter-pg|postgres)/,
+  redis: /^(?:(?:io|@keyv\/|@fastify\/)?redis|iovalkey|bull(?:mq)?|bee-queue|@redis\/client)$/,
+  kafka: /^(?:kafkajs|node-rdkafka|@confluentinc\/kafka-javascript|@platformatic\/kafka)$/,
+  rabbitmq: /^(?:amqplib|amqp-connection-manager|rabbitmq-client|@cloudamqp\/amqp-client)$/,
+  elasticsearch: /^(?:@elastic\/elasticsearch|@opensearch-project\/opensearch)$/,
+  s3: /^(?:@aws-sdk\/client-s3|minio)$/,
+  mail: /^nodemailer$/,
+  etcd: /^etcd3$/,
+};
 
 /** The arguments of `run`, before and after `--`. */
 export interface RunArguments {
@@ -29,12 +43,49 @@ export function adviseReal({ own, child }: RunArguments): string[] {
   return line === undefined ? [`${advice}, add --real.`] : [`${advice}:`, `  ${line}`];
 }
 
-/** Suggests naming the services, if the Compose file that was found needs a file that is missing. */
-export function adviseNaming(error: Error, { own, child }: RunArguments): string[] {
-  if (!/\benv_file\b.*there is no file/.test(error.message)) return [];
+/** Returns the services for which the project has drivers. Prisma's schema names its own. */
+function guessServices(): string[] {
+  const hasSchema = listProjectFiles().some((path) =>
+    path.endsWith(".prisma") && /provider\s*=\s*"postgres/.test(textOf(path))
+  );
+  return Object.keys(DRIVERS)
+    .filter((name) =>
+      name === "postgres" && hasSchema || findDependent(DRIVERS[name]!) !== undefined
+    );
+}
 
+/** Returns a command that runs others first. */
+function precede(child: readonly string[], commands: readonly string[]): readonly string[] {
+  if (commands.length === 0) return child;
+  const isScript = child.length === 3 && child[0] === "sh" && child[1] === "-c";
+  return ["sh", "-c", [...commands, isScript ? `{ ${child[2]}; }` : lineOf(child)].join(" && ")];
+}
+
+/** Gives the command that names the services of the project's drivers, with CI's earlier steps. */
+export async function adviseServices({ own, child }: RunArguments): Promise<string | undefined> {
+  const services = child.length > 0 ? guessServices() : [];
+  if (services.length === 0) return undefined;
+
+  const { commands = [] } = await findPreparation(lineOf(child)) ?? {};
+  const line = runLineOf({ own: [...services, ...own], child: precede(child, commands) });
+  const advice = `The project has drivers for ${services.join(", ")}, so name the services`;
+  return line === undefined
+    ? `${advice}.`
+    : `${advice}:\n  ${line}\nLeave out any that the tests do not use.`;
+}
+
+/** Suggests naming the services, if those that the project declares are out of reach. */
+export async function adviseNaming(error: Error, { own, child }: RunArguments): Promise<string[]> {
+  const { code } = error as { code?: string };
+  const isMissing = code === "not_found" || /\benv_file\b.*there is no file/.test(error.message);
+  if (!isMissing && code !== "unsupported") return [];
+
+  const advice = await adviseServices({ own, child });
+  if (advice !== undefined) return [advice];
   const line = runLineOf({ own: ["postgres", "redis", ...own], child });
-  return [`To run without that Compose file, name the services${line ? `, as in: ${line}` : "."}`];
+  return isMissing
+    ? [`To run without that file, name the services${line ? `, as in: ${line}` : "."}`]
+    : [];
 }
 
 /** Suggests `--docker` to a project whose tests start their own containers. */
@@ -71,15 +122,11 @@ export function advisePreparation(
 
   if (safe.length > 0) {
     const hasJob = own.some((arg) => /^--job(?:=|$)/.test(arg));
-    const isScript = child.length === 3 && child[0] === "sh" && child[1] === "-c";
-    const script = [...safe, isScript ? `{ ${child[2]}; }` : lineOf(child)].join(" && ");
-    const line = runLineOf({
-      own: [...hasJob ? [] : jobOptions, ...own],
-      child: ["sh", "-c", script],
-    });
+    const whole = precede(child, safe);
+    const line = runLineOf({ own: [...hasJob ? [] : jobOptions, ...own], child: whole });
     lines.push(
       "In CI, other commands run before this one. To include them:",
-      `  ${line ?? `sh -c ${shellWord(script)}`}`,
+      `  ${line ?? lineOf(whole)}`,
     );
   }
   for (const command of commands.filter(isMisled)) {

@@ -1,45 +1,28 @@
-/** The env files that a project's tests may load. */
-import { existsSync, readdirSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
-import type { Variables } from "../compose/addresses.ts";
+/** The addresses that tests may find in their variables, and in the env files that they load. */
+import { existsSync } from "node:fs";
+import { basename, join, relative } from "node:path";
+import { type Address, findAddresses, isLocalHost, type Variables } from "../compose/addresses.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { Files } from "../compose_file/files.ts";
 import { readEnvFile, VariableError } from "../compose_file/variables.ts";
+import { entriesOf, foldersAbove, subfoldersOf } from "./_project_files.ts";
+import type { Step } from "./_steps.ts";
 
 const ENV_FILE = /^\.env(?:[.-].+)?$|.\.env$/;
 /** Templates, and the files of other stages. */
 const NOT_LOADED = /example|sample|template|dist|prod|staging|backup|\.bak$|\.old$/i;
 /** Folders that have env files without being packages. */
 const SETTINGS_FOLDER = /^(?:tests?|e2e|prisma|config|env)$/;
-const FOREIGN_FOLDER = /^(?:\..*|node_modules|examples?|fixtures|templates?)$/;
 const MAX_DEPTH = 2;
 const MAX_FOLDERS = 500;
 
-function entriesOf(folder: string) {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch {
-    // The tests cannot read it either.
-    return [];
-  }
-}
+export const USER_SOURCE = "your environment";
 
-/** Returns the paths of the project's own folders in a folder. */
-export function subfoldersOf(folder: string): string[] {
-  return entriesOf(folder).filter((entry) =>
-    entry.isDirectory() && !FOREIGN_FOLDER.test(entry.name)
-  )
-    .map(({ name }) => join(folder, name));
-}
-
-/** Returns the folders above the current one in its repository. */
-function foldersAbove(): string[] {
-  const folders: string[] = [];
-  for (let folder = resolve("."); !existsSync(join(folder, ".git")); folder = dirname(folder)) {
-    if (folder === dirname(folder)) return [];
-    folders.push(relative(".", dirname(folder)));
-  }
-  return folders;
+/** An address in one of the places from which tests get variables. */
+export interface Mention extends Address {
+  readonly source: string;
+  /** Whether it is in an env file, whose loader would have to replace a variable that is set. */
+  readonly isHidden?: boolean;
 }
 
 /** Returns the packages of a workspace, and the usual folders of settings. */
@@ -56,7 +39,7 @@ function foldersBelow(): string[] {
 }
 
 /** Reads a line at a time, since loaders pass over a line that they do not understand. */
-function readVariables(path: string): Variables {
+export function readVariables(path: string): Variables {
   const text = leniently(() => new Files(".").readText(path)) ?? "";
   const variables = new Map<string, string>();
 
@@ -70,20 +53,48 @@ function readVariables(path: string): Variables {
   return Object.fromEntries(variables);
 }
 
-/** Tells whether a path is named like an env file. */
-export function isEnvFile(path: string): boolean {
-  return ENV_FILE.test(basename(path));
+/** Tells whether a path is named like an env file that tests may load. */
+export function isLoadedEnvFile(path: string): boolean {
+  return ENV_FILE.test(basename(path)) && !NOT_LOADED.test(basename(path));
 }
 
 /**
- * Returns the variables of the env files around the current folder, by the files' paths.
+ * Lists the local addresses in the command's variables, in its steps, and in the nearby env files.
  *
- * @param named Files that count whatever their names and places are.
+ * @param overriding The variables that win over the services' own, by their sources.
  */
-export function readEnvFiles(named: readonly string[]): Map<string, Variables> {
-  const found = [".", ...foldersAbove(), ...foldersBelow()].flatMap((folder) =>
-    entriesOf(folder).filter(({ name }) => isEnvFile(name) && !NOT_LOADED.test(name))
-      .map(({ name }) => join(folder, name))
-  );
-  return new Map([...found, ...named].map((path) => [path, readVariables(path)]));
+export function listMentions(
+  env: Variables,
+  overriding: Readonly<Record<string, Variables>>,
+  steps: readonly Step[],
+): Mention[] {
+  const sourceOf = (name: string) =>
+    Object.keys(overriding).findLast((source) => name in overriding[source]!) ?? USER_SOURCE;
+  // npm passes the texts of scripts on, and groundwork its own settings.
+  const mentions: Mention[] = findAddresses(env)
+    .filter(({ name }) => !/^(?:npm_|GROUNDWORK_)/.test(name))
+    .map((address) => ({ ...address, source: sourceOf(address.name) }));
+
+  for (const { env, assigned, source } of steps) {
+    if (Object.keys(assigned).length === 0) continue;
+    const addresses = findAddresses(env).filter(({ name }) => name in assigned);
+    mentions.push(...addresses.map((address) => ({ ...address, source })));
+  }
+
+  const named = steps.flatMap(({ words }) => words).map((word) => word.replace(/^.*=/, ""))
+    .filter((path) => ENV_FILE.test(basename(path))).map((path) => relative(".", path));
+  const nearby = [".", ...foldersAbove(), ...foldersBelow()]
+    .flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name)));
+  for (const source of new Set([...nearby.filter(isLoadedEnvFile), ...named])) {
+    const variables = readVariables(source);
+    const added = findAddresses({ ...variables, ...env }).filter(({ name }) => !(name in env));
+    const hidden = findAddresses({ ...env, ...variables })
+      .filter(({ name }) => name in env && name in variables);
+    mentions.push(
+      ...added.map((address) => ({ ...address, source })),
+      // A script that names the file may well read it with `source`, which replaces variables.
+      ...hidden.map((address) => ({ ...address, source, isHidden: !named.includes(source) })),
+    );
+  }
+  return mentions.filter(({ host }) => isLocalHost(host));
 }

@@ -1,67 +1,37 @@
-/** The ports that tests may have in their code, and that another program holds in place of a service. */
-import type { DeclaredPort } from "../compose/declared_ports.ts";
-import { secondPortOf } from "../host/second_port.ts";
-import { findTakenPorts } from "../host/taken_ports.ts";
+/** The detours and warnings for the known ports that the run's servers do not have. */
 import type { DetourTable } from "../parallel/detour_table.ts";
 import type { Detour } from "../parallel/preload/detours.ts";
+import { ALLOWED_PORTS_VARIABLE } from "../runtime/allowed_ports.ts";
 import { findListener, readProc } from "../runtime/socket_owners.ts";
-import { adviseAllowing, listHarmlessPorts } from "./_real_servers.ts";
+import { type KnownPort, nameOf } from "./_known_ports.ts";
 import type { Descriptors } from "./shared.ts";
-import { specOfWanted, type Wanted } from "./_wanted.ts";
 
-/** A URL, so that a run in which no port is taken loads no preload. */
+/** A URL, so that a run without detours loads no preload. */
 const DETOUR_TABLE = new URL("../parallel/detour_table.ts", import.meta.url);
 
-/** The ports of the original servers, for the services that have others in a stack. */
-const ORIGINAL_PORTS: Readonly<Record<string, readonly number[]>> = { loki: [3_100], s3: [9_000] };
-
-/** A port at which tests expect a service. */
-interface Expectation {
-  readonly port: number;
-  readonly service: string;
-  /** A skipped service has none. */
-  readonly detour: Detour | undefined;
-  /** A file has it, it is only the usual port of a named service, or the run does not start the file's service. */
-  readonly kind: "declared" | "usual" | "unstarted";
-}
-
-/** Both lists are empty unless another program has such a port. */
 export interface LostPorts {
   readonly detours: readonly Detour[];
-  /** The lines for the start and the end of the run. */
+  /** A line for each port that another program has, for the start and the end of the run. */
   readonly warnings: readonly string[];
 }
 
-function listDeclared(wanted: readonly Wanted[], declared: readonly DeclaredPort[]): Expectation[] {
-  return declared.flatMap(({ service, expected: port, servedBy }) => {
-    if (port === undefined) return [];
-
-    const key = wanted.find(({ server }) => server && server.service === servedBy?.service)?.key;
-    const detour = key === undefined ? undefined : { from: port, key, part: servedBy!.port };
-    return { port, service, detour, kind: "declared" };
-  });
+/** Returns the words that tell how to let tests reach other programs. */
+export function adviseAllowing(ports: readonly number[], isCommand: boolean): string {
+  return isCommand
+    ? `add ${ports.map((port) => `--allow-port ${port}`).join(" ")}`
+    : `set ${ALLOWED_PORTS_VARIABLE}=${ports.join(",")}`;
 }
 
-function listUsual(named: Wanted): Expectation[] {
-  const { key, definition } = named;
-  const second = secondPortOf(specOfWanted(named).server!)?.target;
-  const ports = ORIGINAL_PORTS[definition.name] ?? definition.ports!.map((port) => port.default);
+/** Returns a detour to a port's server. Unless there is exactly one, it refuses connections. */
+export function detourOf(known: KnownPort, isFree: boolean, isCommand: boolean): Detour {
+  const { port, owner, servers, part, isOfNearest } = known;
+  if (servers.length === 1) return { from: port, key: servers[0]!.key, part, isFree };
 
-  return ports.map((port) => {
-    const detour: Detour = { from: port, key, part: port === second ? "secondPort" : "port" };
-    return { port, service: key, detour, kind: "usual" };
-  });
-}
-
-/** A detour to a server that never starts refuses its connections. */
-function listUnstarted(unstarted: readonly DeclaredPort[]): Expectation[] {
-  return unstarted.flatMap(({ service, expected: port, servedBy }) => {
-    if (port === undefined) return [];
-
-    const key = `the Compose file's ${service}`;
-    const detour = servedBy && { from: port, key, part: servedBy.port };
-    return { port, service, detour, kind: "unstarted" };
-  });
+  const refusal = servers.length > 1
+    ? `it could mean ${servers.map(nameOf).join(" or ")}; read the address from their variables`
+    : `it leads to ${isOfNearest ? "the Compose file's " : ""}${owner}, which has not started; ` +
+      `to reach the other program, ${adviseAllowing([port], isCommand)}`;
+  return { from: port, key: "", part, isFree, refusal };
 }
 
 function describeHolder(port: number): string {
@@ -70,57 +40,30 @@ function describeHolder(port: number): string {
   return name === "" ? "another program" : `another program (${name}, process ${pid})`;
 }
 
-function describeRisk({ service, detour, kind }: Expectation): string {
-  if (detour === undefined) {
-    return `Nothing here serves that port of ${service}, so tests that use it can change that program's data.`;
+function describeRisk({ owner, servers, isOfNearest }: KnownPort, isClosed: boolean): string {
+  if (servers.length === 0 && !isClosed) {
+    return `Nothing here serves that port of ${owner}, ` +
+      "so tests that use it can change that program's data.";
   }
 
-  const others = "Others, such as psql or Python, can change that program's data";
-  return kind === "unstarted"
-    ? `Node.js clients of that port are refused if they keep our NODE_OPTIONS. ${others}. ` +
-      `To start our ${service}, add --compose.`
-    : `Node.js clients of that port reach our ${service} instead if they keep our NODE_OPTIONS. ` +
-      `${others} unless they read the service's variables.`;
-}
-
-function describe(expectation: Expectation, isCommand: boolean): string {
-  const { port } = expectation;
-  const risk = describeRisk(expectation);
-  const permission = `If tests are meant to reach it, ${adviseAllowing([port], isCommand)}.`;
-  return `groundwork: Port ${port} belongs to ${describeHolder(port)}. ${risk} ${permission}`;
+  const fate = servers.length === 1 ? `reach our ${nameOf(servers[0]!)} instead` : "are refused";
+  const risk = `Node.js clients of that port ${fate} if they keep our NODE_OPTIONS. ` +
+    "Others, such as psql or Python, can change that program's data";
+  if (servers.length > 0) return `${risk} unless they read the service's variables.`;
+  return isOfNearest ? `${risk}. To start our ${owner}, add --compose.` : `${risk}.`;
 }
 
 /**
- * Looks for other programs at the services' ports, before the services start.
+ * Names the program that has a port, and says who can reach it.
  *
+ * @param isClosed Whether Node.js is refused if nothing here serves the port.
  * @param isCommand Whether advice names flags, and not variables.
- * @param unstarted The ports of a Compose file whose services the run leaves to its command.
  */
-export async function findLostPorts(
-  wanted: readonly Wanted[],
-  declared: readonly DeclaredPort[] | undefined,
-  isCommand: boolean,
-  unstarted: readonly DeclaredPort[] = [],
-): Promise<LostPorts> {
-  const harmless = listHarmlessPorts(wanted);
-  const expected = [
-    ...listDeclared(wanted, declared ?? []),
-    ...wanted.filter(({ server }) => server === undefined).flatMap(listUsual),
-    ...listUnstarted(unstarted),
-  ].filter(({ port }, index, all) =>
-    !harmless.has(port) && all.findIndex((other) => other.port === port) === index
-  );
-
-  const taken = await findTakenPorts(expected.map(({ port }) => port));
-  const lost = expected.filter(({ port }) => taken.includes(port));
-  // Under `--compose`, servers do not get their free ports either. Once one port has a detour, all have.
-  const led = lost.some(({ detour }) => detour !== undefined)
-    ? expected.filter((one) => one.kind === "declared" || lost.includes(one))
-    : [];
-  return {
-    detours: led.flatMap(({ detour }) => detour ?? []),
-    warnings: lost.map((one) => describe(one, isCommand)),
-  };
+export function describeTaken(known: KnownPort, isClosed: boolean, isCommand: boolean): string {
+  const { port } = known;
+  const risk = describeRisk(known, isClosed);
+  const permission = `If tests are meant to reach it, ${adviseAllowing([port], isCommand)}.`;
+  return `groundwork: Port ${port} belongs to ${describeHolder(port)}. ${risk} ${permission}`;
 }
 
 /** Returns the detours with the ports that their servers have got. */
@@ -130,4 +73,16 @@ export function withPorts(detours: readonly Detour[], servers: Descriptors): Det
 
 export async function createDetourTable(): Promise<DetourTable> {
   return new (await import(DETOUR_TABLE.href)).DetourTable();
+}
+
+/** Returns the table for a command's detours, if it has any. */
+export async function createCommandTable({ detours }: LostPorts): Promise<DetourTable | undefined> {
+  try {
+    return detours.length > 0 ? (await createDetourTable()).guard() : undefined;
+  } catch (error) {
+    // Unless data is at risk, a temporary folder that is full or read-only stops no run.
+    const isOfDisk = (error as { code?: string }).code !== undefined;
+    if (isOfDisk && detours.every(({ isFree }) => isFree)) return undefined;
+    throw error;
+  }
 }

@@ -7,7 +7,7 @@ import { enterFolder } from "../compose/_test_commands.ts";
 import { findTestPlan } from "../compose/workflows/find_test_plan.ts";
 import { globalSetup } from "./global_setup.ts";
 import { override } from "./projects.ts";
-import { refuseRealServers } from "./_real_servers.ts";
+import { guardPorts } from "./_real_servers.ts";
 import { testableNamed } from "./start.ts";
 import { listWanted } from "./_wanted.ts";
 
@@ -17,13 +17,13 @@ const COMPOSE = `services:
   app: { build: ., ports: ["3000:3000"] }`;
 
 /**
- * Checks a run of the project's services, or else of PostgreSQL, as if every port were in use.
+ * Checks a run of the project's services, or else of PostgreSQL, as if every known port were taken.
  * Returns the error's message, or the warnings.
  */
 async function check(
   files: Record<string, string>,
   env: Record<string, string> = {},
-  command = "npm test",
+  command = "run-tests",
 ) {
   using stack = new DisposableStack();
   stack.use(enterFolder({ ".git": "", ...files }));
@@ -34,7 +34,20 @@ async function check(
   const wanted = listWanted(new Map(plan ? [] : [[testableNamed("postgres"), {}]]), plan?.servers);
   const overriding = { "the job": plan?.variablesFor?.(new Map([["db", { port: 0 }]])) ?? {} };
   const intent = { wanted, declared: plan?.ports, overriding, command };
-  return await refuseRealServers(intent, probe).catch((error: Error) => error.message);
+  return await guardPorts(intent, (ports) => Promise.resolve([...ports]))
+    .then(({ warnings }) => warnings, (error: Error) => error.message);
+}
+
+/** Returns the ports that a run names as it goes on, each with the server that it leads to. */
+async function fates(...args: Parameters<typeof check>): Promise<string[]> {
+  const result = await check(...args);
+  if (typeof result === "string") throw new Error(result);
+  return result.map((line) => `${/\d+/.exec(line)} ${/reach our (\w+)/.exec(line)?.[1] ?? "-"}`)
+    .sort();
+}
+
+function scriptsOf(scripts: Record<string, string>, folder = "."): Record<string, string> {
+  return { [`${folder}/package.json`]: JSON.stringify({ scripts }) };
 }
 
 async function assertStops(reason: string, ...args: Parameters<typeof check>): Promise<void> {
@@ -60,7 +73,7 @@ ifAllowed.test("a run stops for each place that names a port which a service has
     ["M in .env names port 27017, but nothing here serves", { ".env": "M=mongodb://localhost/a" }],
   ];
   for (const [reason, files] of cases) {
-    await assertStops(reason, { "compose.yaml": COMPOSE, ...files });
+    await assertStops(reason, { "compose.yaml": COMPOSE, ...files }, {}, "npm test && run-tests");
   }
 
   const own = await check({ "compose.yaml": COMPOSE }, { MY_URL: url });
@@ -69,6 +82,7 @@ ifAllowed.test("a run stops for each place that names a port which a service has
     [
       "Cannot run the tests: they could reach the program that listens on port 5433.",
       "  MY_URL in your environment names port 5433, but db gets another port",
+      "  only Node.js is redirected, and run-tests in the command may connect without it",
       "Stop that program, or let the tests read the service's address from its variables.",
       "If they never connect to it, or are meant to, add --allow-port 5433",
     ].join("\n"),
@@ -82,21 +96,28 @@ ifAllowed.test("a run goes on if nothing leads from a service to another program
     ".env.example": "A=localhost:5433",
     ".env.production": "A=localhost:5433",
   };
-  assertEquals(await check(files, { DATABASE_URL: "postgres://localhost:5433/replaced" }), []);
-  assertEquals(await check(files, { A: "localhost:5433", GROUNDWORK_ALLOW_PORTS: "1,5433" }), []);
+  const replaced = { DATABASE_URL: "postgres://localhost:5433/replaced" };
+  assertEquals(await fates(files, replaced), ["27017 -", "5432 db", "5433 db"]);
+  const allowed = { A: "localhost:5433", GROUNDWORK_ALLOW_PORTS: "1,5433" };
+  assertEquals(await fates(files, allowed), ["27017 -", "5432 db"]);
 });
 
 ifAllowed.test("a named service stands in for its usual port and for its protocol", async () => {
   await assertStops("A in .env names port 5432", { ".env": "A=jdbc:postgresql://[::1]/a" });
   await assertStops("A in .env names port 6543", { ".env": "A=postgres://localhost:6543/a" });
   await assertStops("DB_HOST in .env implies port 5432", { ".env": "DB_HOST=localhost" });
-  assertEquals(await check({ ".env": "A=redis://localhost" }), []);
+  assertEquals(await fates({ ".env": "A=redis://localhost" }), ["5432 postgres", "6379 -"]);
 
   // Loaders leave a variable that is set, but `source` does not.
   const files = { ".env": "DATABASE_URL=postgres://localhost/a" };
-  assertStringIncludes((await check(files))[0]!, "Warning: port 5432 is in use, and DATABASE_URL");
-  const manifest = JSON.stringify({ scripts: { test: ". ./.env && jest" } });
-  await assertStops("DATABASE_URL in .env names", { ...files, "package.json": manifest });
+  assertEquals(await fates(files), ["5432 postgres"]);
+  const manifest = JSON.stringify({ scripts: { test: ". ./.env && pytest" } });
+  await assertStops(
+    "DATABASE_URL in .env names",
+    { ...files, "package.json": manifest },
+    {},
+    "npm test",
+  );
 });
 
 ifAllowed.test("a job's port does not move if tests outside Node.js may have it in their code", async () => {
@@ -108,15 +129,20 @@ ifAllowed.test("a job's port does not move if tests outside Node.js may have it 
   });
   const url = "A: 'redis://localhost'";
 
-  assertEquals(await check(job(url)), []);
+  assertEquals(await fates(job(url)), ["6379 db"]);
   await assertStops("no variable names port 6379", job(""), {}, "pytest");
   await assertStops("no variable names port 6379", job("REDIS_HOST: localhost"), {}, "make test");
   await assertStops("no variable names port 6379", job(""), {}, "sh -c 'npm run seed && pytest'");
   const manifest = JSON.stringify({ scripts: { test: "deno test -A" } });
-  await assertStops("no variable names port 6379", { ...job(""), "package.json": manifest });
+  await assertStops(
+    "no variable names port 6379",
+    { ...job(""), "package.json": manifest },
+    {},
+    "npm test",
+  );
   // A detour leads Node.js to the service.
   for (const command of ["npm test", "npx vitest run", "sh -c 'node seed.js && yarn jest'"]) {
-    assertEquals(await check(job(""), {}, command), [], command);
+    assertEquals(await fates(job(""), {}, command), ["6379 db"], command);
   }
   await assertStops("port 3306", job(url, "other: { image: mysql, ports: ['3306:3306'] }"));
   await assertStops("B in the job names port 4444", {
@@ -125,6 +151,93 @@ ifAllowed.test("a job's port does not move if tests outside Node.js may have it 
       variables: { A: "redis://db", B: "http://acme-grid:4444" }
       script: [npm test]`,
   });
+});
+
+const JOB = {
+  ".github/workflows/ci.yml": `jobs:
+    test:
+      services: { db: { image: postgres, env: { POSTGRES_PASSWORD: x }, ports: ["5432:5432"] } }`,
+};
+
+ifAllowed.test("each file of the project gives known ports, whichever was chosen", async () => {
+  const compose = (port: number) =>
+    `services: { other: { image: postgres, ports: ["${port}:5432"] } }`;
+  const places: Record<string, string>[] = [
+    { "compose.yaml": compose(5_433) },
+    { "compose.yaml": compose(5_433).replace("image", "profiles: [a], image") },
+    { "apps/api/docker/compose.dev.yml": compose(5_433), "compose.old.yaml": "{ broken" },
+    {
+      "compose.yaml": compose(5_432),
+      "compose.local.yaml": 'services: { other: { ports: ["5433:5432"] } }',
+    },
+    { "db.yml": compose(5_433), ...scriptsOf({ up: "docker compose -f db.yml up" }) },
+    { ".github/workflows/night.yml": "jobs: { a: { env: { PGPORT: 5433 } } }" },
+    { "apps/shop/api/.env.test": "DB_PORT=5433\nPGADMIN_PORT=5050\nPORT=3000" },
+  ];
+  for (const files of places) {
+    const found = await fates({ ...JOB, ...files }, {}, "npm test");
+    assertEquals(found, ["5432 db", "5433 db"], JSON.stringify(files));
+  }
+
+  const [path, text] = Object.entries(JOB)[0]!;
+  assertEquals(await fates({ [path]: text.replace("5432:", "") }), ["5432 db"]);
+  assertEquals(await fates({ "api/compose.yaml": compose(5_433) }), [
+    "5432 postgres",
+    "5433 postgres",
+  ]);
+});
+
+ifAllowed.test("a step outside Node.js stops the run unless it gets our address", async () => {
+  const reset = "pgcli postgres://localhost:5432/a";
+  const stopping: [command: string, files: Record<string, string>][] = [
+    [
+      "npm test",
+      scriptsOf({ test: "/usr/bin/psql postgres://localhost:5432/a -f a.sql && node --test" }),
+    ],
+    ["npm test", scriptsOf({ test: "jest", posttest: reset })],
+    ["npm test", scriptsOf({ test: "run-s db:* unit", "db:reset": reset })],
+    ["pnpm -r test", scriptsOf({ test: reset }, "api")],
+    ["cd api && yarn test", scriptsOf({ test: reset }, "api")],
+    ["turbo run test", scriptsOf({ test: "/usr/bin/psql -h localhost" }, "api")],
+    ["npx turbo test", {
+      "turbo.json": '{ "tasks": { "test": { "dependsOn": ["^reset"] } } }',
+      ...scriptsOf({ test: "jest", reset }, "api"),
+    }],
+    ["./bin/test", { "bin/test": "#!/usr/bin/env bash\nP=${P:-5432}\nexec pgcli -p $P" }],
+    ["bash -e a.sh", { "a.sh": `sh a.sh; echo "$(${reset})"` }],
+    ["sudo -u postgres dropdb shop", {}],
+    ["pytest", { "tests/conftest.py": "connect(port=5432)" }],
+    ["make test", { Makefile: `test:\n\t${reset}` }],
+  ];
+  for (const [command, files] of stopping) {
+    await assertStops("listens on port 5432", files, {}, command);
+  }
+
+  const passing: typeof stopping = [
+    ["pgcli -h localhost", {}],
+    ['pgcli "${DATABASE_URL:-postgres://localhost:5432}"', {}],
+    ["turbo run test --env-mode=loose", scriptsOf({ test: "pgcli" }, "api")],
+    ["pytest", { "conftest.py": 'connect(port=getenv("PGPORT", 5432))' }],
+    ["docker compose exec db psql -p 5432", {}],
+  ];
+  for (const [command, files] of passing) {
+    assertEquals(await fates(files, {}, command), ["5432 postgres"], command);
+  }
+});
+
+ifAllowed.test("tests may use a taken port only if every step is known to be safe", async () => {
+  const cases: Record<string, Record<string, string>> = {
+    "bun in test.sh": { ...scriptsOf({ test: "sh test.sh" }), "test.sh": "bun test" },
+    "mystery in package.json": scriptsOf({ test: "mystery && jest" }),
+    "pg-native in package.json": { "package.json": '{ "dependencies": { "pg-native": "3" } }' },
+    "psql in setup.js": { "setup.js": 'require("child_process").execSync("psql -f a.sql")' },
+  };
+  for (const [reason, files] of Object.entries(cases)) {
+    await assertStops(reason, { ...JOB, ...files }, {}, "npm test");
+  }
+
+  const safe = scriptsOf({ test: 'tsc && pgcli "$DATABASE_URL" && c8 node --test' });
+  assertEquals(await fates({ ...JOB, ...safe }, {}, "npm test"), ["5432 db"]);
 });
 
 ifAllowed.test("`probePort()` finds a listener on either loopback address", async () => {

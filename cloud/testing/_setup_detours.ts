@@ -55,7 +55,9 @@ export class SetUpDetours implements Disposable {
 
   static async start({ detours, warnings }: LostPorts): Promise<SetUpDetours> {
     warnNowAndAtExit(warnings);
-    const table = detours.length > 0 ? await (state.table ??= loadTable()) : undefined;
+    // The preload cannot be taken out of the runner again, so free ports alone do not load it.
+    const isNeeded = detours.some(({ isFree }) => !isFree);
+    const table = isNeeded ? await (state.table ??= loadTable()) : undefined;
     return new SetUpDetours(table, detours);
   }
 

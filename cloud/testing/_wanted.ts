@@ -1,6 +1,6 @@
 /** The servers that a test run asks for: by name, or through a Compose file. */
-import type { DeclaredPort, ServerPorts } from "../compose/declared_ports.ts";
-import type { TestPlan, TestServer } from "../compose/for_tests.ts";
+import type { ServerPorts } from "../compose/declared_ports.ts";
+import type { Preparation, TestPlan, TestServer } from "../compose/for_tests.ts";
 import type { ComposeSelection } from "../compose/selection.ts";
 import type { findTestPlan } from "../compose/workflows/find_test_plan.ts";
 import type { ServiceAddress } from "../clients/machine_settings.ts";
@@ -13,6 +13,7 @@ import { testableNamed } from "./start.ts";
 
 /** URLs, so that a run without a Compose file loads no YAML parser. */
 const FOR_TESTS = new URL("../compose/for_tests.ts", import.meta.url);
+const FIND_JOB = new URL("../compose/workflows/find_job.ts", import.meta.url);
 const FIND_TEST_PLAN = new URL("../compose/workflows/find_test_plan.ts", import.meta.url);
 
 /** A server to start. */
@@ -32,9 +33,9 @@ export async function readCompose(selection: ComposeSelection): Promise<TestPlan
   return await (await import(FOR_TESTS.href)).readTestPlan(selection);
 }
 
-/** Reads only the ports of the nearest Compose file, for a run that does not start its services. */
-export async function readNearestPorts(): Promise<readonly DeclaredPort[]> {
-  return await (await import(FOR_TESTS.href)).readNearestPorts();
+/** Reads the commands that CI runs before a command, in a job that need not have services. */
+export async function findPreparation(command: string): Promise<Preparation | undefined> {
+  return (await import(FIND_JOB.href)).findPreparation(".", command);
 }
 
 /** Reads the servers that the project in the current folder declares for a command, if any. */

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { readManifest } from "../compose/package_scripts.ts";
-import { subfoldersOf } from "./_env_files.ts";
+import { subfoldersOf } from "./_project_files.ts";
 
 const MAX_FOLDERS = 2_000;
 

@@ -23,6 +23,7 @@ import {
   adviseNaming,
   advisePreparation,
   adviseReal,
+  adviseServices,
   lineOf,
   type RunArguments,
   runLineOf,
@@ -37,21 +38,21 @@ import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { adviseLogins, hasFailedLogin } from "./_login_advice.ts";
-import { createDetourTable, findLostPorts, withPorts } from "./_lost_ports.ts";
+import { createCommandTable, withPorts } from "./_lost_ports.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
-import { exportAllowedPorts, refuseRealServers } from "./_real_servers.ts";
+import { exportAllowedPorts, guardPorts } from "./_real_servers.ts";
 import type { RunTime } from "./_run_clock.ts";
 import { testableNamed, testableServices } from "./start.ts";
 import { startShared } from "./_shared_host.ts";
 import type { Descriptors } from "./shared.ts";
 import {
   findDeclared,
+  findPreparation,
   listAddresses,
   listWanted,
   portsOf,
   readCompose,
-  readNearestPorts,
   type Wanted,
 } from "./_wanted.ts";
 
@@ -225,18 +226,21 @@ function serialCommandOf(own: readonly string[], child: readonly string[]): stri
 }
 
 /** Returns the ways in which a failed run has differed from the project's own. */
-function adviseAfterFailure(
+async function adviseAfterFailure(
   plan: TestPlan | undefined,
   running: ReadonlyMap<string, ServerPorts>,
   args: RunArguments,
-): string[] {
+): Promise<string[]> {
   // A job that runs the command has the services that it needs.
   const docker = plan?.preparation?.hasCommand ? [] : adviseDocker(args);
-  if (plan?.preparation === undefined) return docker;
+  const preparation = plan?.preparation ?? await findPreparation(lineOf(args.child));
+  if (preparation === undefined) return docker;
 
-  const lostPorts = plan.ports.filter((port) => actualPortOf(port, running) !== port.expected)
+  const lostPorts = (plan?.ports ?? []).filter((port) =>
+    actualPortOf(port, running) !== port.expected
+  )
     .flatMap(({ expected }) => expected ?? []);
-  return [...advisePreparation(plan.preparation, args, lostPorts), ...docker];
+  return [...advisePreparation(preparation, args, lostPorts), ...docker];
 }
 
 /** Tells whether a sandbox refuses even a free port of the loopback address. */
@@ -310,7 +314,7 @@ async function runServices(
   exportAllowedPorts(given.lists["allow-port"] ?? []);
   exportReal(given);
   const kept = readKept(given);
-  using plan = await planOf(given, named, lineOf(child)).catch((error) => {
+  using plan = await planOf(given, named, lineOf(child)).catch(async (error) => {
     // The file may be meant for deployment, while the tests start their own containers.
     const isOfFile = error instanceof Error && !(error instanceof UsageError);
     const isChosen = given.flags["compose"] || given.text["job"] !== undefined ||
@@ -318,7 +322,7 @@ async function runServices(
     if (isOfFile && !isChosen) {
       error.message = [
         error.message,
-        ...adviseNaming(error, { own, child }),
+        ...given.lists["matrix"]?.length ? [] : await adviseNaming(error, { own, child }),
         ...adviseDocker({ own, child }),
       ].join("\n");
     }
@@ -327,7 +331,8 @@ async function runServices(
   const kinds = plan?.servers.map(({ kind }) => kind) ?? named;
   const needsDocker = given.flags["docker"];
   if (kinds.length === 0 && !needsDocker) {
-    const [advice = "Name the services, or a Compose file with -f."] = adviseDocker({ own, child });
+    const advice = adviseDocker({ own, child })[0] ?? await adviseServices({ own, child }) ??
+      "Name the services, or a Compose file with -f.";
     throw new UsageError(
       `A service is missing, and no CI job, Compose file or dev container here has one.\n${advice}`,
     );
@@ -342,19 +347,18 @@ async function runServices(
 
   const planned = plan?.variablesFor?.(portsByService(wanted)) ?? {};
   const owner = plan?.preparation ? "the job" : "the dev container";
-  const warnings = await refuseRealServers({
+  const lost = await guardPorts({
     wanted,
     declared: plan?.ports,
     overriding: { [owner]: planned, "your environment": kept },
     command: lineOf(child),
+    needsDocker: needsDocker && plan === undefined,
   });
-  const unstarted = needsDocker && plan === undefined ? await readNearestPorts() : [];
-  const lost = await findLostPorts(wanted, plan?.ports, true, unstarted);
-  for (const line of [...describeReplaced(planned, kept), ...warnings, ...lost.warnings]) {
+  for (const line of [...describeReplaced(planned, kept), ...lost.warnings]) {
     console.error(line);
   }
 
-  using table = lost.detours.length > 0 ? (await createDetourTable()).guard() : undefined;
+  using table = await createCommandTable(lost);
   using parallel = parallelOptions &&
     await startParallel({ ...parallelOptions, ...round?.options, detours: table?.path });
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;
@@ -372,6 +376,7 @@ async function runServices(
       ...kept,
       ...docker?.env,
     };
+    table?.keepVariables(variables);
     removeOverriding(services.env, kept);
     using clients = addClientsToPath(
       docker?.env["PATH"] ?? globalThis.process.env["PATH"],
@@ -397,7 +402,9 @@ async function runServices(
       serialCommand: serialCommandOf(own, child),
     };
     if (ending.hasFailed && !refusals.hasKnownCause()) {
-      for (const line of adviseAfterFailure(plan, running, { own, child })) console.error(line);
+      for (const line of await adviseAfterFailure(plan, running, { own, child })) {
+        console.error(line);
+      }
       const canBeReal = !wantsInstalled() && !time && !globalThis.process.env[PIPES_VARIABLE];
       lastLines.unshift(
         ...adviseLogins(refusals.notes(), wanted),

@@ -10,8 +10,7 @@ import { Handle } from "./_handle.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { waitForGuard } from "../runtime/remove_after_kill.ts";
 import { explainAtExit } from "./_refusal_log.ts";
-import { refuseRealServers } from "./_real_servers.ts";
-import { findLostPorts } from "./_lost_ports.ts";
+import { guardPorts } from "./_real_servers.ts";
 import { SetUpDetours } from "./_setup_detours.ts";
 import { projectOf, publish, refuseOverlap } from "./projects.ts";
 import { notStartedError, parallelForkOf, readShared } from "./shared.ts";
@@ -193,9 +192,7 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     for (const line of plan?.omissions ?? []) console.warn(line);
 
     const overriding = { "Vitest's test.env": configuredVariablesOf(runner[0]) };
-    const warnings = await refuseRealServers({ wanted: chosen, declared: plan?.ports, overriding });
-    for (const line of warnings) console.warn(line);
-    const lost = await findLostPorts(chosen, plan?.ports, false);
+    const lost = await guardPorts({ wanted: chosen, declared: plan?.ports, overriding });
 
     // Under `run --parallel`, its workers need forks of these services too.
     const setup: typeof import("./_parallel_setup.ts") | undefined =

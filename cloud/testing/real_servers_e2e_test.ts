@@ -147,6 +147,10 @@ ifAllowed.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux
       `$(node --help | grep -om1 -e --allow-net) ping.cjs ${port} 127.0.0.1 --permission`,
       "+PONG",
     ],
+    "is led without a deprecation": [
+      `node --pending-deprecation --throw-deprecation ping.cjs ${port}`,
+      "+PONG",
+    ],
     "is led from any spelling of an address": [
       `node ping.cjs ${port} 0:0:0:0:0:ffff:7f00:1; node ping.cjs ${port} 0:0:0:0:0:0:0:1`,
       "+PONG\n+PONG",
@@ -170,6 +174,29 @@ ifAllowed.test("a project that uses Testcontainers is told of --docker", async (
 
   assertEquals(code, 2);
   assertMatch(stderr, /uses Testcontainers.* run --docker -- npm test/);
+});
+
+ifAllowed.test("a project without services gets a command that works", { ignore }, async () => {
+  using folder = folderWith({
+    ".git": "",
+    "package.json": JSON.stringify({ workspaces: ["api"], dependencies: { ioredis: "5" } }),
+    "api/package.json": JSON.stringify({ devDependencies: { pg: "8" } }),
+    ".github/workflows/ci.yml": JSON.stringify({
+      on: "push",
+      jobs: { test: { steps: ["npm ci", "sh migrate.sh", "sh test.sh"].map((run) => ({ run })) } },
+    }),
+    "migrate.sh": 'redis-cli -u "$REDIS_URL" SET version 3',
+    "test.sh": 'redis-cli -u "$REDIS_URL" GET version | grep 3',
+  });
+  const runWith = (...args: string[]) => run(["run", ...args], {}, ENTRY, folder.path);
+  const script = "sh migrate.sh && sh test.sh";
+
+  for (const services of [[], ["postgres", "redis"]]) {
+    const { stderr } = await runWith(...services, "--", "sh", "test.sh");
+    assertStringIncludes(stderr, ` run postgres redis -- sh -c '${script}'\n`);
+  }
+  const { code, stdout } = await runWith("postgres", "redis", "--", "sh", "-c", script);
+  assertEquals([code, stdout], [0, "OK\n3\n"]);
 });
 
 ifAllowed.test("a version manager's `node` may fall back on the next one", { ignore }, async () => {

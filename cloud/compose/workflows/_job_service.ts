@@ -72,7 +72,9 @@ class JobService implements Service {
 }
 
 /** Returns the services of a job, of which all are wanted. */
-export function servicesOfJob({ services, unknown, root, file }: FoundJob): ServiceSet {
+export function servicesOfJob(
+  { services, unknown, root, file }: Pick<FoundJob, "services" | "unknown" | "root" | "file">,
+): ServiceSet {
   const passwords = unknown.filter((name) => PASSWORD_VARIABLE.test(name));
   const standIns: Variables = Object.fromEntries(
     passwords.map((name) => [name, STAND_IN_PASSWORD]),

@@ -3,6 +3,7 @@ import { basename, join, resolve } from "node:path";
 import { ComposeError, leniently } from "../../compose_file/compose_error.ts";
 import { findUpwards, isFolder } from "../../compose_file/files.ts";
 import { shellWord } from "../../stack/program.ts";
+import type { Preparation } from "../for_tests.ts";
 import { KnownImages } from "../images.ts";
 import { readTreatAs } from "../treat_as.ts";
 import {
@@ -18,6 +19,7 @@ import { type StepChoice, StepChooser, variablesForChain } from "./_choose_step.
 import { isAboutTests } from "./_commands.ts";
 import { readGithubJobs } from "./_github.ts";
 import { readGitlabJobs } from "./_gitlab.ts";
+import { preparationOf } from "./_preparation.ts";
 import { bestOf } from "./_rank.ts";
 import { kindFinder, type KindOf, kindsOf, lineUpOf, purposeOf, usageOf } from "./_rank_jobs.ts";
 
@@ -57,16 +59,19 @@ export interface FindOptions {
   readonly matrix?: Variables | undefined;
 }
 
+function listWorkflows(root: string): string[] {
+  const names = isFolder(join(root, WORKFLOWS)) ? readdirSync(join(root, WORKFLOWS)).sort() : [];
+  return names.filter((name) => /\.ya?ml$/.test(name)).map((name) => `${WORKFLOWS}/${name}`);
+}
+
 /**
  * Reads the workflows that have services, start servers in steps, or call others. Only a mistake in
  * the first kind stops a run.
  */
 function readWorkflows(root: string): Map<string, Mapping> {
-  const names = isFolder(join(root, WORKFLOWS)) ? readdirSync(join(root, WORKFLOWS)).sort() : [];
   const workflows = new Map<string, Mapping>();
 
-  for (const name of names.filter((name) => /\.ya?ml$/.test(name))) {
-    const file = `${WORKFLOWS}/${name}`;
+  for (const file of listWorkflows(root)) {
     const read = () => readYamlFile(join(root, file), file, true);
     // UTF-16 has a zero beside each letter.
     const text = readFileSync(join(root, file), "latin1").replaceAll("\0", "");
@@ -225,4 +230,38 @@ export function findRemoteJob(folder: string): CiJob | undefined {
   return readJobs(findRoot(folder)).find(({ id, calls }) =>
     calls?.startsWith("./") === false && isAboutTests(id)
   );
+}
+
+/** Returns all jobs of a folder's repository, except those of the files that cannot be read. */
+export function findAllJobs(folder: string): (CiJob & Pick<FoundJob, "root">)[] {
+  const root = findRoot(folder);
+  if (root === undefined) return [];
+
+  const read = (file: string): Mapping => {
+    try {
+      return readYamlFile(join(root, file), file, file !== PIPELINE);
+    } catch {
+      // The run does not depend on this file.
+      return {};
+    }
+  };
+  const workflows = new Map(listWorkflows(root).map((file) => [file, read(file)]));
+  const repository = { root, workflows, chosen: {} };
+
+  return [
+    ...[...workflows.keys()].flatMap((file) =>
+      leniently(() => readGithubJobs(file, repository)) ?? []
+    ),
+    ...leniently(() => readGitlabJobs(read(PIPELINE), PIPELINE, root)) ?? [],
+  ].map((job) => ({ ...job, root }));
+}
+
+/** Returns what a job with the tests of a command runs before them, whatever its services are. */
+export function findPreparation(folder: string, command: string): Preparation | undefined {
+  const jobs = findAllJobs(folder).filter(({ isRoutine, isDisabled }) => isRoutine && !isDisabled);
+  if (jobs.length === 0) return undefined;
+
+  const chooser = new StepChooser(jobs[0]!.root, resolve(folder), command);
+  return jobs.map((job) => ({ jobOptions: [], ...preparationOf(chooser.choose(job), {}) }))
+    .find(({ hasCommand, commands }) => hasCommand && commands.length > 0);
 }

@@ -1,7 +1,6 @@
 /** Chooses the services for a command that names none: a CI job's, a Compose file's or a dev container's. */
 import { relative } from "node:path";
 import process from "node:process";
-import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { ComposeError, leniently } from "../../compose_file/compose_error.ts";
 import type { Project } from "../../compose_file/project.ts";
 import type { DeclaredPort, Probe } from "../declared_ports.ts";
@@ -166,7 +165,7 @@ export async function findTestPlan(
     throw new ComposeError(
       "not_found",
       `The job ${remote.id} in ${remote.file} calls ${remote.calls}, which is in another ` +
-        `repository. Name the services, as in: ${commandLine("run")} postgres redis -- npm test`,
+        "repository.",
     );
   }
   const reasons = [...skipped, ...unused];

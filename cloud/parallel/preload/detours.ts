@@ -8,8 +8,9 @@ import {
   currentDetours,
   type PortsByKey,
 } from "./current_detours.ts";
-import { isOwnAddress, watchListeners } from "./own_addresses.ts";
-import { readFileSync } from "./real_files.ts";
+import { currentRun } from "./current_run.ts";
+import { hasListener, isOwnAddress, watchListeners } from "./own_addresses.ts";
+import { existsSync, readFileSync } from "./real_files.ts";
 import { PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
 const { process } = globalThis;
@@ -30,6 +31,10 @@ export interface Detour {
   readonly to?: number | undefined;
   /** Whether the server is being migrated, so that no variable has its port yet. */
   readonly isStarting?: boolean;
+  /** Whether no program had the port at the start, so that one which has it now is the tests'. */
+  readonly isFree?: boolean;
+  /** Why connections are refused, if the port does not mean exactly one server. */
+  readonly refusal?: string;
 }
 
 function portOf({ port, path }: Target): number {
@@ -71,8 +76,8 @@ class Detours implements CurrentDetours {
       ...detours.map(({ to }) => to),
     ].find(Boolean);
     if (port === undefined) {
-      const { from, key } = detours[0]!;
-      return new Error(`Cannot connect to port ${from}: it leads to ${key}, which has not started`);
+      const { from, key, refusal = `it leads to ${key}, which has not started` } = detours[0]!;
+      return new Error(`Cannot connect to port ${from}: ${refusal}`);
     }
 
     const { path: _, ...options } = target;
@@ -87,7 +92,14 @@ class Detours implements CurrentDetours {
 
   #listFor(target: Target): Detour[] {
     const port = portOf(target);
-    return port > 0 ? this.#list().filter(({ from }) => from === port) : [];
+    const detours = port > 0 ? this.#list().filter(({ from }) => from === port) : [];
+    if (detours.length === 0 || detours.some(({ isFree }) => !isFree)) return detours;
+
+    // A server that the tests have started keeps its port.
+    const isInUse = target.path
+      ? existsSync(target.path)
+      : currentRun()?.hasListener?.(port) || hasListener(port);
+    return isInUse ? [] : detours;
   }
 
   #list(): Detour[] {

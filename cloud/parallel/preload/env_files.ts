@@ -1,8 +1,9 @@
-/** An env file sets `NODE_OPTIONS` only if that is unset, which it would be without the preload. */
+/** An env file sets only the variables that are unset, so it matters which ones a process has. */
 import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import util from "node:util";
 import { restart } from "./restart.ts";
-import { withPreload } from "./variables.ts";
+import { SERVICES_VARIABLE, VARIABLES_FILE, withPreload } from "./variables.ts";
 
 const { process } = globalThis;
 
@@ -25,7 +26,11 @@ function readNodeOptions(): string | undefined {
   return Object.assign({}, ...variables).NODE_OPTIONS;
 }
 
-/** @param packageName That of this process's program. */
+/**
+ * Applies a file's `NODE_OPTIONS`, which would be unset without the preload.
+ *
+ * @param packageName That of this process's program.
+ */
 export function honourEnvFiles(nodeOption: string, packageName: string | undefined): void {
   if (process.env["NODE_OPTIONS"]?.trim() !== nodeOption) return;
   // Its children get the preload again.
@@ -36,4 +41,14 @@ export function honourEnvFiles(nodeOption: string, packageName: string | undefin
   if (!nodeOptions) return;
   process.env["NODE_OPTIONS"] = withPreload(nodeOptions, nodeOption);
   throw restart(process.execArgv);
+}
+
+/** Gives a task of Turborepo the run's variables, which that drops unless they are declared. */
+export function restoreTaskVariables(detoursPath: string): void {
+  const { env } = process;
+  const path = join(dirname(detoursPath), VARIABLES_FILE);
+  if (!("TURBO_HASH" in env) || SERVICES_VARIABLE in env || !existsSync(path)) return;
+
+  const variables: Record<string, string> = JSON.parse(readFileSync(path, "utf8"));
+  for (const [name, value] of Object.entries(variables)) env[name] ??= value;
 }

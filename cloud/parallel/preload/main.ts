@@ -10,7 +10,7 @@ import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
 import { followDetours } from "./detours.ts";
 import { prepareForksEarly } from "./early_forks.ts";
-import { honourEnvFiles } from "./env_files.ts";
+import { honourEnvFiles, restoreTaskVariables } from "./env_files.ts";
 import { findPackage, findRunner, type FoundRunner, type Package } from "./find_runner.ts";
 import { JEST } from "./jest.ts";
 import { beforeMessage, prepareJestWorker } from "./jest_worker.ts";
@@ -117,7 +117,7 @@ export interface PreloadSettings extends WrapperSettings {
   readonly parallel?: RunSettings;
   /** The folder of the pipes that stand in for sockets, where those are refused. */
   readonly pipes?: string | undefined;
-  /** The file with the detours, in a run beside another program that has a service's port. */
+  /** The file with the detours, if the services do not have all of their known ports. */
   readonly detours?: string | undefined;
 }
 
@@ -143,6 +143,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
   const run: CurrentRun = {
     settings,
     findFork: (port) => worker ? connections.answerFor(port) : undefined,
+    hasListener: (port) => files.read("listeners", `${worker}.${port}`) !== undefined,
     reuseWorkers(fresh = []) {
       if (slots === undefined || settings.check === "plain") return;
       testFiles.addFresh(fresh);
@@ -188,6 +189,7 @@ export function install(settings: PreloadSettings): void {
   const own = isMainThread ? findPackage() : undefined;
   if (isMainThread) {
     restoreVariables(settings);
+    if (detours !== undefined) restoreTaskVariables(detours);
     endWithWaiter();
     honourEnvFiles(nodeOption, own?.name);
   }

@@ -1,7 +1,22 @@
-/** The addresses of this machine, and those at which this thread listens. */
-import { type AddressInfo, BlockList, isIP, Server } from "node:net";
+/** The addresses of this machine, and those at which servers listen. */
+import net, { type AddressInfo, BlockList, isIP, Server } from "node:net";
 import { networkInterfaces } from "node:os";
+import { getSystemErrorName } from "node:util";
+import { pause } from "./ask.ts";
 import { localPortOf } from "./connect_arguments.ts";
+import { existsSync, readFileSync } from "./real_files.ts";
+import { PIPES_VARIABLE } from "./variables.ts";
+
+/** Outside Linux, a listener conflicts only with a socket at the very same address. */
+const LISTENING_ADDRESSES = ["127.0.0.1", "0.0.0.0", "::1", "::"];
+const PROBE_TRIES = 3;
+
+/** Binds a socket without listening on it. A number is an error. */
+type Bind = (
+  address: string,
+  port: number,
+  family: number,
+) => number | { getsockname(address: object): number; close(): void };
 
 function familyOf(address: string): "ipv4" | "ipv6" {
   return isIP(address) === 4 ? "ipv4" : "ipv6";
@@ -48,4 +63,39 @@ export function watchListeners(): (host: string, port: number) => boolean {
       const bound = server.address() as AddressInfo | null;
       return bound?.address === host && bound.port === port;
     });
+}
+
+function isBound(address: string, port: number): boolean {
+  const { _createServerHandle: bind } = net as unknown as { _createServerHandle: Bind };
+  const handle = bind(address, port, isIP(address));
+
+  // libuv reports a conflict only at the socket's next use.
+  const error = typeof handle === "number" ? handle : handle.getsockname({});
+  if (typeof handle !== "number") handle.close();
+  return error < 0 && getSystemErrorName(error) === "EADDRINUSE";
+}
+
+/** Returns Linux's table of sockets, or an empty text. */
+function readSockets(name: string): string {
+  try {
+    return readFileSync(`/proc/net/${name}`, "utf8");
+  } catch {
+    return "";
+  }
+}
+
+/** Tells whether any process listens on a port, without connecting to it. */
+export function hasListener(port: number): boolean {
+  const pipes = globalThis.process.env[PIPES_VARIABLE];
+  if (pipes) return existsSync(`${pipes}/listen.${port}`);
+
+  // A try may meet that of another worker.
+  for (let tries = 0; tries < PROBE_TRIES; tries++) {
+    if (tries > 0) pause();
+    if (!LISTENING_ADDRESSES.some((address) => isBound(address, port))) return false;
+  }
+
+  // The port may only be the source of an outgoing connection. 0A is the state of a listener.
+  const sockets = readSockets("tcp") + readSockets("tcp6");
+  return sockets === "" || new RegExp(`:0*${port.toString(16)} \\S+ 0A `, "i").test(sockets);
 }

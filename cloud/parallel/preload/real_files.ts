@@ -12,7 +12,13 @@ function findBinding(): Binding {
   if (process.versions["deno"] || process.versions["bun"]) return {};
   // The permission model refuses it, also to mock-fs.
   if (process.permission !== undefined) return {};
-  return (process as unknown as { binding(name: string): Binding }).binding("fs");
+
+  // Under --pending-deprecation, the user would get a warning or an error that is not theirs.
+  const noDeprecation = Reflect.get(process, "noDeprecation");
+  Reflect.set(process, "noDeprecation", true);
+  const binding = (process as unknown as { binding(name: string): Binding }).binding("fs");
+  Reflect.set(process, "noDeprecation", noDeprecation);
+  return binding;
 }
 
 const binding = findBinding();

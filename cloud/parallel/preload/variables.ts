@@ -16,6 +16,9 @@ export const PROJECT_VARIABLE = "GROUNDWORK_TEST_PROJECT_SERVICES";
 /** The variable that names the folder of the pipes, in a run that has no sockets. */
 export const PIPES_VARIABLE = "GROUNDWORK_PIPES";
 
+/** The file beside the detours that has the variables of the run. */
+export const VARIABLES_FILE = "variables.json";
+
 /** Returns `NODE_OPTIONS` with the preload first, so that other preloads' connections are led too. */
 export function withPreload(nodeOptions: string | undefined, nodeOption: string): string {
   if (nodeOptions?.includes(nodeOption)) return nodeOptions;

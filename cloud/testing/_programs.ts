@@ -1,0 +1,91 @@
+/** The programs that test commands run, by the way in which they connect to servers. */
+
+/** Only `node` follows detours, and a `utility` changes no server's data. */
+export type ProgramKind = "node" | "utility" | "client" | "runtime" | "unknown";
+
+// deno-fmt-ignore
+const NODE_PROGRAMS = [
+  "node", "tsx", "ts-node", "jiti", "vite-node", "babel-node", "npm", "pnpm", "yarn", "vitest",
+  "jest", "mocha", "_mocha", "ts-mocha", "ava", "tap", "tape", "borp", "jasmine", "lab", "uvu",
+  "cucumber-js", "playwright", "knex", "sequelize", "sequelize-cli", "typeorm", "mikro-orm",
+  "typeorm-ts-node-commonjs", "typeorm-ts-node-esm", "drizzle-kit", "kysely", "node-pg-migrate",
+  "db-migrate", "postgrator", "next", "nest", "vite",
+];
+// deno-fmt-ignore
+const UTILITIES = [
+  "", ":", "[", "[[", "basename", "cat", "cd", "chmod", "cp", "cut", "date", "dirname", "echo",
+  "exit", "false", "for", "grep", "head", "ln", "ls", "mkdir", "mv", "popd", "printf", "pushd",
+  "pwd", "rm", "sed", "seq", "set", "sleep", "sort", "tail", "tee", "test", "touch", "tr", "true",
+  "wait", "wc", "which", "pg_isready", "wait-on", "rimraf", "tsc", "tsd", "tstyche", "tsup",
+  "tsdown", "esbuild", "swc", "babel", "rollup", "webpack", "eslint", "oxlint", "prettier", "biome",
+  "standard", "xo", "depcheck", "knip",
+];
+
+/** A command-line client of a server. */
+export interface Client {
+  readonly names: RegExp;
+  readonly defaultPort: number;
+  /** The variable that replaces its default. */
+  readonly variable?: string;
+  /** The arguments that lead it to our server. */
+  readonly advice: string;
+}
+
+const CLIENTS: readonly Client[] = [
+  {
+    names: /^(?:psql|pg(?:cli|bench|_dump|_dumpall|_restore|_prove)|(?:create|drop)(?:db|user))$/,
+    defaultPort: 5_432,
+    variable: "PGPORT",
+    advice: '-p "$PGPORT"',
+  },
+  {
+    names: /^(?:redis|valkey|keydb)-(?:cli|benchmark)$/,
+    defaultPort: 6_379,
+    advice: '-u "$REDIS_URL"',
+  },
+  {
+    names: /^etcdctl$/,
+    defaultPort: 2_379,
+    variable: "ETCDCTL_ENDPOINTS",
+    advice: '"$ETCD_ENDPOINTS"',
+  },
+  { names: /^(?:kafka-[\w.-]+|kcat|rpk)$/, defaultPort: 9_092, advice: '"$KAFKA_BROKERS"' },
+  { names: /^rabbitmqadmin$/, defaultPort: 15_672, advice: '"$RABBITMQ_MANAGEMENT_URL"' },
+];
+
+/** Other runtimes and native tools, each with the files that hold its code or its settings. */
+const RUNTIMES: readonly (readonly [names: RegExp, files: RegExp])[] = [
+  [/^(?:deno|bunx?)$/, /\.[cm]?[jt]sx?$/],
+  [/^(?:python[\d.]*|pytest|uv|poetry|tox|alembic)$/, /\.(?:py|ini)$/],
+  [/^go$/, /\.go$/],
+  [/^cargo$/, /\.rs$/],
+  [/^(?:ruby|bundle|rspec|rails|rake)$/, /\.rb$|database\.yml$/],
+  [/^(?:php|phpunit|composer)$/, /\.php$/],
+  [/^(?:java|mvnw?|gradlew?)$/, /\.(?:java|kt|properties)$/],
+  [/^dotnet$/, /\.cs$|appsettings.*\.json$/],
+  [/^mix$/, /\.exs?$/],
+  [/^perl$/, /\.p[lm]$/],
+  [/^(?:make|just|task)$/, /(?:make|just|task)file(?:\.ya?ml)?$/i],
+  [/^prisma$/, /\.prisma$/],
+  [
+    /^(?:dbmate|goose|atlas|flyway|liquibase|sqitch|sqlx|diesel)$/,
+    /(?:flyway|sqitch)\.conf$|atlas\.hcl$/,
+  ],
+  [/^(?:curl|wget)$/, /\.(?:curl|wget)rc$/],
+];
+
+export function clientNamed(program: string): Client | undefined {
+  return CLIENTS.find(({ names }) => names.test(program));
+}
+
+/** Returns the pattern of the files that a runtime reads. */
+export function filesOfRuntime(program: string): RegExp | undefined {
+  return RUNTIMES.find(([names]) => names.test(program))?.[1];
+}
+
+export function kindOf(program: string): ProgramKind {
+  if (NODE_PROGRAMS.includes(program)) return "node";
+  if (UTILITIES.includes(program)) return "utility";
+  if (clientNamed(program) !== undefined) return "client";
+  return filesOfRuntime(program) === undefined ? "unknown" : "runtime";
+}

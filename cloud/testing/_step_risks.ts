@@ -1,0 +1,109 @@
+/** Finds the steps of a command that no detour keeps away from another program's port. */
+import { existsSync } from "node:fs";
+import { basename, delimiter, dirname, join } from "node:path";
+import { readManifest } from "../compose/package_scripts.ts";
+import { DATABASE_CLIENTS } from "../exec/names.ts";
+import type { KnownPort } from "./_known_ports.ts";
+import { clientNamed, filesOfRuntime } from "./_programs.ts";
+import { textOf } from "./_project_files.ts";
+import type { Step } from "./_steps.ts";
+
+/** The packages that connect without Node.js's sockets. */
+const NATIVE_DRIVER =
+  /^(?:@prisma\/client|pg-native|libpq|node-rdkafka)$|\/(?:kafka-javascript|valkey-glide)$/;
+const SPAWNING_MODULE = /["'](?:(?:node:)?child_process|execa|zx|shelljs)["']/;
+const QUOTED_WORD = /(?<=["'`])[\w-]+(?=["'` ])/g;
+const WRITTEN_PORT = /(?:\s-p ?|port[ =]|(?:localhost|\.\d+|\]):)\d+\b/;
+
+function hasWord(text: string, word: string | number): boolean {
+  return new RegExp(`(?:\\b|-p)${word}\\b`, "i").test(text);
+}
+
+/** Tells whether a step runs one of the clients that `run` adds to `PATH`, which follow detours. */
+function isOurClient({ program, words, env }: Step): boolean {
+  const folders = env["PATH"]?.split(delimiter);
+  const isIn = (folder: string) =>
+    ["", ".exe"].some((end) => existsSync(join(folder, program + end)));
+  return (DATABASE_CLIENTS as readonly string[]).includes(program) && words.includes(program) &&
+    folders !== undefined && !folders.some(isIn);
+}
+
+function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
+  if (isOurClient(step)) return undefined;
+
+  const { defaultPort, variable = "", advice } = clientNamed(step.program)!;
+  const line = step.words.join(" ");
+  const address = WRITTEN_PORT.test(line) ? line : step.env[variable] ?? String(defaultPort);
+  if (!hasWord(address, port)) return undefined;
+
+  const isDropped = variable !== "" && !(variable in step.env);
+  return `connects to port ${port}; ${
+    isDropped ? `pass ${variable} on to it` : `give it ${advice}`
+  }`;
+}
+
+function riskOfRuntime(
+  { program, words, env }: Step,
+  { port, servers }: KnownPort,
+  variables: readonly string[],
+  files: readonly string[],
+): string | undefined {
+  const given = variables.filter((name) => name in env);
+  if (given.length === 0) {
+    return `does not get ${variables[0] ?? "our address"}, so it may use port ${port}`;
+  }
+
+  const paths = files.filter((path) => filesOfRuntime(program)!.test(path));
+  const texts = [
+    { place: "its arguments", text: words.join(" ") },
+    ...paths.map((path) => ({ place: path, text: textOf(path) })),
+  ];
+  const unaware = texts.filter(({ text }) => !given.some((name) => hasWord(text, name)));
+  const fixed = unaware.find(({ text }) => hasWord(text, port));
+  if (fixed !== undefined) return `has port ${port} in ${fixed.place}; let it read ${given[0]}`;
+
+  // A driver that gets no address uses its default, but those of PostgreSQL read PGPORT.
+  if (given.includes("PGPORT") || unaware.length < texts.length) return undefined;
+  const { name } = servers[0]!.definition;
+  const user = texts.find(({ text }) => hasWord(text, name) && !WRITTEN_PORT.test(text));
+  return user && `uses ${name} in ${user.place}, but does not read ${given[0]}`;
+}
+
+/**
+ * Returns why a database client or another runtime would not get our address for a port.
+ *
+ * @param variables The names of the variables that have that address.
+ */
+export function findRisk(
+  step: Step,
+  known: KnownPort,
+  variables: readonly string[],
+  files: readonly string[],
+): string | undefined {
+  if (step.kind === "client") return riskOfClient(step, known);
+  return step.kind === "runtime" && known.servers.length > 0
+    ? riskOfRuntime(step, known, variables, files)
+    : undefined;
+}
+
+/** Names a driver or a program through which the project's JavaScript leaves Node.js's sockets. */
+function findNativeUse(path: string): string | undefined {
+  if (basename(path) === "package.json") {
+    return readManifest(dirname(path)).dependencies.find((name) => NATIVE_DRIVER.test(name));
+  }
+  const text = /\.[cm]?[jt]s$/.test(path) ? textOf(path) : "";
+  return SPAWNING_MODULE.test(text) ? text.match(QUOTED_WORD)?.find(clientNamed) : undefined;
+}
+
+/** Names a part of the command that is not known to follow detours, if there is any. */
+export function findUnled(steps: readonly Step[], files: readonly string[]): string | undefined {
+  const other = steps.find(({ kind }) => kind !== "node" && kind !== "utility");
+  if (other !== undefined) return `${other.program} in ${other.source}`;
+  if (!steps.some(({ kind }) => kind === "node")) return "the command";
+
+  for (const path of files) {
+    const name = findNativeUse(path);
+    if (name !== undefined) return `${name} in ${path}`;
+  }
+  return undefined;
+}

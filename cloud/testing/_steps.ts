@@ -1,0 +1,249 @@
+/** The programs that a command runs, through package scripts, task runners and shell scripts. */
+import { basename, dirname, isAbsolute, join } from "node:path";
+import type { Variables } from "../compose/addresses.ts";
+import {
+  MANAGER,
+  plainWordsOf,
+  readManifest,
+  SEQUENCER,
+  SHELL,
+  shellLineOf,
+} from "../compose/package_scripts.ts";
+import { type ShellCommand, splitCommands } from "../compose/shell_commands.ts";
+import { shellWord } from "../stack/program.ts";
+import { kindOf, type ProgramKind } from "./_programs.ts";
+import { textOf } from "./_project_files.ts";
+
+const TASK_RUNNER = /^(?:turbo|lerna|nx)$/;
+const ALL_PACKAGES = /^(?:-r|--recursive|-ws?|--workspaces|workspaces)$/;
+/** The programs whose arguments run on another machine or in a container. */
+const REMOTE = /^(?:docker(?:-compose)?|podman|kubectl|ssh)$/;
+const SHEBANG = /^#!\s*(?:\S*\/env\s+(?:-S\s+)?)?(?<interpreter>\S+)/;
+const SUBSTITUTION = /\$\((?!\()(?<modern>(?:[^()]|\([^()]*\))*)\)|`(?<old>[^`]*)`/g;
+const VARIABLE = /\$(?:(?<bare>\w+)|\{(?<braced>\w+)(?::?[-=](?<fallback>[^}]*))?\})/g;
+const MAX_DEPTH = 16;
+const MAX_STEPS = 5_000;
+
+export interface Step {
+  readonly program: string;
+  readonly kind: ProgramKind;
+  /** Its words, with the values of the variables that are known. */
+  readonly words: readonly string[];
+  /** The variables that it gets. */
+  readonly env: Variables;
+  /** The variables that it sets. */
+  readonly assigned: Variables;
+  /** The file that has it, for messages. */
+  readonly source: string;
+}
+
+/** The state of the shell that runs a script. */
+interface Shell {
+  folder: string;
+  env: Variables;
+  readonly source: string;
+  /** The scripts that have led to this one. */
+  readonly callers: readonly string[];
+}
+
+function expand(word: string, env: Variables): string {
+  return word.replace(
+    VARIABLE,
+    (text, bare, braced, fallback) => env[bare ?? braced] ?? fallback ?? text,
+  );
+}
+
+function pathIn({ folder }: Shell, path: string): string {
+  return isAbsolute(path) ? path : join(folder, path);
+}
+
+/** Turborepo passes on only the variables that its configuration names. */
+function passedByTurbo(words: readonly string[], shell: Shell): Variables {
+  const config = textOf(pathIn(shell, "turbo.json"));
+  if (/\bloose\b/.test([...words, config, shell.env["TURBO_ENV_MODE"]].join(" "))) return shell.env;
+
+  const patterns = ["PATH", ...config.match(/(?<=")\w*\*?(?=")/g) ?? []];
+  return Object.fromEntries(
+    Object.entries(shell.env).filter(([name]) =>
+      patterns.some((pattern) => matches(name, pattern))
+    ),
+  );
+}
+
+function matches(name: string, pattern: string): boolean {
+  return pattern.includes("*") ? name.startsWith(pattern.split("*")[0]!) : name === pattern;
+}
+
+class StepReader {
+  readonly steps: Step[] = [];
+  readonly #packages: readonly string[];
+
+  constructor(files: readonly string[]) {
+    this.#packages = files.filter((path) => basename(path) === "package.json").map(dirname);
+  }
+
+  /** Reads a script, and returns the variables that it leaves. */
+  read(script: string, outer: Shell): Variables {
+    const id = `${outer.folder}\0${script}`;
+    if (outer.callers.includes(id)) return outer.env;
+
+    const shell = { ...outer, callers: [...outer.callers, id] };
+    for (const command of splitCommands(script)) this.#readCommand(command, shell);
+    return shell.env;
+  }
+
+  #readCommand(command: ShellCommand, shell: Shell): void {
+    const assigned = Object.fromEntries(
+      command.assignments.map((
+        [name, value],
+      ) => [name, expand(value.replace(/^(["'])(.*)\1$/s, "$2"), shell.env)]),
+    );
+    const inner = { ...shell, env: { ...shell.env, ...assigned } };
+    const words = command.words.map((word) => expand(word, shell.env));
+    const [program = "", ...args] = plainWordsOf({ ...command, words }).words;
+    const step = { program, words, env: inner.env, assigned, source: shell.source };
+    if (shell.callers.length > MAX_DEPTH || this.steps.length > MAX_STEPS) {
+      this.steps.push({ ...step, kind: "unknown" });
+      return;
+    }
+
+    const unquoted = command.text.replace(/("(?:[^"\\]|\\.)*")|'[^']*'/gs, "$1");
+    for (const [, modern, old] of unquoted.matchAll(SUBSTITUTION)) this.read(modern ?? old!, shell);
+
+    const isBun = /^bunx?$/.test(basename(words[0] ?? ""));
+    if (isBun) this.steps.push({ ...step, program: "bun", kind: "runtime" });
+    // A path that we cannot resolve may lead to any program.
+    const kind = words[0]?.includes("$") ? "unknown" : this.#follow(command, words, inner);
+    this.steps.push({ ...step, kind });
+
+    if (/^(?:|\.|source)$/.test(program)) shell.env = inner.env;
+    if (/^(?:cd|pushd)$/.test(program) && /^[^$]+$/.test(args[0] ?? "")) {
+      shell.folder = pathIn(shell, args[0]!);
+    }
+  }
+
+  /** Reads what a command runs, and returns the kind of the command itself. */
+  #follow(command: ShellCommand, words: readonly string[], shell: Shell): ProgramKind {
+    const { words: [program = "", ...args], isManaged, packages = [] } = plainWordsOf({
+      ...command,
+      words,
+    });
+    if (isManaged) {
+      const isWide = packages.length > 0 || words.some((word) => ALL_PACKAGES.test(word));
+      const isScript = isWide
+        ? this.#readScripts([program, ...args], this.#packages, shell)
+        : this.#readScripts([program], [shell.folder], shell, args) ||
+          this.#readScripts([program], this.#packages, shell, args);
+      if (isScript) return "node";
+    }
+
+    if (TASK_RUNNER.test(program)) return this.#readTasks(program, args, shell);
+    if (SEQUENCER.test(program)) {
+      for (const arg of args.filter((arg) => !arg.startsWith("-"))) {
+        const name = arg.replace(/^(?:npm|pnpm|yarn):| .*/g, "");
+        const isScript = this.#readScripts([name], [shell.folder], shell);
+        if (!isScript) this.read(arg, shell);
+      }
+      return "node";
+    }
+
+    const own = command.words.slice(words.findIndex((word) => basename(word) === program));
+    const line = shellLineOf({ ...command, words: own });
+    if (line !== undefined) {
+      this.read(line, shell);
+      return "utility";
+    }
+    if (SHELL.test(program) || /^(?:\.|source)$/.test(program)) {
+      return this.#readFile(args.find((arg) => !/^-|^pipefail$/.test(arg)) ?? "", shell, "sh");
+    }
+
+    // With a path of its own, a script may be named like any program.
+    const isFile = own[0]?.includes("/") && !isAbsolute(own[0]) && !own[0].includes("node_modules");
+    if (isFile) return this.#readFile(own[0]!, shell);
+
+    const kind = isManaged && program === "test" ? "node" : kindOf(program);
+    if (kind !== "unknown" || REMOTE.test(program)) return kind;
+    return this.#readWrapped(program, args, shell);
+  }
+
+  /** Reads the scripts of packages, with their `pre` and `post` scripts. Tells if any exists. */
+  #readScripts(
+    patterns: readonly string[],
+    folders: readonly string[],
+    shell: Shell,
+    args: readonly string[] = [],
+  ): boolean {
+    let isFound = false;
+    for (const folder of folders) {
+      const { scripts } = readManifest(folder);
+      const inner = { ...shell, folder, source: join(folder, "package.json") };
+
+      for (const name of Object.keys(scripts)) {
+        if (!patterns.some((pattern) => matches(name, pattern))) continue;
+        isFound = true;
+        this.read(scripts[`pre${name}`] ?? "", inner);
+        this.read([scripts[name], ...args.map(shellWord)].join(" "), inner);
+        this.read(scripts[`post${name}`] ?? "", inner);
+      }
+    }
+    return isFound;
+  }
+
+  #readTasks(runner: string, args: readonly string[], shell: Shell): ProgramKind {
+    const config = [shell.folder, ...this.#packages]
+      .map((folder) => textOf(join(folder, `${runner}.json`))).join("\n");
+    const dependencies = [
+      ...config.matchAll(/"(?<task>[^"]+)"\s*:\s*\{[^{}]*"dependsOn"\s*:\s*\[(?<list>[^\]]*)/g),
+    ];
+    const taskOf = (word: string) => word.replace(/^.*[#^=]/, "");
+
+    const tasks = new Set(args.map(taskOf));
+    for (const name of tasks) {
+      for (const [, , list] of dependencies.filter(([, task]) => taskOf(task!) === name)) {
+        for (const word of list!.match(/[^\s",]+/g) ?? []) tasks.add(taskOf(word));
+      }
+    }
+
+    const env = runner === "turbo" ? passedByTurbo(args, shell) : shell.env;
+    const isFound = this.#readScripts([...tasks], this.#packages, { ...shell, env });
+    // The executors of Nx can run anything.
+    return isFound && runner !== "nx" ? "node" : "unknown";
+  }
+
+  #readFile(name: string, shell: Shell, given?: string): ProgramKind {
+    const source = pathIn(shell, name);
+    const text = textOf(source);
+    const interpreter = basename(
+      given ?? SHEBANG.exec(text)?.[1] ?? (name.endsWith(".sh") ? "sh" : ""),
+    );
+    if (text === "" || interpreter === "") return "unknown";
+
+    const script = SHELL.test(interpreter) ? text : `${interpreter} ${shellWord(name)}`;
+    shell.env = this.read(script, { ...shell, source });
+    return "utility";
+  }
+
+  /** Reads a command among the arguments of a program such as `sudo` or `xargs`. */
+  #readWrapped(program: string, args: readonly string[], shell: Shell): ProgramKind {
+    if (program === "command" && args[0] === "-v") return "utility";
+    const isTransparent = /^(?:exec|command|nohup)$/.test(program);
+    const start = isTransparent
+      ? 0
+      : args.findIndex((arg) =>
+        /^(?:client|runtime)$/.test(kindOf(arg)) || SHELL.test(arg) || MANAGER.test(arg)
+      );
+    if (start < 0) return "unknown";
+
+    // The parser leaves the option of `env -i` in the program's place.
+    const env = /^(?:sudo|-i)$/.test(program) ? {} : shell.env;
+    this.read(args.slice(start).map(shellWord).join(" "), { ...shell, env });
+    return isTransparent ? "utility" : "unknown";
+  }
+}
+
+/** Lists the steps of a line for a shell, given its variables and the project's files. */
+export function listSteps(line: string, env: Variables, files: readonly string[]): Step[] {
+  const reader = new StepReader(files);
+  reader.read(line, { folder: ".", env, source: "the command", callers: [] });
+  return reader.steps;
+}

@@ -1,0 +1,158 @@
+// @ts-nocheck: tests need no type annotations
+/** Projects whose tests look for PostgreSQL and Redis beside the developer's own servers. */
+import { Random } from "../../_internal/random.ts";
+
+const KINDS = {
+  postgres: { ports: [5_432, 5_433, 5_434], url: "DATABASE_URL", prefix: "DB" },
+  redis: { ports: [6_379, 6_380, 6_381], url: "REDIS_URL", prefix: "CACHE" },
+};
+
+/** Takes a kind, and a port or a variable with an address. Says whether a server has answered. */
+const CLIENT = String.raw`import fs from "node:fs";
+import net from "node:net";
+import process from "node:process";
+const text = fs.existsSync(".env") ? fs.readFileSync(".env", "utf8") : "";
+const ofFile = Object.fromEntries(text.split("\n").map((line) => line.split("=")));
+const env = { ...ofFile, ...process.env };
+const [kind, place] = process.argv.slice(2);
+const port = /(?:^|:)(\d+)(?:\/|$)/.exec(env[place] ?? place)?.[1] ?? 1;
+let outcome = "hung up";
+const socket = net.connect(Number(port), "127.0.0.1")
+  .on("data", () => { outcome = "answered"; socket.destroy(); })
+  .on("error", (error) => outcome = error.message)
+  .on("close", () => console.log(kind, place, outcome));
+socket.write(kind === "postgres" ? new Uint8Array([0, 0, 0, 8, 4, 210, 22, 47]) : "PING\r\n");`;
+
+function servicesOf(ports, key, more = {}) {
+  return Object.fromEntries(
+    Object.entries(ports).map(([kind, port]) => {
+      const [target] = KINDS[kind].ports;
+      const login = kind === "postgres" && { [key]: { POSTGRES_HOST_AUTH_METHOD: "trust" } };
+      const published = port === null ? {} : { ports: [port ? `${port}:${target}` : `${target}`] };
+      return [kind, { image: kind, ...login, ...published, ...more[kind] }];
+    }),
+  );
+}
+
+/** Takes a port for each kind: 0 publishes any port, and `null` none. */
+export function composeOf(ports, more) {
+  return JSON.stringify({ services: servicesOf(ports, "environment", more) });
+}
+
+export function jobOf(ports, env = {}) {
+  const test = { services: servicesOf(ports, "env"), env, steps: [{ run: "npm test" }] };
+  return { ".github/workflows/ci.yml": JSON.stringify({ on: "push", jobs: { test } }) };
+}
+
+export function urlOf(kind, port) {
+  return `${kind}://${kind === "postgres" ? "postgres@" : ""}localhost:${port}/`;
+}
+
+/** Returns the files of a workspace with the package `api`. */
+export function workspaceOf(scripts, apiScripts = {}) {
+  const root = { name: "shop", packageManager: "npm@10.9.0", workspaces: ["api"], scripts };
+  return {
+    ".git": "",
+    "package.json": JSON.stringify(root),
+    "package-lock.json": '{ "lockfileVersion": 3, "packages": {} }',
+    "turbo.json": '{ "tasks": { "test": { "cache": false } } }',
+    "client.mjs": CLIENT,
+    "api/package.json": JSON.stringify({ name: "api", scripts: apiScripts }),
+    "api/client.mjs": CLIENT,
+  };
+}
+
+/** The places in which a project gives ports to kinds of servers. */
+const SOURCES = {
+  job: (ports) => jobOf(ports),
+  "job with variables": (ports) =>
+    jobOf(
+      ports,
+      Object.fromEntries(
+        Object.entries(ports).filter(([, port]) => port).map((
+          [kind, port],
+        ) => [KINDS[kind].url, urlOf(kind, port)]),
+      ),
+    ),
+  compose: (ports) => ({ "compose.yaml": composeOf(ports) }),
+  profile: (ports) => ({ "compose.yaml": composeOf(ports, { redis: { profiles: ["extra"] } }) }),
+  variant: (ports) => ({ "docker/compose.dev.yml": composeOf(ports) }),
+  workspace: (ports) => ({ "api/docker-compose.yml": composeOf(ports) }),
+};
+
+/** The spellings of an address in an env file. */
+const VARIABLES = [
+  (kind, port) => `${KINDS[kind].url}=${urlOf(kind, port)}`,
+  (kind, port) => `${KINDS[kind].prefix}_URI=${urlOf(kind, port)}`,
+  (kind, port) => `TEST_${kind.toUpperCase()}_PORT=${port}`,
+];
+
+const STEPS = {
+  node: (kind, port) => `node client.mjs ${kind} ${port}`,
+  "node with a variable": (kind, _, variable) => `node client.mjs ${kind} ${variable}`,
+  deno: (kind, port) => `deno run -A --no-config client.mjs ${kind} ${port}`,
+  "deno with a variable": (kind, _, variable) =>
+    `deno run -A --no-config client.mjs ${kind} ${variable}`,
+  client: (kind) => kind === "redis" ? "redis-cli flushall" : "psql -w -h localhost -c ''",
+  "client with a port": (kind, port) =>
+    kind === "redis" ? `redis-cli -p ${port} flushall` : `psql -w ${urlOf(kind, port)} -c ''`,
+  "client with a variable": (kind) =>
+    kind === "redis" ? 'redis-cli -u "$REDIS_URL" flushall' : `psql -w "$DATABASE_URL" -c ''`,
+};
+
+/** Each returns a command that runs a script, and the files for that. */
+const RUNNERS = {
+  shell: (script) => [["sh", "-c", script], workspaceOf({})],
+  npm: (test) => [["npm", "test"], workspaceOf({ test })],
+  pretest: (pretest) => [["npm", "test"], workspaceOf({ pretest, test: "node -v" })],
+  posttest: (posttest) => [["npm", "test"], workspaceOf({ test: "node -v", posttest })],
+  file: (
+    script,
+  ) => [["npm", "test"], { ...workspaceOf({ test: "sh test.sh" }), "test.sh": script }],
+  workspaces: (test) => [["npm", "test", "--workspaces"], workspaceOf({}, { test })],
+  turbo: (test) => [["turbo", "run", "test"], workspaceOf({}, { test })],
+};
+
+/** Draws a project. Its steps use only the ports that its files name, and their kinds' defaults. */
+export function drawProject(seed) {
+  const random = new Random(seed);
+  const someKinds = () => random.pick([["postgres"], ["redis"], ["postgres", "redis"]]);
+  const files = {};
+  const addresses = [];
+
+  const sources = [["job", "job with variables"], ["compose", "profile"], ["variant", "workspace"]]
+    .filter(() => random.chance(0.6)).map((names) => random.pick(names));
+  for (const source of sources) {
+    const ports = someKinds().map((kind) => [kind, random.pick([...KINDS[kind].ports, 0, null])]);
+    Object.assign(files, SOURCES[source](Object.fromEntries(ports)));
+    addresses.push(
+      ...ports.map(([kind, port]) => [kind, port || KINDS[kind].ports[0], KINDS[kind].url]),
+    );
+  }
+
+  const runner = random.pick(Object.keys(RUNNERS));
+  const envFile = /workspaces|turbo/.test(runner) ? "api/.env" : ".env";
+  for (const kind of random.chance(0.6) ? someKinds() : []) {
+    const port = random.pick(KINDS[kind].ports);
+    const line = random.pick(VARIABLES)(kind, port);
+    files[envFile] = `${files[envFile] ?? ""}${line}\n`;
+    addresses.push([kind, port, line.split("=")[0]]);
+  }
+
+  const named = sources.length === 0 || random.chance(0.3) ? someKinds() : [];
+  addresses.push(...named.map((kind) => [kind, KINDS[kind].ports[0], KINDS[kind].url]));
+  const isCompose = named.length === 0 && "compose.yaml" in files && random.chance(0.3);
+  const options = [
+    ...named,
+    ...isCompose ? ["--compose"] : [],
+    ...random.chance(0.2) ? ["--parallel=1"] : [],
+  ];
+
+  const steps = ["node", "node with a variable", random.pick(Object.keys(STEPS))];
+  const script = steps.map((step) => STEPS[step](...random.pick(addresses))).join("; ");
+  const [command, own] = RUNNERS[runner](`${script}; true`);
+  const decoys = Object.values(KINDS).flatMap(({ ports }) => ports).filter(() =>
+    random.chance(0.6)
+  );
+  return { files: { ...own, ...files }, options, command, decoys };
+}
