@@ -215,6 +215,8 @@ ifAllowed.test("a step outside Node.js stops the run unless it gets our address"
 
   const passing: typeof stopping = [
     ["pgcli -h localhost", {}],
+    [`/usr/bin/psql -Atc "SELECT 'port=5432'"`, {}],
+    ["python3 -c 'print(1)'", { "settings.py": "port = 5432" }],
     ['pgcli "${DATABASE_URL:-postgres://localhost:5432}"', {}],
     ["turbo run test --env-mode=loose", scriptsOf({ test: "pgcli" }, "api")],
     ["pytest", { "conftest.py": 'connect(port=getenv("PGPORT", 5432))' }],

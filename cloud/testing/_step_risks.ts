@@ -13,7 +13,10 @@ const NATIVE_DRIVER =
   /^(?:@prisma\/client|pg-native|libpq|node-rdkafka)$|\/(?:kafka-javascript|valkey-glide)$/;
 const SPAWNING_MODULE = /["'](?:(?:node:)?child_process|execa|zx|shelljs)["']/;
 const QUOTED_WORD = /(?<=["'`])[\w-]+(?=["'` ])/g;
-const WRITTEN_PORT = /(?:\s-p ?|port[ =]|(?:localhost|\.\d+|\]):)\d+\b/;
+const WRITTEN_PORT = /(?:\s-p ?|port[ =]|(?:localhost|\.\d+|\]):)\d+\b/g;
+/** The option of psql before a statement, which may mention any port. */
+const SQL_OPTION = /^(?:-[a-zA-Z]*c|--command)$/;
+const INLINE_CODE = /^(?:deno eval|(?:bun|ruby|perl) -e|python[\d.]* -c)$/;
 
 function hasWord(text: string, word: string | number): boolean {
   return new RegExp(`(?:\\b|-p)${word}\\b`, "i").test(text);
@@ -32,8 +35,11 @@ function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
   if (isOurClient(step)) return undefined;
 
   const { defaultPort, variable = "", advice } = clientNamed(step.program)!;
-  const line = step.words.join(" ");
-  const address = WRITTEN_PORT.test(line) ? line : step.env[variable] ?? String(defaultPort);
+  const line = step.words
+    .filter((_, at) => step.program !== "psql" || !SQL_OPTION.test(step.words[at - 1] ?? "")).join(
+      " ",
+    );
+  const address = line.match(WRITTEN_PORT)?.join() ?? step.env[variable] ?? String(defaultPort);
   if (!hasWord(address, port)) return undefined;
 
   const isDropped = variable !== "" && !(variable in step.env);
@@ -53,7 +59,8 @@ function riskOfRuntime(
     return `does not get ${variables[0] ?? "our address"}, so it may use port ${port}`;
   }
 
-  const paths = files.filter((path) => filesOfRuntime(program)!.test(path));
+  const isInline = INLINE_CODE.test(`${program} ${words[1]}`);
+  const paths = isInline ? [] : files.filter((path) => filesOfRuntime(program)!.test(path));
   const texts = [
     { place: "its arguments", text: words.join(" ") },
     ...paths.map((path) => ({ place: path, text: textOf(path) })),
@@ -65,7 +72,7 @@ function riskOfRuntime(
   // A driver that gets no address uses its default, but those of PostgreSQL read PGPORT.
   if (given.includes("PGPORT") || unaware.length < texts.length) return undefined;
   const { name } = servers[0]!.definition;
-  const user = texts.find(({ text }) => hasWord(text, name) && !WRITTEN_PORT.test(text));
+  const user = texts.find(({ text }) => hasWord(text, name) && !text.match(WRITTEN_PORT));
   return user && `uses ${name} in ${user.place}, but does not read ${given[0]}`;
 }
 

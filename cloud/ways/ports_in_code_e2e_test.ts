@@ -147,7 +147,7 @@ testInNamespaces("Each way of choosing services leads their ports to them", asyn
   });
 
   await t.step("--allow-port lets tests reach the other server", async () => {
-    await using project = projectWith(FILES);
+    await using project = projectWith({ "probe.cjs": FILES["probe.cjs"] });
     const code = 'require("./probe.cjs").ask({ port: 6379, host: "127.0.0.1" }, 6379)';
     const { stderr } = await project.gw([
       ..."run redis --allow-port 6379 -- node -e".split(" "),
