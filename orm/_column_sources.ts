@@ -1,5 +1,8 @@
 import { labelsOf } from "./migrations/postgres_diff.ts";
 import { affinityOf, type ParsedColumn } from "./sqlite/sqlite_table.ts";
+import { isTimeType } from "./sqlite/held_kinds.ts";
+import type { ValueKind } from "./dialect.ts";
+import type { ModelSourceOptions } from "./migrations/model_source.ts";
 import { normalize } from "./_sql_tokens.ts";
 import { elementOf } from "./_encode.ts";
 import type { ColumnDescription, SchemaDescription } from "./migrations/schema_description.ts";
@@ -30,10 +33,14 @@ const POSTGRES: readonly (readonly [pattern: RegExp, builder: string, own?: stri
 ];
 
 /** The builder of a column of PostgreSQL's. */
-export function postgresType(type: string, schema: SchemaDescription): TypeSource {
+export function postgresType(
+  type: string,
+  schema: SchemaDescription,
+  options: ModelSourceOptions = {},
+): TypeSource {
   const element = /^(.*)\[\]$/.exec(type)?.[1];
   if (element !== undefined) {
-    const { builder, databaseType } = postgresType(element, schema);
+    const { builder, databaseType } = postgresType(element, schema, options);
     // The elements of box[] are separated by semicolons, and those of a domain may be lists.
     if (element === "box" || builder.endsWith(".array()")) {
       return { builder: "text()", databaseType: type };
@@ -58,11 +65,17 @@ export function postgresType(type: string, schema: SchemaDescription): TypeSourc
       ?.[1];
   if (base) {
     // An enumeration would be created as a type of the domain's name.
-    const builder = postgresType(base, schema).builder.replace(/^enumeration\(.*"\)/s, "text()");
+    const builder = postgresType(base, schema, options).builder.replace(
+      /^enumeration\(.*"\)/s,
+      "text()",
+    );
     return { builder, databaseType: type };
   }
   const found = POSTGRES.find(([pattern]) => pattern.test(type));
   if (found === undefined) return { builder: "text()", databaseType: type };
+  if (options.dates && found[1] === "instant()") {
+    return { builder: "timestamp()", databaseType: type };
+  }
   return { builder: found[1], databaseType: found[2] === type ? undefined : type };
 }
 
@@ -76,11 +89,26 @@ const HELD: Readonly<Record<string, string>> = {
   date: "date()",
   timestamp: "timestamp()",
   datetime: 'timestamp({ format: "datetime" })',
+  offset: 'timestamp({ format: "offset" })',
   milliseconds: 'timestamp({ format: "milliseconds" })',
   seconds: 'timestamp({ format: "seconds" })',
   json: "json()",
   mixed: "dynamic()",
 };
+
+/** The builder of a kind. */
+export const builderOf = (kind: ValueKind): string => HELD[kind] ?? `${kind}()`;
+
+/** The kind that a column of SQLite's holds, or the guess that its model follows. */
+export function chosenKind(
+  { type, holds, resembles }: ColumnDescription,
+  { dates, dateFormat }: ModelSourceOptions,
+): ColumnDescription["holds"] {
+  if (isTimeType(type)) {
+    return dateFormat === "iso" ? "timestamp" : dateFormat ?? resembles ?? holds;
+  }
+  return dates && (resembles === "seconds" || resembles === "milliseconds") ? resembles : holds;
+}
 
 /** What a type promises where there are no rows that say more. */
 function promised(type: string): string {
@@ -106,10 +134,13 @@ const MADE: Readonly<Record<string, string>> = {
 
 /** The builder of a column of SQLite's, by its recorded kind or else by what it holds. */
 export function sqliteType(
-  { type, holds }: ColumnDescription,
+  column: ColumnDescription,
   collation: string | undefined,
   { kind, size }: Partial<Pick<ParsedColumn, "kind" | "size">> = {},
+  options: ModelSourceOptions = {},
 ): TypeSource {
+  const { type } = column;
+  const holds = chosenKind(column, options);
   let builder = promised(type);
   // Decimals that were stored as numbers are read as the digits that they show.
   const isNumber = holds === "integer" || holds === "real" || holds === "bigint";
@@ -119,7 +150,7 @@ export function sqliteType(
     if (affinityOf(type) === "real" && isNumber) builder = "real()";
   }
   const element = kind && elementOf(kind);
-  if (kind !== undefined) builder = HELD[element ?? kind] ?? `${element ?? kind}()`;
+  if (kind !== undefined) builder = builderOf(element ?? kind);
   if (size?.length !== undefined) builder = `varchar(${size.length})`;
   if (size?.precision !== undefined) builder = `numeric(${size.precision}, ${size.scale})`;
   const word = builder.slice(0, builder.indexOf("("));

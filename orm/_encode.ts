@@ -72,6 +72,7 @@ export function check(kind: ValueKind, content: unknown, dimension = 1): unknown
     case "milliseconds":
     case "seconds":
     case "datetime":
+    case "offset":
       return check("timestamp", content);
     case "instant":
       if (content instanceof Date) {

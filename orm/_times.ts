@@ -8,8 +8,12 @@ export const MOMENTS: readonly ValueKind[] = [
   "milliseconds",
   "timestamp",
   "datetime",
+  "offset",
   "instant",
 ];
+
+/** The formats of `timestamp()`. */
+export const TIMESTAMP_FORMATS = ["iso", "offset", "datetime", "milliseconds", "seconds"] as const;
 
 /** Whether values of a kind are days or moments. */
 export function isDated(kind: ValueKind | undefined): kind is ValueKind {
@@ -189,6 +193,8 @@ export function writeMoment(date: Date, format: string): string | bigint {
       return BigInt(Math.floor(date.valueOf() / 1_000));
     case "datetime":
       return date.toISOString().replace("T", " ").replace(/(?:\.000)?Z$/, "");
+    case "offset":
+      return date.toISOString().replace("Z", "+00:00");
     default:
       return date.toISOString();
   }

@@ -25,6 +25,8 @@ import { decodeText, Utf8Stream } from "../_internal/text_file.ts";
 import { printable } from "./_box.ts";
 import { inputLines } from "./_input_lines.ts";
 import { TypeAhead } from "./_type_ahead.ts";
+import { modelNotes } from "./adoption/model_notes.ts";
+import { TIMESTAMP_FORMATS } from "./_times.ts";
 import type { Engine } from "./engine/mod.ts";
 import {
   adoptDatabase,
@@ -50,7 +52,7 @@ import {
 } from "./mod.ts";
 import type { ValueKind } from "./dialect.ts";
 import { checkModelFiles } from "./migrations/check_model_files.ts";
-import { leftOut, otherSchemas } from "./migrations/left_out.ts";
+import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";
 import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 import { environmentPassword, parseConnectionUrl } from "./postgres/options.ts";
@@ -279,6 +281,16 @@ async function reportBranches(
   return branches;
 }
 
+/** Names the tables that a new baseline does not create. */
+async function reportBaselineGaps(db: Database, schemas: readonly string[]): Promise<void> {
+  for (const name of await hiddenTables(db)) {
+    console.error(`The baseline leaves out the ${printable(name)}.`);
+  }
+  for (const name of await otherSchemas(db, schemas)) {
+    console.error(`The baseline leaves out the schema ${printable(name)}: no --schema names it.`);
+  }
+}
+
 function stepCommand(direction: "up" | "down"): Command<void> {
   const isUp = direction === "up";
   return databaseCommand({
@@ -432,8 +444,13 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         // The pending migrations may well make what the database lacks of the models.
         if (behind.length > 0 || skipped.length > 0) return 1;
 
-        const statements = models
-          ? (await checkSchema(db, await readModels(models), { shadowDatabase })).statements
+        const tables = models ? await readModels(models) : undefined;
+        for (const name of tables ? await keptWithoutModel(db, tables) : []) {
+          console.error(`No model for the table ${printable(name)}; migrations leave it as it is.`);
+        }
+
+        const statements = tables
+          ? (await checkSchema(db, tables, { shadowDatabase })).statements
           : [];
         if (statements.length > 0) {
           console.error("The database differs from the models by these statements:");
@@ -450,7 +467,12 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       summary: "Put an existing database under migrations: write a baseline, or mark them applied.",
       usage: "[TITLE]",
       words: [0, 1],
-      options: { ...MIGRATE_OPTIONS, ...SCHEMA_OPTION },
+      options: {
+        ...MIGRATE_OPTIONS,
+        ...SCHEMA_OPTION,
+        "--through <migration>": "The last migration whose changes the database has. Later ones " +
+          "stay pending. [default: the last]",
+      },
       examples: ["--database sqlite:app.db"],
       async run(given) {
         const title = checkTitle(given.words[0] ?? "baseline");
@@ -459,10 +481,19 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         await using shadowDatabase = openShadow(given);
         const adopted = await adoptDatabase(db, migrations, title, {
           schemas: given.lists.schema,
+          ...given.text.through !== undefined && { through: given.text.through },
           shadowDatabase,
         });
         if (migrations.length === 0) await writeMigration(folder, adopted[0]!);
         for (const { name } of adopted) console.log(`adopted ${name}`);
+
+        if (migrations.length === 0) await reportBaselineGaps(db, given.lists.schema);
+        if (adopted.length > 1 && given.text.through === undefined) {
+          console.error(
+            "None of these was run, so any changes that they make to rows are missing. " +
+              `--through ${adopted[0]!.name} adopts only the first.`,
+          );
+        }
       },
     }),
     push: databaseCommand({
@@ -814,14 +845,30 @@ export const COMMANDS: Group<void> = {
       summary: "Write the models of a database's tables to standard output.",
       usage: "URL",
       words: [1, 1],
-      options: SCHEMA_OPTION,
-      details: URL_HELP,
+      options: {
+        ...SCHEMA_OPTION,
+        "--dates": "Read a Date from all of PostgreSQL's timestamps, and from SQLite's integers " +
+          "that look like dates.",
+        "--date-format <format>": "The format of SQLite's DATETIME columns: " +
+          `${TIMESTAMP_FORMATS.join(", ")}. [default: that of their rows]`,
+      },
+      details: `${URL_HELP}\nGuesses, and lines that you may need to add, go to standard error.`,
       examples: ["sqlite:app.db"],
-      async run({ words, lists }) {
+      async run({ words, lists, flags, text }) {
+        const dateFormat = TIMESTAMP_FORMATS.find((format) => format === text["date-format"]);
+        if (dateFormat !== text["date-format"]) {
+          throw new UsageError(`--date-format takes one of ${TIMESTAMP_FORMATS.join(", ")}.`);
+        }
+
         await using db = openDatabase(words[0]);
         const schema = await introspect(db, { values: true, schemas: lists.schema });
-        console.log(modelSource(schema).trimEnd());
-        for (const name of await leftOut(db, schema, lists.schema)) {
+        const options = { relations: true, dates: flags.dates, dateFormat };
+        console.log(modelSource(schema, options).trimEnd());
+
+        for (const note of modelNotes(schema, options)) {
+          console.error(note.split("\n").map(printable).join("\n"));
+        }
+        for (const name of await leftOut(db, schema)) {
           console.error(`No model for the ${printable(name)}; migrations leave it as it is.`);
         }
         for (const name of (await otherSchemas(db, lists.schema)).map(printable)) {

@@ -4,6 +4,7 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { readColumnArguments } from "./_column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./_missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
+import { TIMESTAMP_FORMATS } from "./_times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
@@ -694,14 +695,14 @@ export function boolean(...given: [name?: string]): ColumnBuilder<boolean | null
  */
 export interface TimestampOptions {
   /**
-   * How SQLite keeps it, for columns that other programs write: as ISO 8601 (`iso`, the default), as
-   * SQLite's own functions write it (`datetime`), or as a number of `milliseconds` or `seconds` since
-   * 1970. It changes nothing on PostgreSQL.
+   * How SQLite keeps it, for columns that other programs write: as ISO 8601 with `Z` (`iso`, the
+   * default) or with `+00:00` (`offset`), as SQLite's own functions write it (`datetime`), or as a
+   * number of `milliseconds` or `seconds` since 1970. It changes nothing on PostgreSQL.
    */
-  format?: "iso" | "datetime" | "milliseconds" | "seconds";
+  format?: "iso" | "offset" | "datetime" | "milliseconds" | "seconds";
 }
 
-const TIMESTAMP_RULES = { format: oneOf("iso", "datetime", "milliseconds", "seconds") };
+const TIMESTAMP_RULES = { format: oneOf(...TIMESTAMP_FORMATS) };
 
 /**
  * A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond.

@@ -30,6 +30,8 @@ export type ValueKind =
   | "seconds"
   /** The same, which SQLite keeps as its own functions write it. */
   | "datetime"
+  /** The same, which SQLite keeps as ISO 8601 with `+00:00`. */
+  | "offset"
   /** A moment to the microsecond (`string`, ISO 8601 in UTC). */
   | "instant"
   /** A day (`string`, `YYYY-MM-DD`). */
@@ -65,6 +67,7 @@ export type ArrayKind = `${
   | "milliseconds"
   | "seconds"
   | "datetime"
+  | "offset"
   | "instant"
   | "date"
   | "time"
@@ -126,7 +129,7 @@ export interface JsonDialect {
  * @category Drivers
  */
 export interface SchemaDialect {
-  /** Describes what is there. Tables whose names start with an underscore are left out. */
+  /** Describes what is there. The tables in which tools keep their own state are left out. */
   introspect(connection: DriverConnection, schemas?: readonly string[]): Promise<SchemaDescription>;
   /** The statements that make all of a description, in an order that works. */
   statements(schema: SchemaDescription): string[];

@@ -20,6 +20,7 @@ import { inline } from "./migrations/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
+import { timeDefaults } from "./adoption/time_defaults.ts";
 import { DatabaseError } from "./errors.ts";
 import { and } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";
@@ -373,6 +374,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       return undefined;
     }
     const keys = keysOf(info, rows);
+    for (const key of timeDefaults(dialect, info).keys()) if (!keys.includes(key)) return undefined;
+
     const columns = keys.map((key) => columnOf(info, key));
     if (columns.length === 0 || columns.some(({ definition }) => definition.generated)) {
       return undefined;
@@ -412,10 +415,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const info = this.#info;
     const tail = this.#tail();
     const { query } = this.#state;
+    const times = timeDefaults(this.#executor.dialect, info);
     if (query !== undefined) {
       const source = (query as unknown as TableBase)[TABLE];
-      const names = [...source.columns.keys()].map((key) => identifier(columnOf(info, key).name));
-      const reads = [...source.columns].map(([key, read]) => cell(columnOf(info, key), read));
+      const fields = [...source.columns, ...[...times].filter(([key]) => !source.columns.has(key))];
+      const names = fields.map(([key]) => identifier(columnOf(info, key).name));
+      const reads = fields.map(([key, read]) => cell(columnOf(info, key), read));
       // WHERE keeps SQLite from reading ON CONFLICT as a join's condition.
       return [
         sql`INSERT INTO ${nameOf(info)} (${join(names)}) SELECT ${join(reads)} FROM (${source
@@ -439,6 +444,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     };
     for (const row of rows) {
       const complete = withDefaults(info, row);
+      for (const [key, time] of times) if (!Object.hasOwn(complete, key)) complete[key] = time;
+
       const own = Object.keys(complete);
       const mine = JSON.stringify(own);
       if (mine !== signature || used + own.length > room || own.length === 0) flush();

@@ -153,6 +153,7 @@ function revive(kind: ValueKind, content: unknown): unknown {
       return Uint8Array.fromBase64(content);
     case "timestamp":
     case "datetime":
+    case "offset":
     case "milliseconds":
     case "seconds":
       return new Date(writeInstant(content) ?? NaN);

@@ -69,6 +69,7 @@ const TIMES_AS_TEXT: readonly (ValueKind | undefined)[] = [
   "time",
   "timestamp",
   "datetime",
+  "offset",
   "instant",
 ];
 

@@ -1,26 +1,34 @@
 /** Generates a migration and its way back. */
 import { nextNumber } from "./_order.ts";
+import { findOutsideTables } from "./_outside_tables.ts";
 import { inDatabaseSpelling } from "./_rename_spelling.ts";
 import { stepOf } from "./_step.ts";
 import { describeHistory, describeSteps, diffDescriptions } from "./_trial.ts";
 import { invert, migrationText } from "./schema_diff.ts";
 import { withKinds } from "./sqlite_kinds.ts";
 import { declaredIn, diffWithViews } from "../_views.ts";
+import { withKeyCollations } from "../adoption/key_collations.ts";
+import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 
-/** Makes the migration from the schema that the migrations so far make to `target`, if they differ. */
+/** Makes the migration from the schema that the migrations so far make to `models`, if any. */
 export async function migrationTo(
   migrations: readonly Migration[],
-  target: SchemaDescription,
+  models: SchemaDescription,
   title: string,
   given: Renames,
   db: TrialSite,
 ): Promise<Migration | undefined> {
-  const present = await describeHistory(migrations, db);
-  const renames = inDatabaseSpelling(given, present, target);
+  const history = await describeHistory(migrations, db);
+  const renames = inDatabaseSpelling(given, history, models);
+  const unmanaged = unmanagedTables(history, models, renames);
+  const present = withoutTables(history, unmanaged);
+  const outside = madeOutside(migrations, history, models, db?.dialect.name ?? "sqlite");
+  const target = withKeyCollations(present, withoutTables(models, outside), renames);
+
   const views = [...target.others.keys(), ...declaredIn(migrations.map((one) => one.up))];
   const up = await diffWithViews(
     present,
@@ -43,7 +51,10 @@ export async function migrationTo(
   const name = `${nextNumber(migrations)}_${title}`;
   const made = { name, up: migrationText(up), down: "" };
   // The way back starts from what the step makes, which keeps what models cannot say.
-  const after = await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db);
+  const after = withoutTables(
+    await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db),
+    unmanaged,
+  );
   const before = (db?.dialect.name ?? "sqlite") === "sqlite"
     ? withKinds(present, renames)
     : present;
@@ -54,7 +65,7 @@ export async function migrationTo(
   } catch (error) {
     if (!(error instanceof DatabaseError)) throw error;
     // These statements never run, but a merge of branches learns the old definitions from them.
-    const { statements } = await diffBack(reachable(before, after)).catch((error) => {
+    const { statements } = await diffBack(reachable(before, after, renames)).catch((error) => {
       if (error instanceof DatabaseError) return { statements: [] };
       throw error;
     });
@@ -63,12 +74,36 @@ export async function migrationTo(
   }
 }
 
+/** The keys of the models whose tables the migrations alter, though something else created them. */
+function madeOutside(
+  migrations: readonly Migration[],
+  history: SchemaDescription,
+  models: SchemaDescription,
+  dialect: string,
+): string[] {
+  const added = [...models.tables].filter(([key]) => !history.tables.has(key));
+  if (added.length === 0) return [];
+
+  const { remaining } = findOutsideTables(migrations.map(({ up }) => up), dialect);
+  return added.map(([key]) => key)
+    .filter((key) => remaining.has(dialect === "sqlite" ? key.toLowerCase() : key));
+}
+
 /** An old schema without what prevents a return to it: columns that need a value, and fewer labels. */
-function reachable(before: SchemaDescription, after: SchemaDescription): SchemaDescription {
+function reachable(
+  before: SchemaDescription,
+  after: SchemaDescription,
+  renames: Renames,
+): SchemaDescription {
+  const newKeys = new Map(Object.entries(renames.tables ?? {}));
   const tables = [...before.tables].map(([key, table]) => {
-    const columns = table.columns.map((column) =>
-      column.default === null && column.primaryKey === 0 ? { ...column, notNull: false } : column
-    );
+    const newKey = newKeys.get(key) ?? key;
+    const columns = table.columns.map((column) => {
+      const newName = renames.columns?.[`${newKey}.${column.name}`] ?? column.name;
+      const isDropped = after.tables.get(newKey)?.columns.every(({ name }) => name !== newName);
+      const needsValue = isDropped && column.default === null && column.primaryKey === 0;
+      return needsValue ? { ...column, notNull: false } : column;
+    });
     return [key, { ...table, columns }] as const;
   });
   return { ...before, tables: new Map(tables), ...after.types && { types: after.types } };
@@ -86,4 +121,11 @@ export function noWayBack(reason: string): SchemaDiff {
     statements: [`SELECT "${reason.replaceAll('"', '""')}" FROM "there is no way back"`],
     losses: [],
   };
+}
+
+const NO_WAY_BACK = /^SELECT "(?<reason>(?:[^"]|"")*)" FROM "there is no way back"/m;
+
+/** The reason in a text of {@linkcode noWayBack}; `undefined` for any other text. */
+export function whyNoWayBack(text: string): string | undefined {
+  return NO_WAY_BACK.exec(text)?.groups?.reason?.replaceAll('""', '"');
 }

@@ -6,6 +6,7 @@
 import { columnDefinition, stableText } from "./postgres_diff.ts";
 import { read } from "./schema_diff.ts";
 import { qualified } from "../_sql_tokens.ts";
+import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
 import type { DriverConnection } from "../driver.ts";
 import type {
   ColumnDescription,
@@ -21,6 +22,8 @@ const isOwn = (catalog: string, oid: string, bonds = "'e', 'i'") =>
   `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass
     AND e.objid = ${oid} AND e.deptype IN (${bonds}))`;
 
+const BOOKKEEPING = BOOKKEEPING_TABLES.map((name) => `'${name}', '${name}_id_seq'`).join(", ");
+
 /** The schemas that are described, and their relations with the keys that they have in the description. */
 const SCOPE = `WITH spaces AS (
     SELECT oid, nullif(nspname, current_schema())::text AS schema FROM pg_namespace
@@ -28,7 +31,7 @@ const SCOPE = `WITH spaces AS (
   ), relations AS (
     SELECT c.*, n.schema, concat_ws('.', n.schema, c.relname) AS key
     FROM pg_class c JOIN spaces n ON n.oid = c.relnamespace
-    WHERE left(c.relname, 1) <> '_' AND ${isOwn("pg_class", "c.oid", "'e'")}
+    WHERE c.relname NOT IN (${BOOKKEEPING}) AND ${isOwn("pg_class", "c.oid", "'e'")}
   )`;
 
 const PARTITION_BY = "coalesce(' PARTITION BY ' || pg_get_partkeydef(c.oid), '')";

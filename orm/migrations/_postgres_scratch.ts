@@ -8,6 +8,7 @@
  * @module
  */
 import { COPIED_COLUMNS } from "./_outside_objects.ts";
+import { findOutsideTables, type OutsideTables } from "./_outside_tables.ts";
 import {
   createdIn,
   FULL_NAME,
@@ -25,6 +26,7 @@ import { read } from "./schema_diff.ts";
 import { qualified, quote } from "../_sql_tokens.ts";
 import { statementsIn } from "../_statements.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 
 const QUALIFIED = new RegExp(String.raw`(${NAME})\.(${NAME}|[-+*/<>=~!@#%^&|?]+)`, "gu");
@@ -85,8 +87,8 @@ class Scratch extends PostgresTrial implements TrialRules {
   /** The objects that the trial has created at some time, as `schema.name`. */
   readonly #created = new Set<string>();
 
-  constructor(connection: DriverConnection, own: string) {
-    super(connection);
+  constructor(connection: DriverConnection, own: string, outside: OutsideTables) {
+    super(connection, outside);
     this.#own = own;
   }
 
@@ -135,7 +137,8 @@ class Scratch extends PostgresTrial implements TrialRules {
     if (given === undefined && this.#temporary.has(name)) return `pg_temp.${quote(name)}`;
 
     let schema = given ?? this.#own;
-    const mayCopy = !this.#created.has(`${schema}.${name}`) && !(isOwn && schema === this.#own);
+    const mayCopy = this.outside.altered.has(name) ||
+      (!this.#created.has(`${schema}.${name}`) && !(isOwn && schema === this.#own));
     const real = qualified({ name, schema: given });
     const [table] = mayCopy ? await read(this.connection, TABLE, real) as string[][] : [];
     if (table !== undefined && !table[0]!.startsWith(this.#prefix)) {
@@ -232,9 +235,16 @@ class Scratch extends PostgresTrial implements TrialRules {
   override async script(script: string): Promise<void> {
     for (const { text } of statementsIn(script, "postgres")) {
       const safe = await safeForm(text, this);
+      if (safe === undefined || this.movesCopy(text)) continue;
+
       try {
-        if (safe !== undefined) await this.connection.script(safe);
+        if (this.outsideIn(text).length > 0) await this.connection.script("SAVEPOINT _outside");
+        await this.connection.script(safe);
       } catch (error) {
+        if (error instanceof DatabaseError && this.isOutdated(text, error)) {
+          await this.connection.script("ROLLBACK TO _outside");
+          continue;
+        }
         if (error instanceof Error) error.message = error.message.replaceAll(this.#prefix, "");
         throw error;
       }
@@ -254,6 +264,7 @@ class Scratch extends PostgresTrial implements TrialRules {
 export async function scratch<T>(
   connection: DriverConnection,
   run: (scratch: DriverConnection) => Promise<T>,
+  outside: OutsideTables = findOutsideTables([], "postgres"),
 ): Promise<T> {
   await connection.script("BEGIN");
   try {
@@ -267,7 +278,7 @@ export async function scratch<T>(
       await connection.script("SET LOCAL session_replication_role = replica");
     }
 
-    const inner = new Scratch(connection, own);
+    const inner = new Scratch(connection, own, outside);
     await read(
       connection,
       "SELECT set_config('search_path', $1, true)",

@@ -32,8 +32,7 @@ import {
 
 const CHANGES_TABLE = /^(?:(?:CREATE|ALTER|DROP)\s+TABLE|PRAGMA legacy_alter_table)\b/i;
 const CHANGES_INDEX = /^(?:CREATE\s+(?:UNIQUE\s+)?|DROP\s+)INDEX\b/i;
-const CREATE_INDEX =
-  /^CREATE (?:UNIQUE )?INDEX (?<name>"(?:[^"]|"")+"|\w+) ON (?<table>"(?:[^"]|"")+"|\w+)/i;
+const CREATE_INDEX = /^CREATE\s+(?:UNIQUE\s+)?INDEX\b/i;
 const ADD_COLUMN = /^ALTER TABLE (?<table>"(?:[^"]|"")+") ADD COLUMN (?<column>"(?:[^"]|"")+")/;
 const END_OF_REBUILD = "PRAGMA legacy_alter_table = OFF;";
 
@@ -54,9 +53,14 @@ interface Draft {
   readonly conflicts: StepConflict[];
 }
 
+/** An adopted index is repeated as its author wrote it, with any quotes and spacing. */
 function indexIn(statement: string): { name: string; table: string } | undefined {
-  const groups = CREATE_INDEX.exec(statement)?.groups;
-  return groups && { name: unquote(groups.name!), table: unquote(groups.table!) };
+  if (!CREATE_INDEX.test(statement)) return undefined;
+
+  const tokens = tokensOf(statement);
+  const on = tokens.findIndex((token) => /^ON$/i.test(token));
+  const nameAt = (at: number) => unquote((tokens[at] ?? "").replace(/^'(.*)'$/, "$1"));
+  return { name: nameAt(on - 1), table: nameAt(on + 1) };
 }
 
 const dropsIndex = (statements: readonly string[], name: string) =>
@@ -289,7 +293,7 @@ class Replay {
     const hasInverse = inverse.some((statement) => CHANGES_TABLE.test(statement));
     for (const [at, statement] of statements.entries()) {
       const index = indexIn(statement);
-      if (at < end || index?.table !== table) continue;
+      if (at < end || index?.table.toLowerCase() !== table.toLowerCase()) continue;
       const [sql, rival] = [present.get(index.name), this.#indexAuthors.get(index.name)];
       present.delete(index.name);
       if (rival === undefined || normalize(`${sql};`) === normalize(statement)) continue;

@@ -5,7 +5,8 @@
  * @module
  */
 import { objectsNamedIn } from "./_outside_objects.ts";
-import { FULL_NAME, IF, masked, type ObjectName, objectNameOf } from "./_postgres_names.ts";
+import type { OutsideTables } from "./_outside_tables.ts";
+import { masked, type ObjectName } from "./_postgres_names.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
 import { runStatement } from "./_run_statement.ts";
 import { withServerCatalogs } from "./_server_catalogs.ts";
@@ -48,10 +49,6 @@ const CONNECTS = /\b(?:dblink|postgres_fdw)/i;
 /** Expressions that the engine prints in another form than PostgreSQL, so that they would not compare. */
 const PRINTED_OTHERWISE =
   /\bNOT\s+BETWEEN\b|\bBETWEEN\s+SYMMETRIC\b|\bINTERVAL\s*'+\s*(?:YEAR|MONTH|DAY|HOUR|MINUTE|SECOND)\b/i;
-const ALTERED_TABLE = new RegExp(
-  String.raw`^(?:ALTER|DROP)\s+TABLE\s+${IF}(?:ONLY\s+)?(?<name>${FULL_NAME})`,
-  "iu",
-);
 
 /** The SQLSTATEs of a missing table, schema, function, and other object such as a type or a role. */
 const MISSING = new Set(["42P01", "3F000", "42883", "42704", "22023"]);
@@ -60,13 +57,18 @@ const MISSING_DATA = new Set(["42P01", "42703"]);
 /** The SQLSTATEs of a statement that does not fit the schema, on any server. */
 const MISFITS = new Set([...MISSING_DATA, "42701", "42P07", "42710", "42830", "42P16", "2BP01"]);
 
+/** The facts that a replay takes from all migrations, even if it runs only some. */
+interface History {
+  /** Such a table is never copied, since a trial must notice that it is missing. */
+  readonly created: readonly ObjectName[];
+  readonly outside: OutsideTables;
+}
+
 /** The facts that a replay takes from the live database. */
-interface Surroundings {
+interface Surroundings extends History {
   readonly live: DriverConnection;
   /** The schemas of the search path, the connection's own first. */
   readonly path: readonly string[];
-  /** The objects that the migrations create. Such a table is never copied, since a trial must notice that it is missing. */
-  readonly created: readonly ObjectName[];
 }
 
 class Replay extends PostgresTrial {
@@ -76,7 +78,7 @@ class Replay extends PostgresTrial {
   #isInTransaction: boolean;
 
   constructor(connection: DriverConnection, surroundings: Surroundings, isEngine: boolean) {
-    super(connection);
+    super(connection, surroundings.outside);
     this.#surroundings = surroundings;
     this.#isEngine = isEngine;
     this.#isInTransaction = !isEngine;
@@ -174,10 +176,13 @@ class Replay extends PostgresTrial {
     if (!this.#isEngine) text = text.replaceAll(/(?<=\s|;)COMMIT\s*;/gi, "NULL;");
 
     let error: DatabaseError | undefined;
-    do error = await this.#attempt({ ...given, text }); while (
-      error !== undefined && depth < MAX_COPY_DEPTH && await this.#copyMissing(error, code, depth)
+    do {
+      if (this.movesCopy(text)) return;
+      error = await this.#attempt({ ...given, text });
+    } while (
+      error !== undefined && depth < MAX_COPY_DEPTH && await this.#copyMissing(error, depth)
     );
-    if (error === undefined) return;
+    if (error === undefined || this.isOutdated(text, error)) return;
 
     const state = error.sqlState ?? "";
     if (SHAPES_NOTHING.test(code) && !MISSING_DATA.has(state)) return;
@@ -186,13 +191,10 @@ class Replay extends PostgresTrial {
   }
 
   /** Copies the outside objects that a statement has missed. Returns whether there were any. */
-  async #copyMissing(error: DatabaseError, code: string, depth: number): Promise<boolean> {
+  async #copyMissing(error: DatabaseError, depth: number): Promise<boolean> {
     if (!MISSING.has(error.sqlState ?? "")) return false;
     const { live, path, created } = this.#surroundings;
-    // A table of the connection's own schema that migrations alter is theirs to create.
-    const written = ALTERED_TABLE.exec(code)?.groups?.name;
-    const altered = written === undefined ? [] : [objectNameOf(written)];
-    const own = [...created, ...altered.filter(({ schema }) => (schema ?? path[0]) === path[0])];
+    const own = created.filter(({ name }) => !this.outside.altered.has(name));
 
     let hasCopied = false;
     for (const { schema, name, key, sql } of await objectsNamedIn(live, error.message)) {
@@ -240,7 +242,7 @@ async function forkEmpty(identity: EngineIdentity): Promise<Engine> {
  */
 export async function replayInEngine<T>(
   live: DriverConnection,
-  created: readonly ObjectName[],
+  history: History,
   run: (trial: DriverConnection) => Promise<T>,
 ): Promise<T> {
   const { version, user, database, path } = await sessionOf(live);
@@ -254,7 +256,7 @@ export async function replayInEngine<T>(
     connection = await driver.acquire().catch((cause) => {
       throw new EngineLimit("The engine does not start on this runtime", { cause });
     });
-    const replay = new Replay(connection, { live, path, created }, true);
+    const replay = new Replay(connection, { live, path, ...history }, true);
     await replay.start();
     return await run(replay);
   } finally {
@@ -271,7 +273,7 @@ export async function replayInEngine<T>(
 export async function replayInShadow<T>(
   live: DriverConnection,
   shadow: Database,
-  created: readonly ObjectName[],
+  history: History,
   run: (trial: DriverConnection) => Promise<T>,
 ): Promise<T> {
   if (shadow.dialect.name !== "postgres") throw new ShadowRefusal("it is not PostgreSQL");
@@ -287,7 +289,7 @@ export async function replayInShadow<T>(
 
     await connection.script("BEGIN");
     try {
-      const replay = new Replay(connection, { live, path, created }, false);
+      const replay = new Replay(connection, { live, path, ...history }, false);
       await replay.start();
       return await run(replay);
     } finally {

@@ -8,6 +8,7 @@
 import { editStatements } from "./_edit_statements.ts";
 import type { MigrationLock } from "./_lock.ts";
 import { runStatement } from "./_run_statement.ts";
+import { restoreLocally, type SessionSettings } from "./_session_settings.ts";
 import { isProgressOf, progressMarks, type StateTable } from "./_state_table.ts";
 import type { Step } from "./_step.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
@@ -46,6 +47,8 @@ export interface StepRun {
   readonly step: Step;
   /** The table's record of an earlier attempt. */
   readonly progress: string | null;
+  /** The settings that the step may change, as they were before it. */
+  readonly settings: SessionSettings;
   /** Runs a part of the step's text, within a transaction. */
   apply(text: string): Promise<void>;
 }
@@ -104,16 +107,26 @@ async function dropInvalidIndex(connection: DriverConnection, statement: string)
 
 /** Runs a step from where it stopped, and leaves the connection in no transaction. */
 export async function runInParts(run: StepRun): Promise<void> {
-  const { dialect, connection, lock, table, migration, step } = run;
+  const { dialect, connection, lock, table, migration, step, settings } = run;
   const statements = statementsIn(step.text, dialect.name);
   const controls = statements.map(({ text }) => transactionControlOf(text));
   const parts = partsOf(step.text, dialect);
   const start = startOf(run, statements);
   const marks = progressMarks(step.isUp, statements);
   const record = async (count: number) => {
+    await restoreLocally(connection, settings);
     const isDone = count === statements.length;
     if (isDone && !step.isUp) return await table.remove(step.name);
     await table.save(migration, isDone ? null : marks[count]!);
+  };
+  // The role that a migration has taken may have no right to the table.
+  const outsideTransaction = async (write: () => Promise<void>) => {
+    if (!settings.has("role")) return await write();
+
+    await connection.script("BEGIN");
+    await restoreLocally(connection, settings);
+    await write();
+    await connection.script("COMMIT");
   };
 
   let isOpen = start === 0 ? !NO_TRANSACTION.test(step.text) : controls[start - 1]?.chains === true;
@@ -142,8 +155,8 @@ export async function runInParts(run: StepRun): Promise<void> {
       } else {
         if (isOpen) await connection.script("ROLLBACK");
         // The rollback may have taken the table with it.
-        await table.prepare();
-        await record(at + 1);
+        await outsideTransaction(() => table.prepare());
+        await outsideTransaction(() => record(at + 1));
       }
       isOpen = control.chains;
       if (isOpen) await lock.begin();
@@ -158,7 +171,7 @@ export async function runInParts(run: StepRun): Promise<void> {
     } else {
       // After a kill, only this statement is in doubt.
       await runStatement(connection, statement);
-      await record(at + 1);
+      await outsideTransaction(() => record(at + 1));
     }
   }
 

@@ -1,4 +1,5 @@
 /** Runs models and migrations in an empty schema. */
+import { withoutOutsideTables } from "./_outside_tables.ts";
 import { rebase } from "./_rebase.ts";
 import { type Step, stepOf } from "./_step.ts";
 import type { TrialSite } from "./_trial_site.ts";
@@ -38,18 +39,27 @@ export function describeSteps(
 ): Promise<SchemaDescription> {
   return onConnection(db, async (connection, dialect) => {
     const schema = schemaDialectOf(dialect);
-    const texts = (await rebase(dialect, connection, steps)).map(({ text }) => text);
-    return await schema.scratch(connection, async (scratch) => {
-      for (const [at, text] of trialTexts([...texts, ...further]).entries()) {
-        await schema.apply(scratch, text).catch((error) => {
-          if (error instanceof DatabaseError && at < steps.length) {
-            error.message = `Cannot replay migration ${steps[at]!.name}: ${error.message}`;
-          }
-          throw error;
-        });
-      }
-      return await schema.introspect(scratch);
-    });
+    const rebased = (await rebase(dialect, connection, steps)).map(({ text }) => text);
+    const replay = (texts: readonly string[]) =>
+      schema.scratch(connection, async (scratch) => {
+        for (const [at, text] of trialTexts([...texts, ...further]).entries()) {
+          await schema.apply(scratch, text).catch((error) => {
+            if (error instanceof DatabaseError && at < steps.length) {
+              error.message = `Cannot replay migration ${steps[at]!.name}: ${error.message}`;
+            }
+            throw error;
+          });
+        }
+        return await schema.introspect(scratch);
+      });
+
+    try {
+      return await replay(rebased);
+    } catch (error) {
+      const lacksTable = error instanceof DatabaseError && error.code === "missing_table";
+      if (!lacksTable || dialect.name !== "sqlite") throw error;
+      return await replay(await withoutOutsideTables(connection, rebased));
+    }
   });
 }
 

@@ -5,7 +5,9 @@
  * @module
  */
 import type { Rule } from "../../_internal/options.ts";
+import { findOutsideTables } from "./_outside_tables.ts";
 import { createdIn } from "./_postgres_names.ts";
+import { scratch as liveScratch } from "./_postgres_scratch.ts";
 import { EngineLimit, replayInEngine, replayInShadow, ShadowRefusal } from "./_replay.ts";
 import { postgresSchema } from "./postgres_schema.ts";
 import { read } from "./schema_diff.ts";
@@ -37,12 +39,14 @@ export async function withTrialDialect<T>(
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
   if (dialect.name !== "postgres") return await run(dialect);
-  const created = () => migrations.flatMap(({ up }) => createdIn(up));
+  const texts = migrations.map(({ up }) => up);
+  const outside = () => findOutsideTables(texts, dialect.name);
+  const history = () => ({ created: texts.flatMap(createdIn), outside: outside() });
 
   if (shadow !== undefined) {
     try {
       return await run(
-        dialectWith(dialect, (live, trial) => replayInShadow(live, shadow, created(), trial)),
+        dialectWith(dialect, (live, trial) => replayInShadow(live, shadow, history(), trial)),
       );
     } catch (error) {
       if (!(error instanceof ShadowRefusal)) throw error;
@@ -52,7 +56,7 @@ export async function withTrialDialect<T>(
 
   const failures = new Set<unknown>();
   const inEngine: SchemaDialect["scratch"] = (live, trial) =>
-    replayInEngine(live, created(), trial).catch((error) => {
+    replayInEngine(live, history(), trial).catch((error) => {
       failures.add(error);
       throw error;
     });
@@ -60,7 +64,7 @@ export async function withTrialDialect<T>(
     return await run(dialectWith(dialect, inEngine));
   } catch (error) {
     if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
-    return await run(dialect);
+    return await run(dialectWith(dialect, (live, trial) => liveScratch(live, trial, outside())));
   }
 }
 

@@ -150,8 +150,6 @@ ifAllowed.test("`introspect` names the views and tables for which it writes no m
     CREATE TABLE __proto__ (n INTEGER)`);
   assertEquals((await running("introspect", url)).output.match(/^No model .*/gm), [
     "No model for the view v; migrations leave it as it is.",
-    "No model for the table __proto__, whose name starts with an underscore; " +
-    "migrations leave it as it is.",
   ]);
 });
 

@@ -19,8 +19,8 @@ const EPOCHS: readonly ValueKind[] = ["seconds", "milliseconds"];
 /** Kinds of which each holds all values of those before it. */
 const WIDENING: readonly (readonly ValueKind[])[] = [
   ["boolean", "integer", "bigint", "numeric"],
-  ["date", "seconds", "milliseconds", "timestamp", "datetime", "instant"],
-  ["datetime", "timestamp", "milliseconds"],
+  ["date", "seconds", "milliseconds", "timestamp", "datetime", "offset", "instant"],
+  ["offset", "datetime", "timestamp", "milliseconds"],
 ];
 
 /** Whether every value of one kind is also a value of another. */

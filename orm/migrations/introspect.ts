@@ -5,9 +5,11 @@ import { BAD_QUERY } from "../_options.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
 import { TRIAL_RULES, withModelSite, withTrialSite } from "./_trial_site.ts";
-import { schemasOf, within } from "./schema_diff.ts";
+import { schemasOf } from "./schema_diff.ts";
 import { normalize, qualified } from "../_sql_tokens.ts";
 import { diffWithViews } from "../_views.ts";
+import { withKeyCollations } from "../adoption/key_collations.ts";
+import { unmanagedTables, within, withoutTables } from "../adoption/unmanaged_tables.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
 import type { Database } from "../database.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
@@ -33,7 +35,8 @@ export interface IntrospectOptions {
 const INTROSPECT_RULES = { values: truthy, schemas: "strings" } as const;
 
 /**
- * Describes a database. Tables whose names start with an underscore are left out.
+ * Describes a database. The tables in which tools keep their own state, such as `_migrations` and
+ * `_prisma_migrations`, are left out.
  *
  * @example
  * ```ts
@@ -133,7 +136,7 @@ export function fingerprint(schema: SchemaDescription): string {
 
 /**
  * Finds the statements that turn one schema into another, in SQLite's language or in that of the
- * database that is given.
+ * database that is given. A table whose name starts with an underscore is never dropped.
  *
  * @throws {DatabaseError} With code `bad_query` if rows would have no value for a new column, or
  * a rename names something that does not exist.
@@ -172,7 +175,9 @@ export async function diffSchemas(
   db?: Database,
 ): Promise<SchemaDiff> {
   checkRenames(renames);
-  return await withModelSite(db, {}, (site) => diffDescriptions(from, to, renames, site));
+  const present = withoutTables(from, unmanagedTables(from, to, renames));
+  const target = withKeyCollations(present, to, renames);
+  return await withModelSite(db, {}, (site) => diffDescriptions(present, target, renames, site));
 }
 
 /**
@@ -198,6 +203,6 @@ export async function checkSchema(
     present,
     target,
     [...target.others.keys()],
-    (from) => diffDescriptions(from, target, {}, db),
+    (from) => diffDescriptions(from, withKeyCollations(from, target), {}, db),
   );
 }

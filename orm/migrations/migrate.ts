@@ -11,11 +11,12 @@ import {
 } from "./_conflicts.ts";
 import { unseenDependents } from "./_dependents.ts";
 import { checkRenames } from "./_rename_spelling.ts";
-import { checkTitle, migrationTo, noWayBack } from "./_generate.ts";
+import { checkTitle, migrationTo, noWayBack, whyNoWayBack } from "./_generate.ts";
 import { lockMigrations, type MigrationLock } from "./_lock.ts";
 import { refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
 import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
+import { readSettings, restoreSettings } from "./_session_settings.ts";
 import { type AppliedMigration, isProgressOf, isSame, StateTable } from "./_state_table.ts";
 import { type Step, stepOf } from "./_step.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
@@ -25,13 +26,12 @@ import {
   migrationText,
   NO_DOWN_FILE,
   NO_TRANSACTION,
-  read,
   schemasOf,
   splitNewLabels,
-  within,
 } from "./schema_diff.ts";
 import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
 import { statementsIn } from "../_statements.ts";
+import { within } from "../adoption/unmanaged_tables.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -79,8 +79,8 @@ export interface MigrationStatus {
  * `merge` and `adopt` replay them elsewhere, and so do `check` and `up` when there are branches.
  * SQLite's are always replayed in memory. The engine needs no right to create databases, but cannot
  * run PostGIS or calls of `dblink`, for example. A replay gets empty copies of the roles, tables, sequences,
- * types and functions that were made outside the migrations, except for a table of the connection's
- * own schema that they alter: write `ALTER TABLE IF EXISTS` for it.
+ * types and functions that were made outside the migrations. Migrations that you write may alter
+ * such a table; generated ones then leave it alone.
  *
  * In your server, a replay runs only definitions, and `DO` blocks without their other statements,
  * in a transaction that is rolled back. `check` and `push` create the models in the same way. Data
@@ -349,6 +349,16 @@ function withLock(
             `Cannot revert migration ${name}: ${name}.down.sql does not exist`,
           );
         }
+        const reason = whyNoWayBack(text);
+        if (reason !== undefined) {
+          // The code is that of the file's own failing statement.
+          throw new DatabaseError(
+            "missing_table",
+            `Cannot revert migration ${name}: there is no way back. ${reason}. ` +
+              `To revert it anyway, rewrite ${name}.down.sql`,
+          );
+        }
+
         const unseen = await unseenDependents(dialect, connection, step, history!);
         refuseLosses([...lossesOf(text), ...unseen], options, name);
 
@@ -365,6 +375,7 @@ function withLock(
           migration,
           step,
           progress,
+          settings: await readSettings(dialect, connection, text),
           apply: (text) => applyStep(db, connection, { ...step, text }, history!),
         };
         await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
@@ -474,36 +485,27 @@ function partedText(text: string): string {
   return NO_TRANSACTION.test(text) ? text : splitNewLabels(text).rest;
 }
 
-/** Returns what restores the search path, which decides where the table and the lock of migrations are. */
-async function keepSearchPath(
-  { dialect, connection, step }: StepRun,
-): Promise<() => Promise<void>> {
-  if (dialect.name !== "postgres" || !/\bsearch_path\b|\bSET\s+SCHEMA\s+'/i.test(step.text)) {
-    return () => Promise.resolve();
-  }
-  const [[path]] = await read(connection, "SELECT current_setting('search_path')") as [[string]];
-  return async () => {
-    if (connection.restoreSetting) await connection.restoreSetting("search_path", path);
-    else await read(connection, "SELECT set_config('search_path', $1, false)", path);
-  };
-}
-
 /** Runs a step in the transaction that is open, and commits it unless this is a dry run. */
 async function runStep(run: StepRun, isDryRun: boolean): Promise<void> {
-  const { dialect, connection, table, migration, step } = run;
-  const restoreSearchPath = await keepSearchPath(run);
+  const { dialect, connection, table, migration, step, settings } = run;
   const keepsLabels = isDryRun || NO_TRANSACTION.test(step.text);
   const text = keepsLabels ? step.text : await commitNewLabels(run.lock, connection, step.text);
 
   // A dirty migration may have been corrected into one without parts.
   const isParted = run.progress !== null || hasParts(text, dialect);
   if (isParted && !isDryRun) {
-    await runInParts({ ...run, step: { ...step, text } });
-    return await restoreSearchPath();
+    try {
+      await runInParts({ ...run, step: { ...step, text } });
+    } catch (error) {
+      await rollBack(connection);
+      await settle(() => restoreSettings(connection, settings));
+      throw error;
+    }
+    return await restoreSettings(connection, settings);
   }
 
   await (isParted ? rehearseParts(run) : run.apply(text));
-  await restoreSearchPath();
+  await restoreSettings(connection, settings);
   await (step.isUp ? table.save(migration, null) : table.remove(step.name));
   if (!isDryRun) await connection.script("COMMIT");
 }
@@ -670,6 +672,7 @@ async function checkAdoptable(
   db: Database,
   migrations: readonly Migration[],
   site: TrialSite,
+  isManaged: boolean,
 ): Promise<void> {
   const made = await describeHistory(migrations, site);
   const present = within(made, await introspect(db, { schemas: schemasOf(made) }));
@@ -681,18 +684,47 @@ async function checkAdoptable(
     {},
     site,
   );
+  // A migration that was generated for an existing table spells its definition in its own way.
+  if (isManaged && statements.length === 0) return;
+
+  const advice = migrations.length > 1 && !isManaged
+    ? `. If it has only the first, add --through ${migrations[0]!.name}`
+    : "";
   const difference = statements[0]?.split("\n")[0] ?? "the order or the names of its parts";
   throw new DatabaseError(
     "bad_query",
-    `Cannot adopt the database: the migrations make another schema; it differs by ${difference}`,
+    `Cannot adopt the database: the migrations make another schema; it differs by ${difference}` +
+      advice,
   );
+}
+
+/**
+ * Options of {@linkcode adoptDatabase}.
+ *
+ * @category Migrations
+ */
+export interface AdoptOptions extends Pick<IntrospectOptions, "schemas">, TrialOptions {
+  /**
+   * The last migration whose changes the database has. Later ones stay pending. If the database is
+   * under migrations already, this must be its next pending migration.
+   */
+  through?: string;
+}
+
+/** The migrations up to a name, or all without one. */
+function migrationsThrough(migrations: readonly Migration[], last?: string): Migration[] {
+  if (last === undefined) return [...migrations];
+
+  const at = migrations.findIndex(({ name }) => name === last);
+  if (at >= 0) return migrations.slice(0, at + 1);
+  throw new DatabaseError("bad_query", `Cannot adopt through ${last}: there is no such migration`);
 }
 
 /**
  * Takes a database that is there already under migrations. Without migrations so far it returns the
  * first one, a baseline that makes what the database has, and notes it as applied; write it with
  * {@linkcode writeMigration}. With migrations, none of which the database knows, it notes all of them as
- * applied if they make what the database has.
+ * applied, without running any, if they make what the database has. `through` limits them.
  *
  * The baseline cannot be reverted. It omits owners, privileges, comments, storage parameters and
  * table inheritance.
@@ -718,19 +750,23 @@ export async function adoptDatabase(
   db: Database,
   migrations: readonly Migration[],
   title = "baseline",
-  options: Pick<IntrospectOptions, "schemas"> & TrialOptions = {},
+  options: AdoptOptions = {},
 ): Promise<Migration[]> {
   options = checkOptions(
     "adoptDatabase()",
     options,
-    { ...TRIAL_RULES, schemas: "strings" },
-    BAD_QUERY,
+    { ...TRIAL_RULES, schemas: "strings", through: "string" },
+    guarding("through"),
   );
   const status = await migrationStatus(db, migrations);
-  if (status.some(({ state }) => state !== "pending")) {
-    throw new DatabaseError("bad_query", "The database is under migrations already");
+  const adopted = migrationsThrough(migrations, options.through);
+  const isManaged = status.some(({ state }) => state !== "pending");
+  const next = status.find(({ state }) => state !== "applied");
+  if (isManaged && (next?.state !== "pending" || next.name !== options.through)) {
+    const advice = options.through ? ": only its next pending migration can be adopted" : "";
+    throw new DatabaseError("bad_query", `The database is under migrations already${advice}`);
   }
-  const adopted = [...migrations];
+
   if (adopted.length === 0) {
     const statements = schemaDialectOf(db.dialect).statements(
       await introspect(db, { schemas: options.schemas ?? [] }),
@@ -742,19 +778,26 @@ export async function adoptDatabase(
     });
   }
   try {
-    await withTrialSite(db, adopted, options, (site) => checkAdoptable(db, adopted, site));
+    await withTrialSite(
+      db,
+      adopted,
+      options,
+      (site) => checkAdoptable(db, adopted, site, isManaged),
+    );
   } catch (error) {
     const isEngines = db.dialect.name === "postgres" && options.shadowDatabase === undefined;
     if (!(error instanceof DatabaseError) || !isEngines) throw error;
     // The engine may print a definition differently, so the server has the last word.
-    await checkAdoptable(db, adopted, db);
+    await checkAdoptable(db, adopted, db, isManaged);
   }
+
+  const noted = isManaged ? adopted.slice(-1) : adopted;
   await inOneStep(db, async (connection) => {
     const table = new StateTable(connection, db.dialect);
     await table.prepare();
-    for (const migration of adopted) await table.save(migration, null);
+    for (const migration of noted) await table.save(migration, null);
   });
-  return adopted;
+  return noted;
 }
 
 /**

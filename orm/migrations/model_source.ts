@@ -1,3 +1,13 @@
+import { checkOptions, oneOf } from "../../_internal/options.ts";
+import { BAD_QUERY } from "../_options.ts";
+import {
+  type ForeignKey,
+  propertyKey,
+  type RelatedTable,
+  relationSource,
+} from "../adoption/relation_source.ts";
+import { TIMESTAMP_FORMATS } from "../_times.ts";
+import type { TimestampOptions } from "../column.ts";
 import { postgresType, sqliteType, type TypeSource } from "../_column_sources.ts";
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./postgres_diff.ts";
@@ -9,11 +19,31 @@ import type {
   TableDescription,
 } from "./schema_description.ts";
 
-function key(name: string): string {
-  // In any other form, this key would set the prototype.
-  if (name === "__proto__") return '["__proto__"]';
-  return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
+/**
+ * Options of {@linkcode modelSource}.
+ *
+ * @category Migrations
+ */
+export interface ModelSourceOptions {
+  /** Also exports `schema`, with the relations of foreign keys and join tables. Off by default. */
+  relations?: boolean;
+  /**
+   * Reads a `Date`, which has no microseconds, from all of PostgreSQL's timestamps, and from
+   * SQLite's integers that look like dates. Off by default.
+   */
+  dates?: boolean;
+  /** The format of SQLite's `DATETIME` and `TIMESTAMP` columns. By default their rows decide. */
+  dateFormat?: TimestampOptions["format"] | undefined;
 }
+
+const SOURCE_RULES = {
+  relations: "boolean",
+  dates: "boolean",
+  dateFormat: oneOf(...TIMESTAMP_FORMATS),
+} as const;
+
+/** The further names in a module that has relations. */
+const RELATION_NAMES = ["schema", "Schema", "one", "many", "manyThrough"];
 
 const BUILDERS =
   "integer bigint real numeric text varchar enumeration boolean timestamp instant date time interval uuid blob json dynamic";
@@ -27,9 +57,12 @@ const TAKEN = new Set(
 );
 
 /** The names of the tables' variables, each once. */
-function variablesOf(schema: SchemaDescription): ReadonlyMap<string, string> {
+function variablesOf(
+  schema: SchemaDescription,
+  reserved: readonly string[],
+): ReadonlyMap<string, string> {
   const result = new Map<string, string>();
-  const used = new Set(TAKEN);
+  const used = new Set([...TAKEN, ...reserved]);
   for (const name of schema.tables.keys()) {
     const word = name.replaceAll(/[^\w$]+(\w?)/g, (_, next: string) => next.toUpperCase());
     let variable = /^[A-Za-z_$]/.test(word) ? word : `_${word}`;
@@ -49,11 +82,8 @@ function template(expression: string): string {
   return `sql\`${escaped}\``;
 }
 
-/** A foreign key. */
-interface Reference {
-  readonly columns: readonly string[];
-  readonly table: string;
-  readonly targets: readonly string[];
+/** A foreign key with its actions. */
+interface Reference extends ForeignKey {
   readonly actions: readonly (readonly [event: string, action: string])[];
 }
 
@@ -213,12 +243,19 @@ function defaultSource(written: string, builder: string): string {
   return template(content);
 }
 
-/** The options of a table's indexes; those that models cannot say are left out, and stay as they are. */
-function indexSources(table: TableDescription): string[] {
+interface PlainIndex {
+  readonly name: string;
+  readonly columns: readonly string[];
+  readonly isUnique: boolean;
+  readonly condition: string | undefined;
+}
+
+/** The indexes that models can declare. Migrations leave the others as they are. */
+function plainIndexes(table: TableDescription): PlainIndex[] {
   const real = (name: string) =>
     (table.columns.find((one) => one.name === name) ??
       table.columns.find((one) => one.name.toLowerCase() === name.toLowerCase()))?.name;
-  const result: string[] = [];
+  const result: PlainIndex[] = [];
   for (const [name, sql] of table.indexes) {
     const tokens = tokensOf(sql);
     const start = tokens.indexOf("(");
@@ -232,14 +269,32 @@ function indexSources(table: TableDescription): string[] {
       (tokens[start - 2] !== "USING" || tokens[start - 1] === "btree") &&
       (rest.length === 0 || rest[0]!.toUpperCase() === "WHERE");
     if (!isPlain) continue;
-    const list = columns.map((column) => `t[${JSON.stringify(column)}]`).join(", ");
-    const unique = tokens[1]?.toUpperCase() === "UNIQUE" ? ", unique: true" : "";
+
     const all = allTokensOf(sql);
     const condition = all.slice(all.indexOf(rest[0]!) + 1).join("").trim();
-    const where = rest.length === 0 ? "" : `, where: ${template(condition)}`;
-    result.push(`{ name: ${JSON.stringify(name)}, columns: [${list}]${unique}${where} }`);
+    result.push({
+      name,
+      columns: columns as string[],
+      isUnique: tokens[1]?.toUpperCase() === "UNIQUE",
+      condition: rest.length === 0 ? undefined : condition,
+    });
   }
   return result;
+}
+
+function indexSource({ name, columns, isUnique, condition }: PlainIndex): string {
+  const list = columns.map((column) => `t[${JSON.stringify(column)}]`).join(", ");
+  const unique = isUnique ? ", unique: true" : "";
+  const where = condition === undefined ? "" : `, where: ${template(condition)}`;
+  return `{ name: ${JSON.stringify(name)}, columns: [${list}]${unique}${where} }`;
+}
+
+/** The sets of columns in which no two rows of a table agree. */
+function uniqueKeys(table: TableDescription, { uniques }: Facts): (readonly string[])[] {
+  const primary = table.columns.filter(({ primaryKey }) => primaryKey > 0).map(({ name }) => name);
+  const indexed = plainIndexes(table).filter(({ isUnique, condition }) => isUnique && !condition)
+    .map(({ columns }) => columns);
+  return [primary, ...uniques, ...indexed].filter(({ length }) => length > 0);
 }
 
 const optionsSource = (actions: Reference["actions"]) =>
@@ -273,19 +328,28 @@ function ownKey(
  * is. For SQLite describe the database with `introspect(db, { values: true })`: the types there bind
  * nobody.
  *
- * The `introspect` command writes no model for a view, or for a table whose name starts with an
- * underscore. It names each on standard error.
+ * The `introspect` command also names, on standard error, each guess and each table or view that
+ * gets no model.
  *
  * @see {@linkcode introspect} for an example.
  *
  * @category Migrations
  */
-export function modelSource(schema: SchemaDescription): string {
+export function modelSource(schema: SchemaDescription, given: ModelSourceOptions = {}): string {
+  const choices = checkOptions("modelSource()", given, SOURCE_RULES, BAD_QUERY);
   const used = new Set<string>(["table"]);
-  const variables = variablesOf(schema);
+  const variables = variablesOf(schema, choices.relations ? RELATION_NAMES : []);
+  const related = new Map<string, RelatedTable>();
   const tables: string[] = [];
   for (const [tableKey, table] of schema.tables) {
     const facts = (schema.types === undefined ? sqliteFacts : serverFacts)(table, schema);
+    related.set(tableKey, {
+      variable: variables.get(tableKey)!,
+      description: table,
+      references: facts.references,
+      uniques: uniqueKeys(table, facts),
+    });
+
     const isTemporal = [...table.constraints.values()].some((one) =>
       one.type === "primary key" && !isDeclarable(one)
     );
@@ -294,11 +358,11 @@ export function modelSource(schema: SchemaDescription): string {
     const reference = (name: string) => `t[${JSON.stringify(name)}]`;
     const list = (columns: readonly string[]) => `[${columns.map(reference).join(", ")}]`;
     const columns = table.columns.map((column) => {
-      const source = columnSource(column, table, facts, schema, variables);
+      const source = columnSource(column, table, facts, schema, variables, choices);
       used.add(source.slice(0, source.indexOf("(")));
       if (source.includes("(sql`")) used.add("sql");
       if (source.includes("): Column =>")) used.add("type Column");
-      return `  ${key(column.name)}: ${source},\n`;
+      return `  ${propertyKey(column.name)}: ${source},\n`;
     });
     const options = table.schema === undefined ? [] : [`schema: ${JSON.stringify(table.schema)}`];
     if (primary.length > 0 && primary.every((one) => ownKey(table, one, schema) === undefined)) {
@@ -306,10 +370,12 @@ export function modelSource(schema: SchemaDescription): string {
     }
     const uniques = facts.uniques.filter((one) => one.length > 1);
     if (uniques.length > 0) options.push(`uniques: [${uniques.map(list).join(", ")}]`);
-    const indexes = indexSources(table);
+    const indexes = plainIndexes(table).map(indexSource);
     if (indexes.length > 0) options.push(`indexes: [${indexes.join(", ")}]`);
     if (facts.checks.size > 0) {
-      const checks = [...facts.checks].map(([name, sql]) => `${key(name)}: ${template(sql)}`);
+      const checks = [...facts.checks].map(([name, sql]) =>
+        `${propertyKey(name)}: ${template(sql)}`
+      );
       options.push(`checks: { ${checks.join(", ")} }`);
     }
     const keys = facts.references.filter((one) => one !== referenceOf(facts, one.columns[0]!)).map(
@@ -332,6 +398,13 @@ export function modelSource(schema: SchemaDescription): string {
         `${columns.join("")}}${tail});\n`,
     );
   }
+
+  const relations = choices.relations ? relationSource(related) : undefined;
+  if (relations !== undefined) {
+    tables.push(relations.source);
+    for (const name of relations.imports) used.add(name);
+  }
+
   const bare = (name: string) => name.replace("type ", "").toLowerCase();
   const names = [...used].sort((a, b) => bare(a) < bare(b) ? -1 : 1).join(", ");
   return `import { ${names} } from "@groundwork/std/orm";\n\n${tables.join("\n")}`;
@@ -348,10 +421,11 @@ function columnSource(
   facts: Facts,
   schema: SchemaDescription,
   variables: ReadonlyMap<string, string>,
+  choices: ModelSourceOptions,
 ): string {
   const own: TypeSource = schema.types === undefined
-    ? sqliteType(column, facts.collations.get(column.name), facts.kinds?.get(column.name))
-    : postgresType(column.type, schema);
+    ? sqliteType(column, facts.collations.get(column.name), facts.kinds?.get(column.name), choices)
+    : postgresType(column.type, schema, choices);
   const { builder, databaseType } = own;
   const generated = facts.generated.get(column.name);
   const ownKeySource = ownKey(table, column, schema);

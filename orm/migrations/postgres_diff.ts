@@ -58,6 +58,23 @@ export function labelsOf(sql = ""): string[] | undefined {
 const TEXTS = /^(?:text|character)\b/;
 const NUMBERS = /^(?:bigint|integer|smallint|numeric.*|double precision|real)$/;
 
+/** Whether a type is one of the built-in types that have a collation. */
+export const isText = (type: string): boolean => TEXTS.test(type);
+
+/** Whether a column takes its key's collation with a new reference, or its old one back. */
+function changesCollation(
+  source: TableDescription,
+  target: TableDescription | undefined,
+  { name, collation }: ColumnDescription,
+): boolean {
+  const wanted = target?.columns.find((column) => column.name === name);
+  if (wanted === undefined || wanted.collation === collation) return false;
+
+  const refers = ({ constraints }: TableDescription) =>
+    [...constraints.values()].some((key) => isForeign(key) && key.columns.includes(name));
+  return isText(wanted.type) && refers(source) !== refers(target!);
+}
+
 /** How the values of a column become those of another type. */
 function conversion(name: string, from: string, to: string): string {
   if (NUMBERS.test(from) && NUMBERS.test(to)) return `${name}::${to}`;
@@ -123,14 +140,16 @@ function changeOf(
   const touched = new Set<string>();
   const anew = new Set<string>();
   const wantedOf = (name: string) => target?.columns.find((one) => one.name === name);
+  const changesType = (column: ColumnDescription) =>
+    wantedOf(column.name)?.type !== column.type || changesCollation(source!, target, column);
   // A generated column stops others from changing.
-  const typesChange = source?.columns.some(({ name, type }) => wantedOf(name)?.type !== type);
+  const typesChange = source?.columns.some(changesType);
   for (const column of source?.columns ?? []) {
     const wanted = wantedOf(column.name);
     const isAnew = wanted?.generated && (!column.generated || typesChange ||
       flattenCondition(column.default ?? "") !== flattenCondition(wanted.default ?? ""));
     if (isAnew) anew.add(column.name);
-    if (isAnew || wanted?.type !== column.type) touched.add(column.name);
+    if (isAnew || changesType(column)) touched.add(column.name);
   }
   return { table, source, target, touched, anew };
 }
@@ -498,7 +517,8 @@ function changeColumns(
     if (!isWider(column.type, wanted.type)) {
       losses.push(`type of ${keyOf(target)}.${column.name}: ${column.type} to ${wanted.type}`);
     }
-    alters.push(...changeColumn(dialect, source, column, wanted));
+    const isCollated = changesCollation(source, target, column);
+    alters.push(...changeColumn(dialect, source, column, wanted, isCollated));
   }
   for (const column of target.columns) {
     if (source.columns.some((one) => one.name === column.name)) continue;
@@ -513,6 +533,7 @@ function changeColumn(
   table: TableDescription,
   from: ColumnDescription,
   to: ColumnDescription,
+  isCollated: boolean,
 ): string[] {
   const here = qualified(table);
   const name = quote(to.name);
@@ -527,12 +548,12 @@ function changeColumn(
   // Models declare an identity only as the key of one column; any other stays.
   const wasKey = table.columns.every((column) => column.primaryKey > 0 === (column === from));
   if (from.identity && !isNumbered && wasKey) change("DROP IDENTITY");
-  if (from.type !== to.type) {
+  if (from.type !== to.type || isCollated) {
     if (content !== null && !to.generated && !isNumbered) {
       change("DROP DEFAULT");
       content = null;
     }
-    const { collation } = TEXTS.test(from.type) && TEXTS.test(to.type) ? from : to;
+    const { collation } = isText(from.type) && isText(to.type) && !isCollated ? from : to;
     const type = collation === undefined ? to.type : `${to.type} COLLATE ${collation}`;
     change(`TYPE ${type} USING ${conversion(name, from.type, to.type)}`);
     if (isNumbered && from.sequence) result.push(`ALTER SEQUENCE ${from.sequence} AS ${to.type}`);

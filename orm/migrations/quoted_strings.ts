@@ -1,4 +1,4 @@
-/** Old SQLite databases write strings in double quotes, which SQLite now refuses in new definitions. */
+/** Respells the parts of SQLite's stored definitions that it would refuse in a rebuilt table. */
 import { allTokensOf, quoteText, unquote } from "../_sql_tokens.ts";
 
 /** The words after which a table's or an index's definition has an expression. */
@@ -30,6 +30,23 @@ export function withSingleQuotes(sql: string, columns: readonly string[]): strin
     const isName = names.has(unquote(token).toLowerCase()) || PRECEDES_NAME.test(before) ||
       /^[.(]/.test(after);
     if (!isName) tokens[at] = quoteText(unquote(token));
+  }
+  return tokens.join("");
+}
+
+/** Writes `users.age` as `age` in the checks of `users`, which a rebuild gives another name. */
+export function withoutQualifiers(createTable: string, table: string): string {
+  const tokens = allTokensOf(createTable)
+    .flatMap((token) => /^\.?[\p{L}_]/u.test(token) ? token.split(/(?=\.)|(?<=\.)/) : token);
+  const words = tokens.flatMap((token, at) => /^(?:\s|--|\/\*)/.test(token) ? [] : at);
+
+  for (const [place, at] of words.entries()) {
+    const isQualifier = tokens[words[place + 1]!] === "." &&
+      unquote(tokens[at]!).toLowerCase() === table.toLowerCase();
+    if (!isQualifier) continue;
+
+    const start = tokens[words[place - 1]!] === "." ? words[place - 2]! : at;
+    tokens.fill("", start, words[place + 2]);
   }
   return tokens.join("");
 }

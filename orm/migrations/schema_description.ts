@@ -33,6 +33,11 @@ export interface ColumnDescription {
    * asked to look: a kind of values, or `mixed`; undefined for nothing.
    */
   readonly holds?: ValueKind | "mixed";
+  /**
+   * The kind that such a column probably stands for, where its rows do not prove it: the format of
+   * an empty `DATETIME`, or the dates in an `INTEGER`.
+   */
+  readonly resembles?: ValueKind;
 }
 
 /**

@@ -58,14 +58,6 @@ export function schemasOf({ tables }: SchemaDescription): string[] {
   return [...tables.values()].flatMap(({ schema }) => schema ?? []);
 }
 
-/** A description without the tables of other schemas that `managed` lacks: they may belong to another application. */
-export function within(managed: SchemaDescription, all: SchemaDescription): SchemaDescription {
-  const tables = [...all.tables].filter(([key, { schema }]) =>
-    schema === undefined || managed.tables.has(key)
-  );
-  return { ...all, tables: new Map(tables) };
-}
-
 /** The rows of a statement. */
 export async function read(
   connection: DriverConnection,

@@ -78,10 +78,26 @@ function typeOf(
   return dialect.typeName(kind, precision, scale);
 }
 
+const COLLATION = / COLLATE .*|$/is;
+
+/** A column's type, with the collation of the key that it references: an index serves no other. */
+function collatedType(dialect: Dialect, definition: ColumnDefinition): string {
+  const type = typeOf(dialect, definition);
+  if (dialect.name !== "postgres" || definition.kind !== "text") return type;
+
+  let key = definition;
+  const visited = new Set<ColumnDefinition>();
+  while (key.databaseType === undefined && key.references && !visited.has(key)) {
+    visited.add(key);
+    key = key.references().definition;
+  }
+  return type.replace(COLLATION, () => COLLATION.exec(typeOf(dialect, key))![0]);
+}
+
 /** The definition of one column. */
 export function columnSql(dialect: Dialect, column: Column, references: boolean): string {
   const { definition } = column;
-  const type = typeOf(dialect, definition);
+  const type = collatedType(dialect, definition);
   const parts = [
     dialect.identifier(column.name),
     dialect.kindComment?.(definition, type) ?? "",

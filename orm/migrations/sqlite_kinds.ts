@@ -35,7 +35,7 @@ export function kindsVersion(sql: string): number {
 }
 
 const KINDS = ("integer bigint real numeric text boolean timestamp datetime seconds milliseconds " +
-  "instant date time interval uuid blob json dynamic").split(" ");
+  "offset instant date time interval uuid blob json dynamic").split(" ");
 
 const IMPLIED: ReadonlyMap<string, ValueKind> = new Map([
   ["INTEGER", "integer"],

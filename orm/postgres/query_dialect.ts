@@ -21,6 +21,7 @@ const CAST_NAMES: Readonly<Record<Exclude<ScalarKind, "dynamic">, string>> = {
   milliseconds: "timestamp(3) with time zone",
   seconds: "timestamp(3) with time zone",
   datetime: "timestamp(3) with time zone",
+  offset: "timestamp(3) with time zone",
   instant: "timestamp with time zone",
   date: "date",
   time: "time without time zone",
@@ -187,6 +188,7 @@ export const queryDialect: Dialect = {
       case "milliseconds":
       case "seconds":
       case "datetime":
+      case "offset":
         return readDate(value);
       case "instant": {
         // A type without a zone is in UTC, as it was written.
@@ -222,17 +224,18 @@ export const queryDialect: Dialect = {
   },
 
   json: {
-    contains: ["(", " @> ", ")"],
+    // An adopted column may be of type json, which lacks these. The cast of a jsonb is a no-op.
+    contains: ["((", ")::jsonb @> ", ")"],
     value: (column, path) => part(column, path),
     text: (column, path) => `(${part(column, path)} #>> '{}')`,
     number: (column, path) => {
-      const value = part(column, path);
+      const value = `${part(column, path)}::jsonb`;
       return `CASE jsonb_typeof(${value}) WHEN 'number' THEN ` +
         `(${value} #>> '{}')::double precision END`;
     },
     has: (column, path) => `(${part(column, path)} IS NOT NULL)`,
     length: (column, path) => {
-      const value = part(column, path);
+      const value = `${part(column, path)}::jsonb`;
       return `CASE jsonb_typeof(${value}) WHEN 'array' THEN jsonb_array_length(${value}) END`;
     },
   },

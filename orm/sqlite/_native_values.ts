@@ -48,6 +48,7 @@ function timestampOf(value: string, kind: string): string | undefined {
     case "date":
       return `(substr(${value}, 1, 10) || ${MIDNIGHT})`;
     case "datetime":
+    case "offset":
       return `strftime(${ISO}, ${value})`;
     case "seconds":
       return `strftime(${ISO}, ${value}, 'unixepoch')`;
@@ -72,6 +73,8 @@ function fromTimestamp(moment: string, kind: string, microseconds: string): stri
       return `rtrim(rtrim(substr(${moment}, 12, 12) || ${microseconds}, '0'), '.')`;
     case "datetime":
       return `replace(replace(substr(${moment}, 1, 23), 'T', ' '), '.000', '')`;
+    case "offset":
+      return `(substr(${moment}, 1, 23) || '+00:00')`;
     case "seconds":
       return `CAST(strftime('%s', substr(${moment}, 1, 19)) AS INTEGER)`;
     case "milliseconds":

@@ -109,7 +109,7 @@ const RANKS: readonly PlainType[] = [
 /** SQLite's time functions, with the kinds whose stored values sort among their results. */
 const OWN_TIMES = new Map<string, readonly ValueKind[]>([
   ["datetime", ["datetime", "date"]],
-  ["date", ["date", "datetime", "timestamp", "instant"]],
+  ["date", ["date", "datetime", "offset", "timestamp", "instant"]],
   ["unixepoch", ["seconds"]],
   ["julianday", []],
 ]);
@@ -248,7 +248,8 @@ class Checker implements Rules<Term> {
     if (name.startsWith("AS ")) return this.#cast(first, name.slice(3));
     if (name === "count") return { type: "integer" };
     if (
-      name === "date" && !second && /^(?:date|timestamp|datetime|instant|clock)$/.test(first.type)
+      name === "date" && !second &&
+      /^(?:date|timestamp|datetime|offset|instant|clock)$/.test(first.type)
     ) {
       return { type: "date" };
     }
@@ -607,7 +608,8 @@ class Checker implements Rules<Term> {
         (type === "string"
           ? readMoment(text) !== undefined ||
             (kind === "instant" && readInstant(text) !== undefined)
-          : type === "timestamp" || (kind !== "date" && /^(?:datetime|clock|date)$/.test(type)));
+          : type === "timestamp" ||
+            (kind !== "date" && /^(?:datetime|offset|clock|date)$/.test(type)));
       if (!isRead) this.#toKind(term, kind, isSingle(term) && type === "string" && !isDated(kind));
     } else if (kind === "text") {
       if (type === "member" && !this.#columns) this.#toText(term);

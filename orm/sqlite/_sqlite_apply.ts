@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { withSingleQuotes } from "../migrations/quoted_strings.ts";
+import { withoutQualifiers, withSingleQuotes } from "../migrations/quoted_strings.ts";
 import {
   COPY,
   lossesOf,
@@ -146,7 +146,8 @@ async function withOwnChanges(
   const [insert, temporary, targets, sources, name] = copy;
   const table = unquote(name!);
   const columns = await read(connection, "SELECT name FROM pragma_table_xinfo(?)", table);
-  const sql = withSingleQuotes((await sqlOf(connection, table))!, columns.flat() as string[]);
+  const stored = (await sqlOf(connection, table))!;
+  const sql = withoutQualifiers(withSingleQuotes(stored, columns.flat() as string[]), table);
   const [present, wanted] = [parseTable(sql), parseTable(create)];
   // Without a history, only the columns that the migration does not mention count as added by hand.
   const known = expected ? parseTable(expected.sql) : {

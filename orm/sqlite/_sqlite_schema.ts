@@ -1,9 +1,11 @@
 import type { StatementSync } from "node:sqlite";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { apply, nameViewColumns } from "./_sqlite_apply.ts";
+import { defaultInFormat } from "../adoption/time_defaults.ts";
+import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
 import { conversionSql, fittingSql, isWiderKind } from "../migrations/convert_kind.ts";
 import { createTableSql, indexSql, tablesAmong, viewSql } from "../migrations/schema_sql.ts";
-import { withSingleQuotes } from "../migrations/quoted_strings.ts";
+import { withoutQualifiers, withSingleQuotes } from "../migrations/quoted_strings.ts";
 import { sqliteTrialScript } from "../migrations/sqlite_trial_script.ts";
 import { withKinds } from "../migrations/sqlite_kinds.ts";
 import { isLimited, isWiderSize, writeLabel } from "../migrations/sqlite_sizes.ts";
@@ -49,7 +51,7 @@ import type {
 } from "../migrations/schema_description.ts";
 import { TABLE } from "../table.ts";
 
-/** Describes a SQLite database. Tables whose names start with `sqlite_` or an underscore are left out. */
+/** Describes a SQLite database. SQLite's own tables and those of other tools are left out. */
 async function introspect(connection: DriverConnection): Promise<SchemaDescription> {
   const tables = new Map<string, TableDescription>();
   const others = new Map<string, OtherDescription>();
@@ -64,7 +66,8 @@ async function introspect(connection: DriverConnection): Promise<SchemaDescripti
       string,
     ][],
   );
-  const hidden = (name: string) => /^(?:sqlite_|_)/i.test(name) || kinds.get(name) === "shadow";
+  const hidden = (name: string) =>
+    /^sqlite_/i.test(name) || BOOKKEEPING_TABLES.includes(name) || kinds.get(name) === "shadow";
   for (const [type, name, , sql] of master as string[][]) {
     if (type !== "table" || hidden(name!)) continue;
     if (kinds.get(name!) === "virtual") {
@@ -84,7 +87,7 @@ async function introspect(connection: DriverConnection): Promise<SchemaDescripti
     const names = columns.map(([column]) => column as string);
     tables.set(name!, {
       name: name!,
-      sql: withSingleQuotes(sql!, names),
+      sql: withoutQualifiers(withSingleQuotes(sql!, names), name!),
       columns: columns.map((row) => ({
         name: row[0] as string,
         type: row[1] as string,
@@ -136,7 +139,7 @@ async function diff(
       statements.push(target.sql, ...target.indexes.values());
       continue;
     }
-    const change = diffTable(source, target, oldNames[target.name] ?? target.name, losses);
+    const change = diffTable(dialect, source, target, oldNames[target.name] ?? target.name, losses);
     statements.push(...change);
   }
   for (const { name } of middle.tables.values()) {
@@ -291,6 +294,7 @@ function convertedSql(
 }
 
 function diffTable(
+  dialect: Dialect,
   source: TableDescription,
   target: TableDescription,
   oldName: string,
@@ -333,11 +337,18 @@ function diffTable(
     if (loss !== undefined) losses.push(`type of ${target.name}.${column.name}: ${loss}`);
 
     const value = convertedSql(target.name, before, after, loss !== undefined);
-    read.push(filled ? `coalesce(${value}, ${to.default})` : value);
+    const preset = defaultInFormat(dialect, after.kind, to.default ?? "") ?? to.default;
+    read.push(filled ? `coalesce(${value}, ${preset})` : value);
   }
   for (const column of target.columns) {
     if (has(old, column.name)) continue;
     refuseWithoutValue(target.name, column, gone);
+
+    const { kind } = columnNamed(wanted, column.name)!;
+    const preset = defaultInFormat(dialect, kind, column.default ?? "");
+    if (copied.length === 0 || preset === undefined || preset === column.default) continue;
+    copied.push(quote(column.name));
+    read.push(preset);
   }
   if (copied.length > 0 && hasOwnRowid(old, wanted)) {
     // An index of full text, for one, points at rows by this number.

@@ -23,7 +23,7 @@ export const isTemporal = (kind: ValueKind | undefined): kind is ValueKind =>
   isDated(kind) || kind === "time" || kind === "interval";
 /** Whether rows that plain SQL wrote may have other texts than ours for a value of this kind. */
 export const hasSeveralFormats = (kind: ValueKind): boolean =>
-  /^(?:timestamp|datetime|instant|time)$/.test(kind);
+  /^(?:timestamp|datetime|offset|instant|time)$/.test(kind);
 /** Whether times of a kind are integers, with which SQL for SQLite may well calculate. */
 export const isEpoch = (kind: string | undefined): boolean =>
   kind === "seconds" || kind === "milliseconds";

@@ -33,6 +33,16 @@ interface Finding {
   readonly fullWrites: number;
   readonly nextFullAt: number;
   readonly lastRowid: DriverValue;
+  readonly anchor: Anchor | undefined;
+}
+
+/**
+ * A row shortly before a table's end. SQLite reuses the rowids of deleted last rows, so new rows
+ * are looked for after this one, for as long as it is there with its value.
+ */
+interface Anchor {
+  readonly rowid: DriverValue;
+  readonly value: DriverValue;
 }
 
 /** The findings of one database, shared with its transactions. */
@@ -116,15 +126,29 @@ export class ForeignValues implements StoredValueChecks {
     const isSmall = lastRowid === null
       ? await read(`SELECT 1 FROM ${table} LIMIT 1 OFFSET ${SMALL_TABLE_ROWS}`) === undefined
       : Number(lastRowid) <= SMALL_TABLE_ROWS;
-    if (before === undefined || isSmall || this.#isDue(before, start)) {
+
+    const select = `SELECT rowid, quote(t.${dialect.identifier(column.name)}) FROM ${table} AS t`;
+    const isAnchored = !isSmall && lastRowid !== null && before?.anchor !== undefined &&
+      (await read(`${select} WHERE rowid = ${before.anchor.rowid}`))?.[1] === before.anchor.value;
+    let anchor = isAnchored && lastRowid === before.lastRowid ? before.anchor : undefined;
+    if (!isSmall && lastRowid !== null) anchor ??= await readAnchor(select, read);
+
+    const isLost = lastRowid !== null && !isAnchored;
+    if (before === undefined || isSmall || isLost || this.#isDue(before, start)) {
       const isForeign = await holdsForeign(dialect, column, "1", read);
       const nextFullAt = start + (systemClock.monotonic() - start) * RECHECK_FACTOR;
-      return { isForeign, writes, fullWrites, nextFullAt, lastRowid };
+      return { isForeign, writes, fullWrites, nextFullAt, lastRowid, anchor };
     }
-    const hasMore = lastRowid !== before.lastRowid &&
-      await holdsForeign(dialect, column, `rowid > ${before.lastRowid ?? 0}`, read);
-    return { ...before, isForeign: before.isForeign || hasMore, writes, lastRowid };
+
+    const hasMore = isAnchored &&
+      await holdsForeign(dialect, column, `rowid > ${before.anchor!.rowid}`, read);
+    return { ...before, isForeign: before.isForeign || hasMore, writes, lastRowid, anchor };
   }
+}
+
+async function readAnchor(select: string, read: Read): Promise<Anchor | undefined> {
+  const row = await read(`${select} ORDER BY rowid DESC LIMIT 1 OFFSET ${SMALL_TABLE_ROWS}`);
+  return row && { rowid: row[0]!, value: row[1]! };
 }
 
 function tableText(dialect: Dialect, { table: { schema, name } }: StoredColumn): string {

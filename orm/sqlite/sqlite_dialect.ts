@@ -43,6 +43,7 @@ const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
   milliseconds: "INTEGER",
   seconds: "INTEGER",
   datetime: "TEXT",
+  offset: "TEXT",
   instant: "TEXT",
   date: "TEXT",
   time: "TEXT",
@@ -61,6 +62,7 @@ const notNumber = (value: string) => `${value} >= ''`;
 /** Conditions that values are not in the form that compares, by their kinds. */
 const FOREIGN: Partial<Record<ValueKind, (value: string) => string>> = {
   timestamp: (value) => `${value} NOT GLOB '????-??-??T??:??:??.???Z'`,
+  offset: (value) => `${value} NOT GLOB '????-??-??T??:??:??.???+00:00'`,
   instant: (value) => `${value} NOT GLOB '????-??-??T??:??:??.??????Z'`,
   date: (value) => `${value} NOT GLOB '????-??-??'`,
   time: (value) => `${value} GLOB '????-??-??T??:??:??.???Z'`,
@@ -85,6 +87,7 @@ const NOW: Partial<Record<ValueKind, string>> = {
   date: "date('now')",
   time: "rtrim(rtrim(strftime('%H:%M:%f', 'now'), '0'), '.')",
   datetime: "datetime('now')",
+  offset: "strftime('%Y-%m-%dT%H:%M:%f+00:00', 'now')",
   instant: "strftime('%Y-%m-%dT%H:%M:%f000Z', 'now')",
   milliseconds: "CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER)",
   seconds: "CAST(strftime('%s', 'now') AS INTEGER)",
@@ -96,6 +99,7 @@ const FOREIGN_KEYS: Partial<Record<ValueKind, Wrapping>> = {
   datetime: ["moment_key(", ", 'datetime')"],
   milliseconds: ["moment_key(", ", 'milliseconds')"],
   seconds: ["moment_key(", ", 'seconds')"],
+  offset: ["moment_key(", ", 'offset')"],
   instant: ["moment_key(", ", 'instant')"],
   date: ["moment_key(", ", 'date')"],
   time: ["moment_key(", ", 'time')"],
@@ -254,6 +258,7 @@ export const sqliteDialect: Dialect = {
       case "milliseconds":
       case "seconds":
       case "datetime":
+      case "offset":
         return readMoment(value, kind) ?? unreadable(kind, value);
       case "instant":
         return readInstant(value) ?? unreadable(kind, value);
@@ -364,6 +369,7 @@ function encodeChecked(kind: ValueKind, checked: unknown): DriverValue {
     case "milliseconds":
     case "seconds":
     case "datetime":
+    case "offset":
       return writeMoment(checked as Date, kind);
     case "real":
       if (Number.isNaN(checked)) {

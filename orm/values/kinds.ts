@@ -159,7 +159,7 @@ export function inKind(expression: Sql, to: ValueKind): Sql {
 }
 
 /** The kinds whose text says which moment it is, to the millisecond at most. */
-const SPELLED_OUT: readonly (ValueKind | undefined)[] = ["timestamp", "datetime", "date"];
+const SPELLED_OUT: readonly (ValueKind | undefined)[] = ["timestamp", "datetime", "offset", "date"];
 
 /** An expression in the form in which a column of days or times keeps them, where it may have another. */
 export function inFormOf({ kind }: Sql, expression: Sql): Sql {
@@ -181,6 +181,7 @@ export function inFormOf({ kind }: Sql, expression: Sql): Sql {
 const FORMATS: readonly (ValueKind | undefined)[] = [
   "timestamp",
   "datetime",
+  "offset",
   "milliseconds",
   "seconds",
 ];

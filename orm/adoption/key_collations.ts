@@ -1,0 +1,72 @@
+/**
+ * PostgreSQL uses an index only for comparisons in the index's collation. `text()` asks for "C",
+ * while an adopted key has the database's collation, so a new reference must take its key's.
+ *
+ * @module
+ */
+import { columnDefinition, isText } from "../migrations/postgres_diff.ts";
+import type {
+  ColumnDescription,
+  Renames,
+  SchemaDescription,
+  TableDescription,
+} from "../migrations/schema_description.ts";
+
+/** The column that a column's foreign key leads to. */
+function referencedBy(table: TableDescription, column: string) {
+  for (const { columns, target, targetColumns } of table.constraints.values()) {
+    const name = targetColumns?.[columns.indexOf(column)];
+    if (target !== null && name !== undefined) return { key: target, name };
+  }
+  return undefined;
+}
+
+/** The target, in which new references have their keys' collations and other columns keep theirs. */
+export function withKeyCollations(
+  present: SchemaDescription,
+  target: SchemaDescription,
+  { tables: renamedTables = {}, columns: renamedColumns = {} }: Renames = {},
+): SchemaDescription {
+  if (target.types === undefined) return target;
+
+  const oldKeys = new Map(Object.entries(renamedTables).map(([old, key]) => [key, old]));
+  const collationOf = (
+    key: string,
+    column: ColumnDescription,
+    visited: readonly ColumnDescription[],
+  ): string | undefined => {
+    const oldTable = present.tables.get(oldKeys.get(key) ?? key);
+    const old = oldTable?.columns.find(({ name, type }) =>
+      (renamedColumns[`${key}.${name}`] ?? name) === column.name && isText(type)
+    );
+    const { collation } = old ?? column;
+
+    const reference = referencedBy(target.tables.get(key)!, column.name);
+    if (reference === undefined || visited.includes(column)) return collation;
+    if (old !== undefined && referencedBy(oldTable!, old.name) !== undefined) return collation;
+
+    const parent = target.tables.get(reference.key)?.columns
+      .find(({ name, type }) => name === reference.name && isText(type));
+    const isChosen = collation !== undefined && collation !== '"C"';
+    if (parent === undefined || isChosen) return collation;
+    return collationOf(reference.key, parent, [...visited, column]);
+  };
+
+  const tables = [...target.tables].map(([key, table]) => {
+    let { sql } = table;
+    const columns = table.columns.map((column) => {
+      if (!isText(column.type)) return column;
+
+      const { collation: _, ...plain } = column;
+      const collation = collationOf(key, column, []);
+      const changed = collation === undefined ? plain : { ...plain, collation };
+      sql = sql.replace(
+        `\n  ${columnDefinition(column)}`,
+        () => `\n  ${columnDefinition(changed)}`,
+      );
+      return changed;
+    });
+    return [key, { ...table, sql, columns }] as const;
+  });
+  return { ...target, tables: new Map(tables) };
+}
