@@ -21,7 +21,7 @@ function referencedBy(table: TableDescription, column: string) {
   return undefined;
 }
 
-/** The target, in which new references have their keys' collations and other columns keep theirs. */
+/** Gives the target's new references their keys' collations. Other columns keep their own. */
 export function withKeyCollations(
   present: SchemaDescription,
   target: SchemaDescription,

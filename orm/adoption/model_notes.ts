@@ -14,6 +14,9 @@ import { columnNamed, parseTable } from "../sqlite/sqlite_table.ts";
 const UPDATED = /^(?:last|date)?_?(?:updated?|modified|changed)_?(?:at|on|date|time)?$/i;
 const CREATED = /^(?:date)?_?(?:created?|inserted|added)_?(?:at|on|date|time)?$/i;
 
+// floor-ignore: source text for the user's models
+const CLOCK = { date: "new Date()", milliseconds: "Date.now()" };
+
 const COLLATION_NOTE = "The text columns keep the database's collation, but a new text() " +
   'column sorts by bytes. For a column like the others, write text().databaseType("text").';
 
@@ -64,15 +67,15 @@ function fillingNote(
 /** The present moment as a value for a column. */
 function presentSource({ resembles }: ColumnDescription, builder: string): string | undefined {
   if (builder.endsWith(".array()")) return undefined;
-  if (builder.startsWith("timestamp(")) return "new Date()";
-  if (builder === "instant()" || builder === "text()") return "new Date().toISOString()";
-  if (resembles === "seconds") return "Math.floor(Date.now() / 1000)";
-  return resembles === "milliseconds" ? "Date.now()" : undefined;
+  if (builder.startsWith("timestamp(")) return CLOCK.date;
+  if (builder === "instant()" || builder === "text()") return `${CLOCK.date}.toISOString()`;
+  if (resembles === "seconds") return `Math.floor(${CLOCK.milliseconds} / 1000)`;
+  return resembles === "milliseconds" ? CLOCK.milliseconds : undefined;
 }
 
 function postgresGuess(builder: string): string | undefined {
   if (!builder.startsWith("instant(")) return undefined;
-  return "These are instant(), which is read as a string with microseconds. For a Date, add --dates";
+  return "These are instant(), which is a string with microseconds. For a Date, add --dates";
 }
 
 /** Returns the notes on a description's models. Each lists its columns on the lines below it. */

@@ -102,7 +102,7 @@ for (const [rows, deleted] of [[101, 1], [500, 50], [500, 300]]) {
   });
 }
 
-ifAllowed.test("`introspect` names what Drizzle's columns may mean, and who filled them", async () => {
+ifAllowed.test("`introspect` names what columns may mean, and who filled them", async () => {
   const script = `CREATE TABLE t (id text PRIMARY KEY, createdAt integer, updatedAt integer,
     done integer DEFAULT false, tags text, size integer);
     INSERT INTO t VALUES ('a', 1577958178, 1577958178703, 1, '[1]', 1073741824)`;
