@@ -29,6 +29,7 @@ export {
   type JsonStep,
   jsonText,
 } from "./expressions/json.ts";
+export type { Coalesced, NullableBy } from "./expressions/nulls.ts";
 export { comparable, type Operand } from "./expressions/operands.ts";
 export { asc, desc, Order, orderList, orderOf } from "./expressions/order.ts";
 export { caseWhen, cast, coalesce, now } from "./expressions/scalars.ts";

@@ -3,6 +3,7 @@ import { expressionOf, Sql } from "../sql.ts";
 import { EQUALITY_KEY } from "../values/keys.ts";
 import { asPostgresOperand } from "../values/precedence.ts";
 import { leftSide, type Operand, operand, text } from "./operands.ts";
+import type { NullableBy } from "./nulls.ts";
 
 /** Compares two lists: by PostgreSQL's operator, or on SQLite by the elements of their JSON. */
 function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean> {
@@ -49,10 +50,10 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
  *
  * @category Expressions
  */
-export function arrayContains<T extends unknown[] | null>(
-  array: Sql<T>,
-  elements: NoInfer<Operand<T>>,
-): Sql<boolean> {
+export function arrayContains<T extends unknown[] | null, L = unknown, R = unknown>(
+  array: Sql<T> & L,
+  elements: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   return compareLists(leftSide(array, EQUALITY_KEY), "@>", operand(array, elements));
 }
 
@@ -63,10 +64,10 @@ export function arrayContains<T extends unknown[] | null>(
  *
  * @category Expressions
  */
-export function arrayContained<T extends unknown[] | null>(
-  array: Sql<T>,
-  elements: NoInfer<Operand<T>>,
-): Sql<boolean> {
+export function arrayContained<T extends unknown[] | null, L = unknown, R = unknown>(
+  array: Sql<T> & L,
+  elements: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   return compareLists(operand(expressionOf(array), elements), "@>", leftSide(array, EQUALITY_KEY));
 }
 
@@ -77,9 +78,9 @@ export function arrayContained<T extends unknown[] | null>(
  *
  * @category Expressions
  */
-export function arrayOverlaps<T extends unknown[] | null>(
-  array: Sql<T>,
-  elements: NoInfer<Operand<T>>,
-): Sql<boolean> {
+export function arrayOverlaps<T extends unknown[] | null, L = unknown, R = unknown>(
+  array: Sql<T> & L,
+  elements: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   return compareLists(leftSide(array, EQUALITY_KEY), "&&", operand(array, elements));
 }

@@ -13,6 +13,7 @@ import {
   type Operand,
   operand,
 } from "./operands.ts";
+import type { NullableBy } from "./nulls.ts";
 
 function compare(left: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
   const key = sorts ? SORT_KEY : keyForEquality(expressionOf(left), [right]);
@@ -65,7 +66,10 @@ function compare(left: Sql, operator: string, right: unknown, sorts = false): Sq
  *
  * @category Start here
  */
-export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+export function eq<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("eq", arguments, 2);
   return compare(left, " = ", right);
 }
@@ -77,7 +81,10 @@ export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  *
  * @category Expressions
  */
-export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+export function ne<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("ne", arguments, 2);
   return compare(left, " <> ", right);
 }
@@ -89,7 +96,10 @@ export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  *
  * @category Expressions
  */
-export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+export function lt<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("lt", arguments, 2);
   return compare(left, " < ", right, true);
 }
@@ -101,7 +111,10 @@ export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  *
  * @category Expressions
  */
-export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+export function lte<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("lte", arguments, 2);
   return compare(left, " <= ", right, true);
 }
@@ -113,7 +126,10 @@ export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  *
  * @category Expressions
  */
-export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+export function gt<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("gt", arguments, 2);
   return compare(left, " > ", right, true);
 }
@@ -125,7 +141,10 @@ export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
  *
  * @category Expressions
  */
-export function gte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+export function gte<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: NoInfer<Operand<T>> & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("gte", arguments, 2);
   return compare(left, " >= ", right, true);
 }
@@ -150,7 +169,9 @@ function combine(name: "and" | "or", conditions: readonly (Sql | undefined)[]): 
  *
  * @category Expressions
  */
-export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
+export function and<C extends (Sql | undefined)[]>(
+  ...conditions: C
+): NullableBy<boolean, C[number]> {
   return combine("and", conditions);
 }
 
@@ -162,7 +183,9 @@ export function and(...conditions: (Sql | undefined)[]): Sql<boolean> {
  *
  * @category Expressions
  */
-export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
+export function or<C extends (Sql | undefined)[]>(
+  ...conditions: C
+): NullableBy<boolean, C[number]> {
   return combine("or", conditions);
 }
 
@@ -187,7 +210,9 @@ export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
  *
  * @category Expressions
  */
-export function optionalOr(...conditions: (Sql | undefined)[]): Sql<boolean> | undefined {
+export function optionalOr<C extends (Sql | undefined)[]>(
+  ...conditions: C
+): NullableBy<boolean, C[number]> | undefined {
   const given = conditions.filter((condition) => {
     if (condition === undefined) return false;
     // An empty `and()` is a group of absent filters.
@@ -204,7 +229,7 @@ export function optionalOr(...conditions: (Sql | undefined)[]): Sql<boolean> | u
  *
  * @category Expressions
  */
-export function not(condition: Sql): Sql<boolean> {
+export function not<C extends Sql>(condition: C): NullableBy<boolean, C> {
   refuseExtra("not", arguments, 1);
   const { chunks } = conditionOf(condition, "not()");
   const [only] = chunks;
@@ -219,10 +244,10 @@ export function not(condition: Sql): Sql<boolean> {
  *
  * @category Expressions
  */
-export function inArray<T>(
-  left: Sql<T>,
-  right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
-): Sql<boolean> {
+export function inArray<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: (readonly NoInfer<NonNullable<T>>[] | SqlSource) & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("inArray", arguments, 2);
   return membership(left, "IN", "1 = 0", right);
 }
@@ -234,10 +259,10 @@ export function inArray<T>(
  *
  * @category Expressions
  */
-export function notInArray<T>(
-  left: Sql<T>,
-  right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
-): Sql<boolean> {
+export function notInArray<T, L = unknown, R = unknown>(
+  left: Sql<T> & L,
+  right: (readonly NoInfer<NonNullable<T>>[] | SqlSource) & R,
+): NullableBy<boolean, L | R> {
   refuseExtra("notInArray", arguments, 2);
   return membership(left, "NOT IN", "1 = 1", right);
 }
@@ -273,11 +298,11 @@ const MAX_SEPARATE = 8;
  *
  * @category Expressions
  */
-export function between<T>(
-  left: Sql<T>,
-  low: NoInfer<Operand<T>>,
-  high: NoInfer<Operand<T>>,
-): Sql<boolean> {
+export function between<T, L = unknown, Low = unknown, High = unknown>(
+  left: Sql<T> & L,
+  low: NoInfer<Operand<T>> & Low,
+  high: NoInfer<Operand<T>> & High,
+): NullableBy<boolean, L | Low | High> {
   refuseExtra("between", arguments, 3);
   const [from, to] = [low, high].map((bound) =>
     asOperand(operand(expressionOf(left), bound, SORT_KEY), BINDING.order, "right")

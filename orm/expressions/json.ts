@@ -5,6 +5,7 @@ import { Sql, value } from "../sql.ts";
 import { typed } from "../values/kinds.ts";
 import { asOperand, asPostgresOperand, BINDING } from "../values/precedence.ts";
 import { text } from "./operands.ts";
+import type { NullableBy } from "./nulls.ts";
 
 /**
  * A step into JSON: the name of an object's member, or an array's index; -1 is the last one.
@@ -52,7 +53,7 @@ function jsonPart<T>(
  *
  * @category Expressions
  */
-export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): Sql<T | null> {
+export function jsonGet<T = unknown>(column: Sql, ...path: JsonStep[]): NullableBy<T | null, null> {
   return jsonPart("value", column, path, "json");
 }
 
@@ -126,7 +127,7 @@ export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null>
  *
  * @category Expressions
  */
-export function jsonContains(column: Sql, part: unknown): Sql<boolean> {
+export function jsonContains<L extends Sql, R>(column: L, part: R): NullableBy<boolean, L | R> {
   const piece = (index: 0 | 1 | 2) => text((dialect) => dialect.json.contains[index]);
   const left = asPostgresOperand(typed(column)).chunks;
   const right = asPostgresOperand(value(part, "json")).chunks;

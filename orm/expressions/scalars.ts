@@ -5,24 +5,38 @@ import { DatabaseError } from "../errors.ts";
 import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
 import { type Operand, text } from "./operands.ts";
+import type { Coalesced, NullableBy } from "./nulls.ts";
 
 /**
- * The first of the values that is not NULL.
+ * Operands of which the last is not NULL. Plain SQL or a placeholder there is inferred as such.
+ *
+ * @internal
+ */
+type Fallbacks<T> = [...Operand<T>[], NonNullable<T> | Sql<NonNullable<T>>];
+
+/**
+ * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.
  *
  * @see {@linkcode add} for an example.
  *
  * @category Expressions
  */
-export function coalesce<T>(
-  expression: Sql<T | null> | Sql<T>,
-  ...others: NoInfer<Operand<T>>[]
-): Sql<NonNullable<T>> {
+export function coalesce<T, E = unknown, Others extends Fallbacks<T> = Fallbacks<T>>(
+  expression: (Sql<T | null> | Sql<T>) & E,
+  ...others: Others
+): Coalesced<T, [E, ...Others]>;
+/** The first of the values that is not NULL, where the last one may be NULL too. */
+export function coalesce<T, E = unknown, Others extends Operand<T>[] = Operand<T>[]>(
+  expression: (Sql<T | null> | Sql<T>) & E,
+  ...others: Others
+): Coalesced<T, [E, ...Others]>;
+export function coalesce(expression: Sql, ...others: unknown[]): Sql {
   // A plain value takes the kind of the first operand, unless that would lose its fraction.
   const rest = others.map((other) =>
     isFractionFor(expression, other) ? value(other) : valueFor(expression, other)
   );
   const result = oneOf([expression, ...rest], (results) => sql`coalesce(${join(results)})`);
-  return (result.kind === undefined ? result.reads("text") : result) as Sql<NonNullable<T>>;
+  return result.kind === undefined ? result.reads("text") : result;
 }
 
 /**
@@ -32,10 +46,14 @@ export function coalesce<T>(
  *
  * @category Expressions
  */
-export function caseWhen<T>(
-  branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
-  otherwise: NoInfer<Sql<T>>,
-): Sql<T>;
+export function caseWhen<
+  T,
+  B extends readonly (readonly [Sql, Sql])[] = readonly (readonly [Sql, Sql])[],
+  O = unknown,
+>(
+  branches: readonly (readonly [condition: Sql, result: Sql<T>])[] & B,
+  otherwise: NoInfer<Sql<T>> & O,
+): NullableBy<T, B[number][1] | O>;
 /** `CASE WHEN … THEN … END`, which is NULL where no condition is met. */
 export function caseWhen<T>(
   branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
@@ -59,6 +77,7 @@ export function caseWhen<T>(
 /**
  * A value brought into a kind by the database: `CAST(… AS …)`, with PostgreSQL's result on SQLite too.
  * Days and times of day are those of UTC. A value that the kind does not have fails with `bad_value`.
+ * As with `sql`, the caller states `T`: include `null` if the value may be NULL.
  *
  * @see {@linkcode add} for an example.
  *

@@ -5,6 +5,7 @@ import { BAD_QUERY } from "../_options.ts";
 import { type Derived, expressionOf, Sql, sql, value } from "../sql.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import { dialectCondition, text } from "./operands.ts";
+import type { NullableBy } from "./nulls.ts";
 
 /**
  * Whether text fits a pattern of `%` and `_`; a backslash makes them plain ({@linkcode escapeLike}).
@@ -41,7 +42,10 @@ import { dialectCondition, text } from "./operands.ts";
  *
  * @category Expressions
  */
-export function like(left: Sql<string> | Sql<string | null>, pattern: string | Sql): Sql<boolean> {
+export function like<L extends Sql<string | null>, R extends string | Sql>(
+  left: L,
+  pattern: R,
+): NullableBy<boolean, L | R> {
   refuseExtra("like", arguments, 2);
   return likeness(left, pattern, false);
 }
@@ -53,11 +57,11 @@ export function like(left: Sql<string> | Sql<string | null>, pattern: string | S
  *
  * @category Expressions
  */
-export function ilike(
-  left: Sql<string> | Sql<string | null>,
-  pattern: string | Sql,
+export function ilike<L extends Sql<string | null>, R extends string | Sql>(
+  left: L,
+  pattern: R,
   options?: CaseOptions,
-): Sql<boolean> {
+): NullableBy<boolean, L | R> {
   refuseExtra("ilike", arguments, 3);
   if (!isUnicode("ilike()", options)) return likeness(left, pattern, true);
   return likeness(inUnicode("lower", left), inUnicode("lower", value(pattern, "text")), false);

@@ -6,6 +6,7 @@ import { join, raw, Sql, sql, valueFor } from "../sql.ts";
 import { oneOf, typed } from "../values/kinds.ts";
 import { comparable, type Operand, text } from "./operands.ts";
 import { Order, orderList } from "./order.ts";
+import type { NullableBy } from "./nulls.ts";
 
 /**
  * Where a window's frame begins or ends.
@@ -48,6 +49,22 @@ export interface WindowOptions {
   /** The rows that count; those up to the current one where it is left out. */
   frame?: WindowFrame;
 }
+
+/**
+ * A frame without the current row, which may therefore be empty.
+ *
+ * @internal
+ */
+type SparseFrame = { start: { following: number } } | { end: { preceding: number } } | {
+  exclude: "current row" | "group";
+};
+
+/**
+ * The value of one row of a frame, which is NULL if the frame is empty.
+ *
+ * @internal
+ */
+type FrameValue<T, E> = NullableBy<T, E> & { readonly readsFrame?: true };
 
 const WINDOW_RULES = { partitionBy: "array", orderBy: "array", frame: "object" } as const;
 const UNITS = ["rows", "range", "groups"];
@@ -144,6 +161,15 @@ function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
  *
  * @category Expressions
  */
+export function over<T, E = unknown>(
+  expression: Sql<T> & E,
+  window: WindowOptions & { frame: SparseFrame },
+): NullableBy<T, "readsFrame" extends keyof E ? null : E>;
+/** Computes an aggregate or a window function over a window whose frame has the current row. */
+export function over<T, E = unknown>(
+  expression: Sql<T> & E,
+  window?: WindowOptions,
+): NullableBy<T, E>;
 export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> {
   window = checkOptions("over()", window, WINDOW_RULES, BAD_QUERY);
   const parts: Sql[] = [];
@@ -262,7 +288,7 @@ export function lead<T>(
  *
  * @category Expressions
  */
-export function firstValue<T>(expression: Sql<T>): Sql<T> {
+export function firstValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T, E> {
   return new Sql<T>(
     ["first_value(", ...typed(expression, true).chunks, ")"],
     expression.kind,
@@ -277,7 +303,7 @@ export function firstValue<T>(expression: Sql<T>): Sql<T> {
  *
  * @category Expressions
  */
-export function lastValue<T>(expression: Sql<T>): Sql<T> {
+export function lastValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T, E> {
   return new Sql<T>(
     ["last_value(", ...typed(expression, true).chunks, ")"],
     expression.kind,

@@ -21,8 +21,10 @@ export type FieldValue<F, S extends Scope, Outer = never> = F extends Column<inf
   : string extends N ? T
   : N extends Outer ? T
   : { readonly "needs a join of": N }
-  : F extends Sql<infer T>
-    ? string extends keyof S ? T : null extends S[TablesOf<F> & keyof S] ? T | null : T
+  : F extends Sql<infer T> ? "~" extends keyof F ? T | null
+    : string extends keyof S ? T
+    : null extends S[TablesOf<F> & keyof S] ? T | null
+    : T
   : F extends TableBase ? NameOf<F> extends keyof S ? S[NameOf<F>] : InferSelect<F>
   : { [K in keyof F]: FieldValue<F[K], S, Outer> };
 
@@ -71,7 +73,7 @@ export type SubqueryRow<T> = { [K in keyof T as K extends string ? K : never]: V
  *
  * @category Queries
  */
-export type ValueOf<C> = C extends Sql<infer T> ? T : never;
+export type ValueOf<C> = C extends Sql<infer T> ? "~" extends keyof C ? T | null : T : never;
 
 /**
  * The same tables where an outer join may miss each.

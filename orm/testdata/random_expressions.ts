@@ -44,9 +44,12 @@ function unwrap(argument) {
   return Object.fromEntries(Object.entries(argument).map(([key, item]) => [key, unwrap(item)]));
 }
 
-function codeOf(argument) {
+/** The source code of a value or an expression. */
+export function codeOf(argument) {
   if (argument instanceof Drawn) return argument.code;
   if (Array.isArray(argument)) return `[${argument.map(codeOf).join(", ")}]`;
+  if (argument instanceof Date) return `new Date("${argument.toISOString()}")`;
+  if (argument instanceof Uint8Array) return `Uint8Array.of(${argument.join(", ")})`;
   if (typeof argument === "bigint") return `${argument}n`;
   if (argument?.constructor !== Object) return JSON.stringify(argument);
   const members = Object.entries(argument).map(([key, item]) => `${key}: ${codeOf(item)}`);

@@ -1,0 +1,34 @@
+/** The types that carry a possible NULL from the operands to a selected field. */
+import type { Sql, SqlSource, TablesOf } from "../sql.ts";
+
+/**
+ * The reasons for which an operand may be NULL: `~` by itself, and `~name` if an outer join misses
+ * that table. Plain SQL without a type gives none.
+ *
+ * @internal
+ */
+export type NullMarks<Operand> = Operand extends Sql<infer T> ?
+    | (unknown extends T ? Operand extends { readonly table: string } ? "~" : never
+      : null extends T ? "~"
+      : never)
+    | (string extends TablesOf<Operand> ? never : `~${TablesOf<Operand>}`)
+  : Operand extends SqlSource | null ? "~"
+  : never;
+
+/**
+ * An expression that is read as `T | null` if one of its operands may be NULL, also by an outer
+ * join. It remains an `Sql<T>`, so that any condition can be kept as an `Sql<boolean>`.
+ *
+ * @category Expressions
+ */
+export type NullableBy<T, Operands> = Sql<T> & { readonly [Mark in NullMarks<Operands>]?: true };
+
+/**
+ * The result of `coalesce()`: as certain as its last operand that has no NULL of its own.
+ *
+ * @category Expressions
+ */
+export type Coalesced<T, Operands> = Operands extends readonly [...infer Before, infer Last]
+  ? "~" extends NullMarks<Last> ? Coalesced<T, Before> : NullableBy<NonNullable<T>, Last>
+  : Operands extends readonly [infer First, ...(infer Other)[]] ? Coalesced<T, [First, Other]>
+  : Sql<NonNullable<T> | null>;

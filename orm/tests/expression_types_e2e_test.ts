@@ -1,0 +1,177 @@
+// @ts-nocheck Expressions are made at run time.
+/** Runs random expressions, and asks the compiler whether their rows fit the inferred types. */
+import { assert, assertEquals } from "@std/assert";
+import { fromFileUrl } from "@std/path";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import * as orm from "../mod.ts";
+import { COLUMNS, declareAll, rowsOf } from "../testdata/expression_columns.ts";
+import {
+  AGGREGATES,
+  codeOf,
+  Drawer,
+  SCALARS,
+  WINDOW_FUNCTIONS,
+} from "../testdata/random_expressions.ts";
+
+const CASES_PER_FUNCTION = IS_SOAK ? 50 : 4;
+const MIN_COMPILED_SHARE = 3 / 4;
+const FUNCTIONS = { ...SCALARS, ...AGGREGATES, ...WINDOW_FUNCTIONS };
+const NAMES = Object.keys(COLUMNS);
+const FRAMES = [
+  { unit: "rows", start: { preceding: 2 } },
+  { unit: "rows", start: { preceding: 2 }, end: { preceding: 1 } },
+  { unit: "rows", start: { following: 1 }, end: "unbounded following" },
+  { unit: "groups", start: "unbounded preceding", exclude: "current row" },
+];
+/** The types that a caller states for `cast()`. Any other kind is read as a string. */
+const CAST_TYPES = {
+  integer: "number",
+  real: "number",
+  bigint: "bigint",
+  boolean: "boolean",
+  timestamp: "Date",
+  blob: "Uint8Array",
+  json: "unknown",
+};
+
+/** Columns with NULL, without it, and with the NULL of a left join. */
+const loose = orm.table("loose", declareAll(NAMES));
+const firm = orm.table("firm", declareAll(NAMES));
+const missed = orm.alias(firm, "missed");
+const TABLES = { loose, firm, missed };
+
+function tableCode(name, suffix) {
+  const columns = Object.entries(COLUMNS).map(([key, { type, args, isArray }]) =>
+    `${key}: ${type}(${args.map(codeOf)})${isArray ? ".array()" : ""}${suffix}`
+  );
+  return `const ${name} = table("${name}", { id: integer().primaryKey(), ${columns} });`;
+}
+
+const PRELUDE = [
+  `import * as orm from "${import.meta.resolve("../models/mod.ts")}";`,
+  `const { ${Object.keys(FUNCTIONS)}, filter, over, table } = orm;`,
+  `const { ${[...new Set(Object.values(COLUMNS).map(({ type }) => type))]} } = orm;`,
+  tableCode("loose", ""),
+  tableCode("firm", ".notNull()"),
+  'const missed = orm.alias(firm, "missed");',
+  "declare const subquery: orm.Select<undefined, orm.Scope, false>;",
+  "type Scope = { loose: object; firm: object; missed: object | null };",
+];
+
+/** Draws expressions whose code is TypeScript, with each column from one of the three tables. */
+class TypedDrawer extends Drawer {
+  #homes = {};
+
+  constructor(random, db) {
+    super(random);
+    this.read = (name) => TABLES[this.#homes[name] ??= this.pick(Object.keys(TABLES))][name];
+    this.rows = (name) => db.select({ x: loose[name] }).from(loose);
+  }
+
+  declarations() {
+    return Object.entries(this.#homes).map(([name, home]) => `const { ${name} } = ${home};`).join(
+      " ",
+    );
+  }
+
+  subquery(kind) {
+    return this.labelled(this.rows(this.columnName(kind)), "subquery");
+  }
+
+  call(name, ...args) {
+    const { sql, code } = super.call(name, ...args);
+    if (name !== "cast") return this.labelled(sql, code);
+    return this.labelled(sql, code.replace("(", `<${CAST_TYPES[args[1]] ?? "string"} | null>(`));
+  }
+
+  callOf(name) {
+    const { draw, kinds } = FUNCTIONS[name];
+    // `among()` would pass over a constant.
+    const drawn = this.among({ [name]: { draw, kinds } }, this.pick(kinds));
+    if (name in SCALARS) return drawn;
+    if (name in AGGREGATES) {
+      return this.chance(2) ? drawn : this.call("filter", drawn, this.any("boolean"));
+    }
+
+    const orderBy = [this.labelled(firm.id, "firm.id")];
+    return this.call("over", drawn, { orderBy, frame: this.pick(FRAMES) });
+  }
+}
+
+async function fill(db) {
+  const rows = rowsOf(NAMES);
+  const withoutNull = (row) =>
+    Object.fromEntries(Object.entries(row).map(([key, cell]) => [key, cell ?? rows[0][key]]));
+
+  await db.createTables(loose, firm);
+  await db.insert(loose).values(rows).run();
+  await db.insert(firm).values(rows.map(withoutNull)).run();
+}
+
+/** The values of an expression over all rows and over none. */
+async function valuesOf(db, x) {
+  const query = db.select({ x }).from(loose).innerJoin(firm, orm.eq(firm.id, loose.id))
+    .leftJoin(missed, orm.and(orm.eq(missed.id, loose.id), orm.lt(loose.id, 3)));
+  return [...await query.find(), ...await query.where(orm.or()).find()].map((row) => row.x);
+}
+
+/** The compiler's messages, by the index of their line. */
+async function typeErrorsOf(lines) {
+  using folder = temporaryFolder();
+  Deno.writeTextFileSync(`${folder.path}/drawn.ts`, lines.join("\n"));
+  const { stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["check", "--import-map=.ci/std_npm.json", `${folder.path}/drawn.ts`],
+    cwd: fromFileUrl(new URL("../../", import.meta.url)),
+    env: { NO_COLOR: "1" },
+  }).output();
+
+  const errors = new TextDecoder().decode(stderr)
+    .matchAll(/^TS\d+ \[ERROR\]: (?<message>.*)[^]*?drawn\.ts:(?<line>\d+)/gm);
+  return new Map(Array.from(errors, ({ groups }) => [groups.line - 1, groups.message]));
+}
+
+ifAllowed.test("The values of random expressions fit their types", async () => {
+  await using db = orm.memory({ exact: true });
+  await fill(db);
+
+  const seed = chooseSeed();
+  const random = randomIntegers(seed);
+  const lines = [...PRELUDE];
+  const cases = [];
+  for (const name of Object.keys(FUNCTIONS)) {
+    for (let turn = 0; turn < CASES_PER_FUNCTION; turn++) {
+      const drawer = new TypedDrawer(random, db);
+      const { sql, code } = drawer.callOf(name);
+      const values = await valuesOf(db, sql).catch((error) => {
+        if (error.code !== "bad_value" && error.code !== "bad_query") throw error;
+      });
+      if (values === undefined) continue;
+
+      cases.push({ name, at: lines.length });
+      lines.push(
+        `{ ${drawer.declarations()} const x = ${code};`,
+        `const seen: orm.FieldValue<typeof x, Scope>[] = [${[...new Set(values.map(codeOf))]}]; }`,
+      );
+    }
+  }
+
+  const errors = await typeErrorsOf([...lines, "const control: string = null;"]);
+  assert(errors.has(lines.length), "The compiler must refuse the last line");
+  assertEquals([...errors].filter(([at]) => at < PRELUDE.length), []);
+
+  // The generator also mixes operands that the types keep apart, such as a `Date` and a day's text.
+  const compiled = cases.filter(({ at }) => !errors.has(at));
+  const wrong = compiled.filter(({ at }) => errors.has(at + 1))
+    .map(({ at }) => `${lines[at]}\n  ${errors.get(at + 1)}`);
+  console.log(
+    `seed ${seed}: ${compiled.length} of ${cases.length} compiled, ${wrong.length} wrong`,
+  );
+  assertEquals(wrong.length, 0, `seed ${seed}\n${wrong.slice(0, 30).join("\n")}`);
+
+  const reached = new Set(compiled.map(({ name }) => name));
+  assertEquals(Object.keys(FUNCTIONS).filter((name) => !reached.has(name)), [], `seed ${seed}`);
+  assert(compiled.length >= cases.length * MIN_COMPILED_SHARE, `seed ${seed}`);
+});
