@@ -1,3 +1,4 @@
+// @ts-nocheck Some calls are wrong on purpose.
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { App, validate } from "../web/mod.ts";
 import {
@@ -246,7 +247,6 @@ blogTest("Relations have composite keys, chosen columns, counts and filters", as
     { name: "Bob", _count: { posts: 1 }, posts: [{ score: 9 }], manager: null },
     { name: "Cy", _count: { posts: 0 }, posts: [], manager: { _count: { posts: 1 } } },
   ]);
-  // @ts-expect-error It was not chosen.
   assertEquals(found[0]!.id, undefined);
   const names = async (where: Sql) =>
     (await schema.find(db, "users", { where })).map(({ name }) => name).sort();

@@ -1,4 +1,4 @@
-/** The types of values that may be missing, beside what the database returns for them. */
+/** Values that may be missing, and what the database returns for them. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import {
   add,
@@ -16,16 +16,12 @@ import {
   multiply,
   one,
   Schema,
-  type Sql,
   sql,
   table,
   text,
   timestamp,
   updateSchema,
 } from "./mod.ts";
-
-type Same<A, B> = [A, B] extends [B, A] ? [] : [never];
-function same<A, B>(..._answer: Same<A, B>): void {}
 
 const users = table("users", {
   id: integer().primaryKey(),
@@ -51,7 +47,7 @@ async function filled() {
   return db;
 }
 
-Deno.test("An expression's type has null where its value may be NULL", async () => {
+Deno.test("An expression is NULL where an operand is", async () => {
   await using db = await filled();
   const branches = [[eq(users.id, 2), users.name]] as const;
   const row = (await db.select({
@@ -65,20 +61,8 @@ Deno.test("An expression's type has null where its value may be NULL", async () 
     right: add(users.id, posts.id),
   }).from(users).leftJoin(posts, eq(posts.authorId, users.id)).orderBy(users.id).first())!;
   const nulls = { nick: null, maybe: null, sum: null, joined: null, right: null };
-  const expected: typeof row = { name: "zoe", next: 2, either: "Zoe", ...nulls };
-  same<
-    Pick<typeof row, "name" | "next" | "either">,
-    { name: string; next: number; either: string }
-  >();
+  const expected = { name: "zoe", next: 2, either: "Zoe", ...nulls };
   assertEquals(row, expected);
-
-  let total = add(users.id, 1);
-  total = add<number>(posts.id, 1);
-  total = add(users.id, sql`1`);
-  const _names: Sql<string>[] = [lower(sql`'A'`), ...[users.name].map(lower)];
-  const unjoined = db.select({ id: posts.id, total }).from(users);
-  type Row = Awaited<ReturnType<typeof unjoined.find>>[number];
-  same<Row["id"], { readonly "needs a join of": "posts" }>();
 });
 
 Deno.test("Text that is assigned to a number's column is converted, or refused", async () => {

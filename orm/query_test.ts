@@ -19,8 +19,6 @@ import {
   gt,
   identifier,
   inArray,
-  type InferInsert,
-  type InferSelect,
   integer,
   isNull,
   json,
@@ -56,10 +54,6 @@ const posts = table("posts", {
   score: real().notNull().default(0),
 });
 
-type Equal<A, B> = (<T>() => T extends A ? 1 : 2) extends (<T>() => T extends B ? 1 : 2) ? true
-  : false;
-function assertType<_T extends true>(): void {}
-
 async function filled(): Promise<Database> {
   const db = memory();
   await db.createTable(users);
@@ -87,20 +81,6 @@ async function codeOf(run: () => unknown): Promise<string> {
   return "none";
 }
 
-Deno.test("The types of select, insert and update follow from the table", () => {
-  assertType<
-    Equal<
-      InferSelect<typeof users>,
-      { id: number; name: string; email: string | null; age: number | null }
-    >
-  >();
-  const least: InferInsert<typeof posts> = { authorId: 1, title: "" };
-  assertEquals(least, { authorId: 1, title: "" });
-  // @ts-expect-error a title is required
-  const wrong: InferInsert<typeof posts> = { authorId: 1 };
-  assertEquals(Object.keys(wrong), ["authorId"]);
-});
-
 Deno.test("`Select` filters, sorts and limits", async () => {
   await using db = await filled();
   const young = db.select().from(users).where(eq(users.age, 25));
@@ -125,13 +105,9 @@ Deno.test("`Select.leftJoin()` gives null for a missing row", async () => {
   const query = db.select().from(users).leftJoin(posts, eq(posts.authorId, users.id))
     .where(eq(users.id, 3));
   const rows = await query.find();
-  assertType<Equal<(typeof rows)[number]["posts"], InferSelect<typeof posts> | null>>();
   assertEquals(rows, [{ users: { id: 3, name: "Cy", email: null, age: 25 }, posts: null }]);
   const fields = await db.select({ name: users.name, title: posts.title }).from(users)
     .leftJoin(posts, eq(posts.authorId, users.id)).orderBy(asc(users.id), asc(posts.id)).find();
-  assertType<
-    Equal<(typeof fields)[number], { readonly name: string; readonly title: string | null }>
-  >();
   assertEquals(fields.map((row) => row.title), ["One", "Two", "Three", null]);
 });
 

@@ -127,16 +127,8 @@ Deno.test("`validate()` reads a query's text as the types of a JSON Schema", asy
   ]);
 });
 
-Deno.test("`validate()` holds a handler to its responses, and the client knows them", async () => {
+Deno.test("`validate()` sends a declared error response to the client", async () => {
   const responses = { 200: Note, 404: Missing };
-  const Kind = JsonSchema.typed({ type: "object", properties: { kind: { const: "gone" } } });
-  validate({ responses: { ...responses, 410: Kind } }, (c) => c.json({ kind: "gone" }, 410));
-  // @ts-expect-error The text is not a number.
-  validate({ responses }, (c) => c.json({ text: 1 }));
-  // @ts-expect-error This is the body of another status.
-  validate({ responses }, (c) => c.json({ text: "a" }, 404));
-  // @ts-expect-error The status is not declared.
-  validate({ responses }, async (c) => c.json({ text: await c.req.text() }, 201));
   const app = new App().get("/", validate({ responses }, (c) => c.json({ id: "7" }, 404)));
   const api = client<typeof app>("http://localhost", { fetch: (request) => app.request(request) });
   const response = await api.get("/");

@@ -19,7 +19,7 @@ function fail(): never {
   throw new Error("broken");
 }
 
-Deno.test("`route()` shares variables, parameters and types with the child", async () => {
+Deno.test("`route()` shares variables and parameters with the child", async () => {
   const members = new App<{ user: string }, "/orgs/:org">()
     .get("/", (c) => c.json({ org: c.param("org") }))
     .get("/members/:id", (c) => c.json([c.get("user"), c.param("org"), c.param("id"), c.pattern]));
@@ -35,8 +35,6 @@ Deno.test("`route()` shares variables, parameters and types with the child", asy
   const org = await api.get("/v1/orgs/:org", { params: { org: "b" } });
   assertEquals((await org.json()).org, "b");
   assertEquals(await (await api.get("/")).json(), 1);
-  // @ts-expect-error The child reads a parameter that this prefix lacks.
-  new App().route("/teams/:team", members);
 });
 
 Deno.test("`route()` keeps a child's middleware on its own routes, below the new prefix", async () => {

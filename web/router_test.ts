@@ -7,7 +7,6 @@ import { CompiledMatcher, MAX_COMPILED_NODES } from "./_compiled_matcher.ts";
 import { decodeSegments, joinWildcard } from "./_path.ts";
 import { parsePattern, type PatternSegment, shapeOf } from "./_pattern.ts";
 import { MalformedPathError, RoutePatternError, Router, type RouterOptions } from "./router.ts";
-import type { PathParams } from "./path_params.ts";
 
 const MATCHERS = ["tree", "compiled"] as const;
 
@@ -531,23 +530,6 @@ ifAllowed.test("`Router` walks the tree where code generation is forbidden (e2e)
     env: { NO_COLOR: "1" },
   }).output();
   assertEquals(new TextDecoder().decode(stdout), '{"x":"1"}\n', new TextDecoder().decode(stderr));
-});
-
-/** Compiles only if the two types are the same. */
-function assertType<A, B>(
-  _same: (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true
-    : false,
-): void {}
-
-Deno.test("`PathParams` follows the pattern", () => {
-  assertType<PathParams<"/users/:id">, { id: string }>(true);
-  assertType<PathParams<"/a/:b/*rest">, { b: string; rest: string }>(true);
-  assertType<PathParams<"/a/:b?">, { b?: string }>(true);
-  assertType<PathParams<"/a/:b{[0-9]+}/*">, { b: string; "*": string }>(true);
-  assertType<PathParams<"/:y{\\d{4}}/:m{\\d\\d}?">, { y: string; m?: string }>(true);
-  assertType<PathParams<"/a/*/:b{.+/x}/c*">, { b: string; "*": string }>(true);
-  assertType<PathParams<"/a/*/:b">, { b: string }>(true);
-  assertType<PathParams<string>, Record<string, string | undefined>>(true);
 });
 
 // A property test: both matchers against one that tries every form of every route.

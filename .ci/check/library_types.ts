@@ -113,3 +113,12 @@ export async function onlyHandlersCanRelyOnDefaults(): Promise<void> {
   );
   await client<typeof app>("").post("/", { json: {} });
 }
+
+export function parsedValuesHaveTheirDefaults(): { host: string; port: number } {
+  const schema = JsonSchema.strict({
+    type: "object",
+    properties: { host: { type: "string" }, port: { type: "integer", default: 80 } },
+    required: ["host"],
+  });
+  return schema.parse({ host: "a", admin: true });
+}

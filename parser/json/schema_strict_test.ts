@@ -305,7 +305,7 @@ Deno.test("`JsonSchema.parse()` returns the typed value, or throws all issues", 
     properties: { host: { type: "string" }, port: { type: "integer", default: 80 } },
     required: ["host"],
   });
-  const config: { host: string; port: number } = schema.parse({ host: "a", admin: true });
+  const config = schema.parse({ host: "a", admin: true });
   assertEquals(config, { host: "a", port: 80 });
 
   const message = "The value is invalid: /host is required (and 1 more)";

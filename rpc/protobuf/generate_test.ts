@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { fromFileUrl } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { generatedFileName, generateTypes, parseProto, printDefinition } from "./mod.ts";
 
+const UNTOUCHED = "// deno-fmt-ignore-file\n// deno-lint-ignore-file\n";
 const SHARED = `syntax = "proto3"; package shared; message Id { bytes raw = 1; }`;
 const CHAT = `
   syntax = "proto3";
@@ -54,59 +54,15 @@ Deno.test("generateTypes() writes types with comments, presence and streams", as
   ) assert(text.includes(part), `${part}\n is not in\n${text}`);
 });
 
-ifAllowed.test("generated types hold what they promise to the compiler (e2e) (soak)", async () => {
-  const folder = await Deno.makeTempDir();
-  const library = import.meta.resolve("./mod.ts");
+// `.ci/check/protobuf_types.ts` compiles a program against these files.
+ifAllowed.test("generateTypes() writes the files in testdata/generated (Deno)", async () => {
   const { Message } = await load();
   for (const file of [Message.file, Message.file.registry.file("shared/id.proto")]) {
-    const path = `${folder}/${generatedFileName(file.name)}`;
-    await Deno.mkdir(path.replace(/[^/]*$/, ""), { recursive: true });
-    await Deno.writeTextFile(path, generateTypes(file, { library }));
+    const name = `testdata/generated/${generatedFileName(file.name)}`;
+    const library = `${"../".repeat(name.split("/").length - 1)}mod.ts`;
+    const expected = UNTOUCHED + generateTypes(file, { library });
+    assertEquals(await Deno.readTextFile(new URL(name, import.meta.url)), expected);
   }
-  await Deno.writeTextFile(
-    `${folder}/main.ts`,
-    `import { loadProto } from "${library}";
-import { grpcClient, GrpcServer } from "${import.meta.resolve("../grpc/mod.ts")}";
-import type { Exports } from "./chat/v1/chat_pb.ts";
-const { Message, Chat } = await loadProto<Exports>("chat.proto");
-const message = Message.decode(Message.encode({ userName: "ada", sentNs: 5, parts: [{}] }));
-export const name: string = message.userName;
-export const sent: bigint | undefined = message.sentNs;
-export const streams: true = Chat.shapes.talk.clientStreaming;
-export const kind: number | undefined = message.kinds.a;
-message.kinds.a = 2;
-Message.encode({ kinds: new Map([["a", "BOLD" as const]]) });
-Message.encode({ kinds: { a: "BOLD", b: 2 } });
-// @ts-expect-error: the enum has no such name
-Message.encode({ kinds: { a: "ITALIC" } });
-await grpcClient(Chat, "localhost:1").sendMessage({ userName: "ada" });
-new GrpcServer().add(Chat, {
-  sendMessage: () => Promise.resolve({}),
-  async *talk(call) {
-    for await (const { userName } of call) yield { userName };
-    await call.write({ sentNs: 5 });
-  },
-});
-new GrpcServer().add(Chat, { sendMessage: (_call, callback) => callback(null, {}) });
-// @ts-expect-error: a number is not a message
-new GrpcServer().add(Chat, { sendMessage: () => 42 });
-// @ts-expect-error: the name is a string
-new GrpcServer().add(Chat, { async *talk() { yield { userName: 1 }; } });
-// @ts-expect-error: there is no such field
-Message.encode({ username: "ada" });
-// @ts-expect-error: it may be absent
-export const wrong: bigint = message.sentNs;
-`,
-  );
-  const root = fromFileUrl(new URL("../../", import.meta.url));
-  const map = `${root}.ci/std_npm.json`;
-  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["check", `--import-map=${map}`, `${folder}/main.ts`],
-    cwd: root,
-    env: { NO_COLOR: "1" },
-  }).output();
-  await Deno.remove(folder, { recursive: true });
-  assert(success, new TextDecoder().decode(stderr));
 });
 
 Deno.test("printDefinition() writes what gives the same definition again", async () => {

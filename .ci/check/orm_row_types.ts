@@ -1,23 +1,23 @@
-/** What the compiler infers; the assertions fail the type check rather than the run. */
-import { assertEquals } from "@std/assert";
+/** The rows that the ORM infers, and the values that it takes. Nothing here runs. */
 import {
   alias,
   asc,
   blob,
   boolean,
   type ColumnBuilder,
+  type Database,
   eq,
   type FindOptions,
   type Include,
   type InferInsert,
   type InferSelect,
   type InferUpdate,
+  insertSchema,
   integer,
   json,
   type Loaded,
   many,
   manyThrough,
-  memory,
   one,
   type RelationMap,
   type RelationNames,
@@ -30,20 +30,19 @@ import {
   type TargetOf,
   text,
   timestamp,
-} from "./mod.ts";
-import type { OrUndefined } from "./table.ts";
-
-/** Whether two types are one and the same, optional and readonly members included. */
-type Same<A, B> = (<X>() => X extends Flat<A> ? 1 : 2) extends (<X>() => X extends Flat<B> ? 1 : 2)
-  ? true
-  : false;
+} from "../../orm/mod.ts";
+import type { OrUndefined } from "../../orm/table.ts";
+import { identical, type IsIdentical } from "./_same_type.ts";
 
 /** The type with every intersection written out, to any depth, and nothing readonly. */
 type Flat<A> = A extends Date | Uint8Array | Sql ? A
   : A extends object ? { -readonly [K in keyof A]: Flat<A[K]> }
   : A;
 
-function same<A, B>(..._answer: Same<A, B> extends true ? [] : [never]): void {}
+declare function same<A, B>(
+  ...proof: IsIdentical<Flat<A>, Flat<B>> extends true ? [] : [never]
+): void;
+declare const db: Database;
 
 const users = table("users", {
   id: integer().primaryKey(),
@@ -92,7 +91,7 @@ interface Group {
   title: string;
 }
 
-Deno.test("`InferSelect`, `InferInsert` and `InferUpdate` say what a row holds", () => {
+export function rowsFollowTheTable(): void {
   same<InferSelect<typeof users>, User>();
   same<InferInsert<typeof users>, {
     id?: number | Sql;
@@ -113,63 +112,53 @@ Deno.test("`InferSelect`, `InferInsert` and `InferUpdate` say what a row holds",
   same<InferSelect<TableBase>, Record<string, unknown>>();
   const other = alias(posts, "other");
   same<InferSelect<typeof other>, Post>();
-});
+}
 
-Deno.test("`Insert.values()` takes rows of the table and nothing else", async () => {
-  await using db = memory();
+export function insertsTakeRows(): void {
   const insert = db.insert(users);
   type Rows = Parameters<typeof insert.values>[0];
   type Row = OrUndefined<InferInsert<typeof users>>;
   same<Rows, Row | readonly Row[]>();
   const row: InferInsert<typeof users> = { name: "Ada" };
   const either = row as Rows;
-  const statements = [
-    insert.values({ name: "Ada" }),
-    insert.values([{ name: "Ada" }, { name: "Bob", born: null, tags: ["x"] }]),
-    insert.values(either),
-    insert.values({ name: sql`upper('x')`, active: false }),
-    // @ts-expect-error the name is missing
-    insert.values({ born: null }),
-    // @ts-expect-error a name is text
-    insert.values({ name: 1 }),
-    // @ts-expect-error the database computes it
-    insert.values({ name: "Ada", initial: "A" }),
-    // @ts-expect-error there is no such column
-    insert.values({ name: "Ada", surname: "Lovelace" }),
-    // @ts-expect-error the second one's name is missing
-    insert.values([{ name: "Ada" }, { born: null }]),
-    // @ts-expect-error NULL is refused
-    insert.values({ name: null }),
-  ];
-  assertEquals(statements.length, 10);
+  insert.values({ name: "Ada" });
+  insert.values([{ name: "Ada" }, { name: "Bob", born: null, tags: ["x"] }]);
+  insert.values(either);
+  insert.values({ name: sql`upper('x')`, active: false });
+  // @ts-expect-error the name is missing
+  insert.values({ born: null });
+  // @ts-expect-error a name is text
+  insert.values({ name: 1 });
+  // @ts-expect-error the database computes it
+  insert.values({ name: "Ada", initial: "A" });
+  // @ts-expect-error there is no such column
+  insert.values({ name: "Ada", surname: "Lovelace" });
+  // @ts-expect-error the second one's name is missing
+  insert.values([{ name: "Ada" }, { born: null }]);
+  // @ts-expect-error NULL is refused
+  insert.values({ name: null });
   const returned = insert.values({ name: "Ada" }).returning();
   same<Awaited<ReturnType<typeof returned.find>>, User[]>();
   const chosen = insert.values({ name: "Ada" }).returning({ key: users.id, when: users.born });
   same<Awaited<ReturnType<typeof chosen.find>>, { key: number; when: Date | null }[]>();
-});
+}
 
-Deno.test("`Update.set()` takes new values of the columns and nothing else", async () => {
-  await using db = memory();
+export function updatesTakeColumns(): void {
   const update = db.update(users);
-  const statements = [
-    update.set({ name: "Ada", born: null }),
-    update.set({ active: sql`NOT active` }),
-    update.set("name", "Ada", "born", null),
-    // @ts-expect-error the database computes it
-    update.set({ initial: "A" }),
-    // @ts-expect-error NULL is refused
-    update.set({ name: null }),
-  ];
-  assertEquals(statements.length, 5);
+  update.set({ name: "Ada", born: null });
+  update.set({ active: sql`NOT active` });
+  update.set("name", "Ada", "born", null);
+  // @ts-expect-error the database computes it
+  update.set({ initial: "A" });
+  // @ts-expect-error NULL is refused
+  update.set({ name: null });
   // @ts-expect-error there is no such column
-  const wrong = () => update.set("surname", "Lovelace");
-  assertEquals(typeof wrong, "function");
+  update.set("surname", "Lovelace");
   const returned = update.set({ name: "Ada" }).all().returning();
   same<Awaited<ReturnType<typeof returned.find>>, User[]>();
-});
+}
 
-Deno.test("`Select` knows its rows through joins and fields", async () => {
-  await using db = memory();
+export function selectsFollowJoins(): void {
   const whole = db.select().from(users);
   same<Awaited<ReturnType<typeof whole.first>>, User | undefined>();
   const inner = whole.innerJoin(posts, eq(posts.authorId, users.id));
@@ -186,13 +175,10 @@ Deno.test("`Select` knows its rows through joins and fields", async () => {
   const outer = db.select().from(named).where(eq(named.n, "Ada"));
   same<Awaited<ReturnType<typeof outer.find>>, { n: string }[]>();
   // @ts-expect-error a name is text
-  const wrong = () => eq(users.name, 1);
-  assertEquals(typeof wrong, "function");
-});
+  eq(users.name, 1);
+}
 
-Deno.test("`Schema.find()` knows its rows with three levels of relations", async () => {
-  await using db = memory();
-  await db.createTables(users, posts, groups, members);
+export async function relationsNest(): Promise<void> {
   const plain = await schema.find(db, "users");
   same<typeof plain, User[]>();
   const where = await schema.find(db, "users", { where: eq(users.id, 1), limit: 1 });
@@ -218,12 +204,9 @@ Deno.test("`Schema.find()` knows its rows with three levels of relations", async
   const options = { with: { groups: true } } as const;
   const prepared = await schema.find(db, "users", options);
   same<typeof prepared, (User & { groups: Group[] })[]>();
-  assertEquals([plain, deep, loaded, prepared], [[], [], [], []]);
-  assertEquals([where, first], [[], undefined]);
-});
+}
 
-Deno.test("`Schema.related()` knows the relation's rows", () => {
-  const db = memory();
+export function relatedKnowsItsRows(): void {
   const author = (post: Post) => schema.related(db, "posts", post, "author");
   same<Awaited<ReturnType<typeof author>>, User | null>();
   const own = (user: User) => schema.related(db, "users", user, "posts", { limit: 1 });
@@ -232,52 +215,42 @@ Deno.test("`Schema.related()` knows the relation's rows", () => {
     schema.related(db, "users", user, "posts", { with: { author: true } });
   same<Awaited<ReturnType<typeof deep>>, (Post & { author: User | null })[]>();
   // @ts-expect-error there is no such relation
-  const wrong = (user: User) => schema.related(db, "users", user, "author");
-  assertEquals([author, own, deep, wrong].map((one) => typeof one), Array(4).fill("function"));
-  return db.close();
-});
+  schema.related(db, "users", {} as User, "author");
+}
 
-Deno.test("`Schema` takes tables, relations and options that exist and nothing else", () => {
-  const db = memory();
+export function schemasTakeWhatExists(): void {
   const either = (name: "users" | "groups") => schema.find(db, name);
   same<Awaited<ReturnType<typeof either>>, (User | Group)[]>();
-  const wrong = [
-    // @ts-expect-error there is no such table
-    () => schema.find(db, "nobody"),
-    // @ts-expect-error there is no such relation
-    () => schema.find(db, "users", { with: { author: true } }),
-    // @ts-expect-error there is no such relation, at the second level
-    () => schema.find(db, "users", { with: { posts: { with: { posts: true } } } }),
-    // @ts-expect-error a relation is read or left out
-    () => schema.find(db, "users", { with: { posts: false } }),
-    // @ts-expect-error a limit is a number, at the third level
-    () => schema.find(db, "posts", { with: { author: { with: { posts: { limit: "1" } } } } }),
-    // @ts-expect-error the row is of another table
-    () => schema.load(db, "users", [{ id: 1, title: "" }], { posts: true }),
-    // @ts-expect-error there is no such table to lead to
-    () => new Schema({ users }, { users: { x: one("nobody", { from: "id", to: "id" }) } }),
-    // @ts-expect-error a relation is one() or many()
-    () => new Schema({ users }, { users: { x: { to: "users" } } }),
-  ];
-  assertEquals(wrong.length, 8);
-  return db.close();
-});
+  // @ts-expect-error there is no such table
+  schema.find(db, "nobody");
+  // @ts-expect-error there is no such relation
+  schema.find(db, "users", { with: { author: true } });
+  // @ts-expect-error there is no such relation, at the second level
+  schema.find(db, "users", { with: { posts: { with: { posts: true } } } });
+  // @ts-expect-error a relation is read or left out
+  schema.find(db, "users", { with: { posts: false } });
+  // @ts-expect-error a limit is a number, at the third level
+  schema.find(db, "posts", { with: { author: { with: { posts: { limit: "1" } } } } });
+  // @ts-expect-error the row is of another table
+  schema.load(db, "users", [{ id: 1, title: "" }], { posts: true });
+  // @ts-expect-error there is no such table to lead to
+  new Schema({ users }, { users: { x: one("nobody", { from: "id", to: "id" }) } });
+  // @ts-expect-error a relation is one() or many()
+  new Schema({ users }, { users: { x: { to: "users" } } });
+}
 
-Deno.test("`Schema` of relations that are only known in general reads rows or lists", async () => {
+export async function generalRelationsGiveRowsOrLists(): Promise<void> {
   const tables = { users, posts };
   const relations: RelationMap<typeof tables> = {
     users: { posts: many("posts", { from: "id", to: "authorId" }) },
   };
   const general = new Schema(tables, relations);
-  await using db = memory();
-  await db.createTables(users, posts);
   const found = await general.find(db, "users", { with: { posts: true } });
   type Some = User | Post;
   same<typeof found, (User & { posts: Some | Some[] | null })[]>();
-  assertEquals(found, []);
-});
+}
 
-Deno.test("the helper types of `Schema` name what it reads", () => {
+export function helperTypesNameWhatIsRead(): void {
   type Tables = { users: typeof users; posts: typeof posts; groups: typeof groups };
   type Relations = {
     users: { posts: ReturnType<typeof many<"posts">> };
@@ -295,5 +268,36 @@ Deno.test("the helper types of `Schema` name what it reads", () => {
   >();
   same<Loaded<Tables, Relations, "posts", true>, Post>();
   same<Loaded<Tables, Relations, "nobody", true>, never>();
-  assertEquals(Object.keys(groups), ["id", "title"]);
-});
+}
+
+export async function leftJoinsMayMissRequiredColumns(): Promise<void> {
+  const row = await db.select({ name: users.name, title: groups.title }).from(users)
+    .leftJoin(groups, eq(groups.id, users.id)).firstOrThrow();
+  identical<typeof row, { readonly name: string; readonly title: string | null }>();
+  identical<InferSelect<typeof groups>, { id: number; title: string }>();
+}
+
+export async function firstOrThrowAlwaysHasARow(): Promise<void> {
+  const prepared = await db.select().from(posts).prepare().firstOrThrow();
+  const deleted = await db.delete(posts).all().returning().firstOrThrow();
+  const found = await schema.firstOrThrow(db, "posts");
+  same<[typeof prepared, typeof deleted, typeof found], [Post, Post, Post]>();
+}
+
+export async function omittedColumnsAreGone(): Promise<void> {
+  const post = await schema.firstOrThrow(db, "posts", {
+    omit: ["body", "authorId"],
+    with: { author: { columns: ["id", "name"], omit: ["id"], count: { posts: true } } },
+  });
+  same<typeof post, { id: number; author: { name: string; _count: { posts: number } } | null }>();
+  // @ts-expect-error there is no such column
+  await schema.find(db, "posts", { omit: ["bdoy"] });
+}
+
+export function rowSchemasKnowTheirInput(): void {
+  const standard = insertSchema(users)["~standard"];
+  type Input = NonNullable<typeof standard.types>["input"];
+  ({ name: "Ada", tags: ["x"], born: "2027-03-01T00:00:00Z" }) satisfies Input;
+  // @ts-expect-error a body is a row
+  42 satisfies Input;
+}
