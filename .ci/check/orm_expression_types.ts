@@ -40,6 +40,7 @@ const users = table("users", {
   nick: text(),
   age: integer(),
   seen: timestamp(),
+  tags: text().array(),
   role: enumeration("admin", "guest"),
 });
 const posts = table("posts", { id: integer().primaryKey() });
@@ -55,6 +56,7 @@ export async function nullFollowsTheOperands(): Promise<void> {
       plain: coalesce(users.nick, sql`''`),
       parameter: coalesce(users.nick, value("")),
       open: coalesce(users.nick, placeholder("nick")),
+      third: coalesce(users.nick, users.nick, sql`''`),
       stated: coalesce<string>(users.nick, ""),
     },
     numbers: {
@@ -70,6 +72,7 @@ export async function nullFollowsTheOperands(): Promise<void> {
     },
     seen: coalesce(users.seen, now()),
     role: coalesce(users.role, "guest"),
+    tags: coalesce(users.tags, []),
     nullable: {
       lowered: lower(users.nick),
       maybe: caseWhen(branches),
@@ -78,6 +81,8 @@ export async function nullFollowsTheOperands(): Promise<void> {
       right: add(users.id, posts.id),
       neither: coalesce(users.nick, users.nick),
       missed: coalesce(users.age, posts.id),
+      second: eq(users.id, users.age),
+      listed: inArray(users.id, db.select({ age: users.age }).from(users)),
       compared: not(gt(users.age, 1)),
     },
   }).from(users).leftJoin(posts, eq(posts.id, users.id)).firstOrThrow();
@@ -86,6 +91,7 @@ export async function nullFollowsTheOperands(): Promise<void> {
   row.numbers satisfies Record<string, number>;
   row.truths satisfies Record<string, boolean>;
   identical<typeof row.seen, Date>();
+  identical<typeof row.tags, string[]>();
   identical<typeof row.role, "admin" | "guest">();
   identical<typeof row.nullable.neither, string | null>();
   ({} as Record<keyof typeof row.nullable, null>) satisfies typeof row.nullable;

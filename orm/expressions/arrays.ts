@@ -3,7 +3,7 @@ import { expressionOf, Sql } from "../sql.ts";
 import { EQUALITY_KEY } from "../values/keys.ts";
 import { asPostgresOperand } from "../values/precedence.ts";
 import { leftSide, type Operand, operand, text } from "./operands.ts";
-import type { NullableBy } from "./nulls.ts";
+import type { Given, NullableBy } from "./nulls.ts";
 
 /** Compares two lists: by PostgreSQL's operator, or on SQLite by the elements of their JSON. */
 function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean> {
@@ -50,10 +50,14 @@ function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean
  *
  * @category Expressions
  */
-export function arrayContains<T extends unknown[] | null, L = unknown, R = unknown>(
+export function arrayContains<
+  T extends unknown[] | null,
+  L = unknown,
+  R extends Operand<T> = Operand<T>,
+>(
   array: Sql<T> & L,
-  elements: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  elements: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   return compareLists(leftSide(array, EQUALITY_KEY), "@>", operand(array, elements));
 }
 
@@ -64,10 +68,14 @@ export function arrayContains<T extends unknown[] | null, L = unknown, R = unkno
  *
  * @category Expressions
  */
-export function arrayContained<T extends unknown[] | null, L = unknown, R = unknown>(
+export function arrayContained<
+  T extends unknown[] | null,
+  L = unknown,
+  R extends Operand<T> = Operand<T>,
+>(
   array: Sql<T> & L,
-  elements: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  elements: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   return compareLists(operand(expressionOf(array), elements), "@>", leftSide(array, EQUALITY_KEY));
 }
 
@@ -78,9 +86,13 @@ export function arrayContained<T extends unknown[] | null, L = unknown, R = unkn
  *
  * @category Expressions
  */
-export function arrayOverlaps<T extends unknown[] | null, L = unknown, R = unknown>(
+export function arrayOverlaps<
+  T extends unknown[] | null,
+  L = unknown,
+  R extends Operand<T> = Operand<T>,
+>(
   array: Sql<T> & L,
-  elements: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  elements: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   return compareLists(leftSide(array, EQUALITY_KEY), "&&", operand(array, elements));
 }

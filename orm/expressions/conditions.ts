@@ -13,7 +13,7 @@ import {
   type Operand,
   operand,
 } from "./operands.ts";
-import type { NullableBy } from "./nulls.ts";
+import type { Given, LiteralOperand, NullableBy } from "./nulls.ts";
 
 function compare(left: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
   const key = sorts ? SORT_KEY : keyForEquality(expressionOf(left), [right]);
@@ -66,10 +66,10 @@ function compare(left: Sql, operator: string, right: unknown, sorts = false): Sq
  *
  * @category Start here
  */
-export function eq<T, L = unknown, R = unknown>(
+export function eq<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  right: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("eq", arguments, 2);
   return compare(left, " = ", right);
 }
@@ -81,10 +81,10 @@ export function eq<T, L = unknown, R = unknown>(
  *
  * @category Expressions
  */
-export function ne<T, L = unknown, R = unknown>(
+export function ne<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  right: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("ne", arguments, 2);
   return compare(left, " <> ", right);
 }
@@ -96,10 +96,10 @@ export function ne<T, L = unknown, R = unknown>(
  *
  * @category Expressions
  */
-export function lt<T, L = unknown, R = unknown>(
+export function lt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  right: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("lt", arguments, 2);
   return compare(left, " < ", right, true);
 }
@@ -111,10 +111,10 @@ export function lt<T, L = unknown, R = unknown>(
  *
  * @category Expressions
  */
-export function lte<T, L = unknown, R = unknown>(
+export function lte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  right: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("lte", arguments, 2);
   return compare(left, " <= ", right, true);
 }
@@ -126,10 +126,10 @@ export function lte<T, L = unknown, R = unknown>(
  *
  * @category Expressions
  */
-export function gt<T, L = unknown, R = unknown>(
+export function gt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  right: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("gt", arguments, 2);
   return compare(left, " > ", right, true);
 }
@@ -141,10 +141,10 @@ export function gt<T, L = unknown, R = unknown>(
  *
  * @category Expressions
  */
-export function gte<T, L = unknown, R = unknown>(
+export function gte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> & R,
-): NullableBy<boolean, L | R> {
+  right: NoInfer<Operand<T>> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("gte", arguments, 2);
   return compare(left, " >= ", right, true);
 }
@@ -244,10 +244,10 @@ export function not<C extends Sql>(condition: C): NullableBy<boolean, C> {
  *
  * @category Expressions
  */
-export function inArray<T, L = unknown, R = unknown>(
+export function inArray<T, L = unknown, R extends SqlSource = never>(
   left: Sql<T> & L,
-  right: (readonly NoInfer<NonNullable<T>>[] | SqlSource) & R,
-): NullableBy<boolean, L | R> {
+  right: readonly NoInfer<NonNullable<T>>[] | NoInfer<SqlSource> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("inArray", arguments, 2);
   return membership(left, "IN", "1 = 0", right);
 }
@@ -259,10 +259,10 @@ export function inArray<T, L = unknown, R = unknown>(
  *
  * @category Expressions
  */
-export function notInArray<T, L = unknown, R = unknown>(
+export function notInArray<T, L = unknown, R extends SqlSource = never>(
   left: Sql<T> & L,
-  right: (readonly NoInfer<NonNullable<T>>[] | SqlSource) & R,
-): NullableBy<boolean, L | R> {
+  right: readonly NoInfer<NonNullable<T>>[] | NoInfer<SqlSource> | R,
+): NullableBy<boolean, Given<L | R>> {
   refuseExtra("notInArray", arguments, 2);
   return membership(left, "NOT IN", "1 = 1", right);
 }
@@ -298,11 +298,16 @@ const MAX_SEPARATE = 8;
  *
  * @category Expressions
  */
-export function between<T, L = unknown, Low = unknown, High = unknown>(
+export function between<
+  T,
+  L = unknown,
+  Low extends LiteralOperand<T> = Operand<T>,
+  High extends LiteralOperand<T> = Operand<T>,
+>(
   left: Sql<T> & L,
-  low: NoInfer<Operand<T>> & Low,
-  high: NoInfer<Operand<T>> & High,
-): NullableBy<boolean, L | Low | High> {
+  low: NoInfer<Operand<T>> | Low,
+  high: NoInfer<Operand<T>> | High,
+): NullableBy<boolean, Given<L | Low | High>> {
   refuseExtra("between", arguments, 3);
   const [from, to] = [low, high].map((bound) =>
     asOperand(operand(expressionOf(left), bound, SORT_KEY), BINDING.order, "right")

@@ -1,5 +1,6 @@
 /** The types that carry a possible NULL from the operands to a selected field. */
 import type { Sql, SqlSource, TablesOf } from "../sql.ts";
+import type { Operand } from "./operands.ts";
 
 /**
  * The reasons for which an operand may be NULL: `~` by itself, and `~name` if an outer join misses
@@ -30,5 +31,19 @@ export type NullableBy<T, Operands> = Sql<T> & { readonly [Mark in NullMarks<Ope
  */
 export type Coalesced<T, Operands> = Operands extends readonly [...infer Before, infer Last]
   ? "~" extends NullMarks<Last> ? Coalesced<T, Before> : NullableBy<NonNullable<T>, Last>
-  : Operands extends readonly [infer First, ...(infer Other)[]] ? Coalesced<T, [First, Other]>
   : Sql<NonNullable<T> | null>;
+
+/**
+ * The same operands, hidden from inference: the place where a result goes must not change the type
+ * of a placeholder among them.
+ *
+ * @internal
+ */
+export type Given<Operands> = [Operands][Operands extends unknown ? 0 : never];
+
+/**
+ * An operand. Naming the primitives keeps the compiler from widening a member of an enumeration.
+ *
+ * @internal
+ */
+export type LiteralOperand<T> = Operand<T> | (T & (string | number));

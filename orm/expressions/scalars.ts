@@ -5,14 +5,7 @@ import { DatabaseError } from "../errors.ts";
 import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
 import { type Operand, text } from "./operands.ts";
-import type { Coalesced, NullableBy } from "./nulls.ts";
-
-/**
- * Operands of which the last is not NULL. Plain SQL or a placeholder there is inferred as such.
- *
- * @internal
- */
-type Fallbacks<T> = [...Operand<T>[], NonNullable<T> | Sql<NonNullable<T>>];
+import type { Coalesced, Given, LiteralOperand, NullableBy } from "./nulls.ts";
 
 /**
  * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.
@@ -21,15 +14,20 @@ type Fallbacks<T> = [...Operand<T>[], NonNullable<T> | Sql<NonNullable<T>>];
  *
  * @category Expressions
  */
-export function coalesce<T, E = unknown, Others extends Fallbacks<T> = Fallbacks<T>>(
+export function coalesce<T, E = unknown, R extends LiteralOperand<T> = NonNullable<T>>(
   expression: (Sql<T | null> | Sql<T>) & E,
-  ...others: Others
-): Coalesced<T, [E, ...Others]>;
-/** The first of the values that is not NULL, where the last one may be NULL too. */
-export function coalesce<T, E = unknown, Others extends Operand<T>[] = Operand<T>[]>(
+  fallback: NoInfer<Sql<NonNullable<T>>> | R,
+): Coalesced<T, [E, R]>;
+/** The first of three or more values that is not NULL. */
+export function coalesce<T, E = unknown, R extends LiteralOperand<T> = NonNullable<T>>(
   expression: (Sql<T | null> | Sql<T>) & E,
-  ...others: Others
-): Coalesced<T, [E, ...Others]>;
+  ...others: [...NoInfer<Operand<T>>[], NoInfer<Sql<NonNullable<T>>> | R]
+): Coalesced<T, [E, R]>;
+/** The first of a list of values that is not NULL. */
+export function coalesce<T, E = unknown>(
+  expression: (Sql<T | null> | Sql<T>) & E,
+  ...others: NoInfer<Operand<T>>[]
+): Coalesced<T, [E]>;
 export function coalesce(expression: Sql, ...others: unknown[]): Sql {
   // A plain value takes the kind of the first operand, unless that would lose its fraction.
   const rest = others.map((other) =>
@@ -49,11 +47,11 @@ export function coalesce(expression: Sql, ...others: unknown[]): Sql {
 export function caseWhen<
   T,
   B extends readonly (readonly [Sql, Sql])[] = readonly (readonly [Sql, Sql])[],
-  O = unknown,
+  O extends Sql<T> = Sql<T>,
 >(
   branches: readonly (readonly [condition: Sql, result: Sql<T>])[] & B,
-  otherwise: NoInfer<Sql<T>> & O,
-): NullableBy<T, B[number][1] | O>;
+  otherwise: NoInfer<Sql<T>> | O,
+): NullableBy<T, Given<B[number][1] | O>>;
 /** `CASE WHEN … THEN … END`, which is NULL where no condition is met. */
 export function caseWhen<T>(
   branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
