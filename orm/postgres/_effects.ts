@@ -1,6 +1,7 @@
 /** Tells from the tokens of SQL what it may do to its transaction and its session. */
 import { commentEnd, Nesting, tokenPattern } from "../_statements.ts";
 import { KEYWORDS, READING_FUNCTIONS, WRITING_FUNCTIONS } from "./_known_calls.ts";
+import { addUses, type Use } from "./_parameter_uses.ts";
 
 /**
  * The role of one statement:
@@ -36,8 +37,8 @@ export interface Effects {
   configures: boolean;
   /** Whether it has a literal such as `'now'`, whose value is fixed when it is parsed. */
   readsClock: boolean;
-  /** The indexes of the parameters without a cast, whose types the server infers. */
-  readonly inferred: Set<number>;
+  /** The parameters without a cast, whose types the server infers, by index. */
+  readonly inferred: Map<number, Use>;
 }
 
 const STEPS: ReadonlyMap<string, Step> = new Map([
@@ -73,8 +74,8 @@ const CLOCK_LITERAL = /^'\s*(?:now|today|tomorrow|yesterday)\b/;
 /** PostgreSQL cuts names at 63 bytes, and only the start of a literal matters here. */
 const MAX_TOKEN_LENGTH = 66;
 
-/** Yields each statement's tokens in lower case, without comments. */
-export function* tokenize(text: string): Generator<string[]> {
+/** Yields each statement's tokens in lower case, without comments. `ends` gets their offsets. */
+export function* tokenize(text: string, ends?: number[]): Generator<string[]> {
   // An insert of many rows is mostly parameters and punctuation, so those are tried first.
   const pattern = new RegExp(`\\$\\d+,?|[(),]|${tokenPattern("postgres").source}`, "gu");
   const maySplit = text.includes(";");
@@ -92,7 +93,10 @@ export function* tokenize(text: string): Generator<string[]> {
       if (end < 0) break;
       pattern.lastIndex = end;
     } else if (maySplit && nesting.take(word.toUpperCase())) {
-      if (words.length > 0) yield words;
+      if (words.length > 0) {
+        ends?.push(pattern.lastIndex);
+        yield words;
+      }
       words = [];
       nesting = new Nesting(true);
     } else words.push(word);
@@ -174,15 +178,8 @@ function addStatement(effects: Effects, words: readonly string[]): void {
   }
   effects.configures = first === "select" && calls[0] === "set_config" && !words.includes("from");
 
-  words.forEach((word, at) => {
-    if (word[0] === "'") effects.readsClock ||= CLOCK_LITERAL.test(word);
-    const number = word[0] === "$" ? parseInt(word.slice(1), 10) : NaN;
-    if (Number.isNaN(number)) return;
-
-    const isCast = (words[at + 1] === ":" && words[at + 2] === ":") ||
-      (words[at + 1] === "as" && words[at - 2] === "cast");
-    if (!isCast) effects.inferred.add(number - 1);
-  });
+  effects.readsClock ||= words.some((word) => word[0] === "'" && CLOCK_LITERAL.test(word));
+  addUses(effects.inferred, words);
 }
 
 const MAX_KNOWN_TEXTS = 2_000;
@@ -202,7 +199,7 @@ export function effectsOf(text: string): Readonly<Effects> {
     locks: false,
     configures: false,
     readsClock: false,
-    inferred: new Set(),
+    inferred: new Map(),
   };
   for (const words of tokenize(text)) addStatement(effects, words);
 

@@ -31,7 +31,7 @@ Deno.test("`effectsOf()` shares nothing that may change the session", () => {
 
 Deno.test("`effectsOf()` finds what a prepared statement would fix too early", () => {
   const { inferred, readsClock } = effectsOf("SELECT $1::int, CAST($2 AS int), a[$3:4], $4, 'Now'");
-  assertEquals([[...inferred], readsClock], [[2, 3], true]);
+  assertEquals([[...inferred.keys()], readsClock], [[2, 3], true]);
 });
 
 Deno.test("`courseOf()` follows an open transaction through a script", () => {
@@ -43,5 +43,20 @@ Deno.test("`courseOf()` follows an open transaction through a script", () => {
   };
   for (const [text, course] of Object.entries(cases)) {
     assertEquals(courseOf(text, true), course, text);
+  }
+});
+
+Deno.test("`effectsOf()` tells how each parameter is used", () => {
+  const cases = {
+    "INSERT INTO t VALUES ($1, f($2)), ($3 + 1, $4)": "stored computed computed stored",
+    "UPDATE t SET a = $1, b = t.b + $2, c = c * $3 WHERE d = $4": "stored counted computed counted",
+    "DELETE FROM t WHERE a = $1 AND b IN ($2, $3) RETURNING b": "counted guarded guarded",
+    "SELECT t.a AS b FROM t WHERE t.a >= $1 OR b = $2 LIMIT $3": "guarded counted counted",
+    "SELECT * FROM t WHERE EXISTS (SELECT FROM u WHERE (a = $1)) AND a = $2": "counted guarded",
+    "SELECT a FROM t UNION SELECT 1 FROM u WHERE a = $1": "counted",
+    "SELECT a, b / $1 FROM t WHERE a = $1 AND b || a = $2": "computed counted",
+  };
+  for (const [text, uses] of Object.entries(cases)) {
+    assertEquals([...effectsOf(text).inferred.values()].join(" "), uses, text);
   }
 });

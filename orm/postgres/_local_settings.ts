@@ -3,6 +3,7 @@
  * transaction makes them for itself, in the same round trip as its first statement. A statement
  * that stands outside transactions gets them for the session, and a trailer resets them.
  */
+import { warnOnce } from "../../_internal/warn_once.ts";
 import type { DeadlineOptions } from "../_deadline.ts";
 import { quoteText } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
@@ -20,6 +21,7 @@ import {
 } from "./_operations.ts";
 import { PLAIN_TYPES } from "./_plain_types.ts";
 import { isPgBouncer } from "./_pooler.ts";
+import { addSettings, isControl, isEnd, originalPosition, type Piece } from "./_script_settings.ts";
 import { changedSettings, standsAlone } from "./_session_commands.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 import { ConnectError, PostgresError, type ServerFields } from "./errors.ts";
@@ -36,16 +38,13 @@ const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, "
 const noop = (): void => {};
 const literal = (text: string): string => `E${quoteText(text).replaceAll("\\", "\\\\")}`;
 
-const isEnd = (step: Step): boolean => step === "commit" || step === "rollback";
-/** An isolation level must be chosen before any query, so these go ahead of the settings. */
-const isControl = (step: Step): boolean => step === "begin" || step === "mode" || isEnd(step);
+function adviceFor(names: readonly string[]): string {
+  return `the pooler does not pass ${names.join(", ")} on to the server. ` +
+    "Use ALTER ROLE … SET, or connect directly";
+}
 
 function refuse(what: string, names: readonly string[]): never {
-  throw new DatabaseError(
-    "bad_query",
-    `Cannot ${what}: the pooler does not pass ${names.join(", ")} on to the server. ` +
-      "Use ALTER ROLE … SET, or connect directly",
-  );
+  throw new DatabaseError("bad_query", `Cannot ${what}: ${adviceFor(names)}`);
 }
 
 /** Returns the statement that makes settings. A value of `null` resets its setting. */
@@ -74,9 +73,13 @@ export class LocalSettings {
   readonly #hasTrailers: boolean;
   /** The settings as the connection's holder has left them. */
   readonly values: Map<string, string>;
-  #writtenCommands = 0;
-  #pendingCommands = 0;
+  readonly #warnOfProcedure = warnOnce("GROUNDWORK_POOL_SESSION");
+  readonly #warnOfChange = warnOnce("GROUNDWORK_POOL_SESSION");
+  /** The commands in progress. One that has its own message adds no text. */
+  #pieces: Piece[] = [];
+  #nextPiece = Infinity;
   #isApplied = false;
+  #willBeApplied = false;
   #isForSession = false;
   #hasFailed = false;
   #trailer: Operation | undefined;
@@ -90,39 +93,53 @@ export class LocalSettings {
 
   /** Whether the server's next messages are about the settings. */
   get isPending(): boolean {
-    return this.#pendingCommands > 0;
+    return this.#pieces[this.#nextPiece]?.isAdded === true;
   }
 
   /** Writes them if the operation that follows needs them. Nothing else may be in progress. */
   write(writer: MessageWriter, operation: Operation, status: string): void {
     const { steps } = effectsOf(operation.text);
-    const end = steps.findIndex(isEnd);
-    if (end >= 0 && !steps.slice(end).every(isControl)) {
-      refuse("run several transactions in one script", this.#names);
-    }
-
     const mayTrail = this.#hasTrailers && status === "I" && !steps.some(isControl) &&
       (operation instanceof QueryOperation || operation instanceof ScriptOperation);
     this.#hasFailed = false;
-    this.#writtenCommands = 0;
+    this.#pieces = [];
+    this.#nextPiece = Infinity;
     this.#isForSession = mayTrail && standsAlone(operation.text);
     this.#trailer = undefined;
 
-    if (status === "I") this.#isApplied = false;
+    const isApplied = status === "E" || (status === "T" && this.#isApplied);
     if (this.#isForSession) this.#writeForSession(writer);
-    else if (!this.#isApplied && status !== "E" && !steps.every(isControl)) {
-      this.#writeForTransaction(writer, operation);
+    else if (operation.script === undefined) this.#writeForTransaction(writer, steps, isApplied);
+    else this.#addToScript(operation, isApplied);
+
+    // A procedure cannot commit in a transaction, or in a script of several statements.
+    const mayCommit = status === "I" && !this.#isForSession && operation.script === undefined;
+    if (mayCommit && steps.includes("procedure") && !steps.includes("begin")) {
+      this.#warnOfProcedure(`A procedure loses settings if it commits: ${adviceFor(this.#names)}`);
     }
     this.#followChanges(operation.text, mayTrail);
   }
 
-  #writeForTransaction(writer: MessageWriter, operation: Operation): void {
-    const text = configure(this.values, true);
-    if (operation.scriptPrefix === undefined) return this.#writeCommand(writer, text);
+  #writeForTransaction(writer: MessageWriter, steps: readonly Step[], isApplied: boolean): void {
+    const end = steps.findIndex(isEnd);
+    if (end >= 0 && !steps.slice(end).every(isControl)) {
+      refuse("run several transactions in one batch", this.#names);
+    }
 
-    // PostgreSQL 18 would not commit a script that follows an Execute.
-    operation.scriptPrefix = text;
-    this.#writtenCommands++;
+    const isNeeded = !isApplied && !steps.every(isControl);
+    if (isNeeded) this.#writeCommand(writer, configure(this.values, true));
+    this.#willBeApplied = (isApplied || isNeeded) && end < 0;
+  }
+
+  /** PostgreSQL 18 would not commit a script that follows an Execute. */
+  #addToScript(operation: Operation, isApplied: boolean): void {
+    const configureSome = (names: string[]) =>
+      configure([...this.values].filter(([name]) => names.includes(name)), true);
+    const added = addSettings(operation.text, isApplied, this.#names, configureSome);
+
+    operation.script = added.pieces.map(({ text }) => text).join("");
+    this.#pieces = added.pieces;
+    this.#willBeApplied = added.isApplied;
   }
 
   #writeForSession(writer: MessageWriter): void {
@@ -137,7 +154,7 @@ export class LocalSettings {
     writeParse(writer, "", text);
     writeBind({ writer, types: PLAIN_TYPES }, UNNAMED, undefined, [], undefined, true);
     writeExecute(writer, "", 0);
-    this.#writtenCommands++;
+    this.#pieces.push({ text: "", isAdded: true });
   }
 
   /** Keeps later transactions from undoing the holder's own `SET`, by reading its value back. */
@@ -147,7 +164,10 @@ export class LocalSettings {
       if (change === "set") names.push(name);
       else this.values.set(name, this.#initial.get(name)!);
     }
-    if (names.length === 0 || !mayTrail) return;
+    if (names.length === 0) return;
+    if (!mayTrail) {
+      return this.#warnOfChange(`This SET does not outlast its transaction: ${adviceFor(names)}`);
+    }
 
     const calls = names.map((name) => `current_setting(${literal(name)})`);
     this.#trailer = trailerOf(`SELECT ${calls.join(", ")}`, (row) => {
@@ -163,25 +183,27 @@ export class LocalSettings {
   }
 
   /** Records that the text of the last {@linkcode write} is sent. */
-  confirm(text: string): void {
-    this.#pendingCommands = this.#writtenCommands;
-    this.#isApplied = (this.#isApplied || this.isPending) && !effectsOf(text).steps.some(isEnd);
+  confirm(): void {
+    this.#nextPiece = 0;
+    this.#isApplied = this.#willBeApplied;
   }
 
   /** Takes an error, and returns it with its position in the operation's own text. */
-  refused({ scriptPrefix = "" }: Operation, fields: ServerFields): ServerFields {
+  refused(fields: ServerFields): ServerFields {
     // The server now skips everything up to a Sync, which a script does not have.
     if (this.#isForSession && this.isPending) throw new PostgresError(fields);
 
-    this.#pendingCommands = 0;
+    this.#nextPiece = Infinity;
     this.#hasFailed = true;
     if (fields.position === undefined) return fields;
-    return { ...fields, position: fields.position - [...scriptPrefix].length };
+    return { ...fields, position: originalPosition(this.#pieces, fields.position) };
   }
 
-  /** Takes a response. */
-  handle(type: number): void {
-    if (type === ANSWER.commandComplete) this.#pendingCommands--;
+  /** Takes a response, and tells whether it is about the settings. */
+  consumes(type: number): boolean {
+    const { isPending } = this;
+    if (type === ANSWER.commandComplete) this.#nextPiece++;
+    return isPending;
   }
 }
 

@@ -177,8 +177,8 @@ export abstract class Operation {
   sent = false;
   /** Whether a signal belongs to it, so that nothing may be sent behind it. */
   cancellable = false;
-  /** Statements to put before its text, if it uses the simple protocol. */
-  scriptPrefix: string | undefined;
+  /** The text to send, if it uses the simple protocol. Local settings are added to it. */
+  script: string | undefined;
   /** An operation to send in the same write, so that a pooler gives it the same session. */
   trailer: Operation | undefined;
   /** What the caller is told if the server gave up because of the signal. */
@@ -470,8 +470,8 @@ export function isReusable(
   for (let at = 0; at < values.length; at++) {
     const type = parameters[at]!;
     if (type >= FIRST_USER_OID) return false;
-    const value = values[at];
-    if (value !== null && !survivesRetyping(type, value) && effects.inferred.has(at)) return false;
+    const use = effects.inferred.get(at);
+    if (use !== undefined && !survivesRetyping(type, values[at], use)) return false;
   }
   return statement.settled ||= unknownTypes(channel.types, statement).length === 0;
 }
@@ -851,7 +851,6 @@ export function writeCopyFail(writer: MessageWriter, reason = COPY_REFUSED): voi
 
 /** A script by the simple protocol: several statements, no parameters, everything as text. */
 export class ScriptOperation extends Operation {
-  override scriptPrefix = "";
   readonly text: string;
   readonly #settings: ReadSettings;
   readonly #settle: Settle<QueryResult<unknown>[]>;
@@ -865,13 +864,14 @@ export class ScriptOperation extends Operation {
   constructor(text: string, settings: ReadSettings, settle: Settle<QueryResult<unknown>[]>) {
     super();
     this.text = text;
+    this.script = text;
     this.#settings = settings.format === "raw" ? settings : { ...settings, format: "text" };
     this.#settle = settle;
   }
 
   start(channel: Channel): boolean {
     if (effectsOf(this.text).leaves) channel.touch();
-    writeQuery(channel.writer, this.scriptPrefix + this.text);
+    writeQuery(channel.writer, this.script!);
     return true;
   }
 

@@ -3,6 +3,7 @@
  * another `search_path`. It then reads a value as the old type and converts it without notice:
  * "01067" becomes "1067". So a prepared statement only gets values that no such detour changes.
  */
+import type { Use } from "./_parameter_uses.ts";
 import { OID } from "./_plain_readers.ts";
 
 const INTEGER = /^(?:0|-?[1-9]\d*)$/;
@@ -19,7 +20,7 @@ function isPlainInteger(value: unknown, limit: number): boolean {
 }
 
 /** Whether a value that is sent as this type is still right for a column of any other type. */
-export function survivesRetyping(type: number | undefined, value: unknown): boolean {
+function isStoredAlike(type: number | undefined, value: unknown): boolean {
   switch (type) {
     case OID.int2:
       return isPlainInteger(value, 2 ** 15);
@@ -52,4 +53,22 @@ export function survivesRetyping(type: number | undefined, value: unknown): bool
     default:
       return false;
   }
+}
+
+/** Whether operators give the same for a value of this type as for one of the column's new type. */
+function isComparedAlike(type: number | undefined, value: unknown): boolean {
+  if (type === OID.int2 || type === OID.int4 || type === OID.int8) {
+    // `real` would round a larger one.
+    return isPlainInteger(value, 2 ** 24);
+  }
+  // Text is missing because `citext` compares in its own way.
+  return type === OID.bool || type === OID.bytea || type === OID.uuid || type === OID.date;
+}
+
+/** Whether a parameter of this type gives the same result after any column has been retyped. */
+export function survivesRetyping(type: number | undefined, value: unknown, use: Use): boolean {
+  if (use === "guarded") return true;
+  if (use === "computed") return false;
+  if (value === null) return true;
+  return isStoredAlike(type, value) && (use === "stored" || isComparedAlike(type, value));
 }

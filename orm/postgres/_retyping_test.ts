@@ -26,7 +26,7 @@ postgresTest("`survivesRetyping()` passes no value that a conversion changes", a
 
   const checks = [];
   for (const [oid, from, to] of (await connection.query(CONVERSIONS, [], options)).rows) {
-    for (const value of VALUES.filter((value) => survivesRetyping(oid, value))) {
+    for (const value of VALUES.filter((value) => survivesRetyping(oid, value, "stored"))) {
       const label = `${value} from ${from} to ${to}`;
       checks.push(
         Promise.all([convert(`"${from}"::"${to}"`, value), convert(`"${to}"`, value), label]),

@@ -5,6 +5,7 @@ import { effectsOf, tokenize } from "./_effects.ts";
 const MAINTENANCE =
   /^(?:vacuum|reindex|cluster|(?:create|alter|drop) (?:database|tablespace|system))\b/;
 const SET = /^set (?:session )?(?<name>[\w.]+) (?:=|to) (?<isDefault>default$)?/;
+const SET_CONFIG = /^select (?:pg_catalog\.)?set_config \( '(?<name>[\w.]+)' , .*, false \)$/;
 const RESET = /^(?:reset|discard) (?<name>[\w.]+)$/;
 
 /** Whether a text is one statement that may commit by itself, or that no transaction accepts. */
@@ -23,11 +24,12 @@ export function changedSettings(
   names: readonly string[],
 ): Map<string, "set" | "reset"> {
   const changes = new Map<string, "set" | "reset">();
-  if (!effectsOf(text).steps.some((step) => step === "setting" || step === "inert")) return changes;
+  const { steps, leaves } = effectsOf(text);
+  if (!leaves && !steps.some((step) => step === "setting" || step === "inert")) return changes;
 
   for (const words of tokenize(text)) {
     const command = words.join(" ").replaceAll(" . ", ".").replaceAll('"', "");
-    const set = SET.exec(command)?.groups;
+    const set = (SET.exec(command) ?? SET_CONFIG.exec(command))?.groups;
     const reset = RESET.exec(command)?.groups;
 
     for (const name of names) {

@@ -380,7 +380,6 @@ export class FetchOperation extends Operation {
 
 /** Statements that COPY from or to here, by the simple protocol. */
 abstract class CopyOperation extends Operation {
-  override scriptPrefix = "";
   readonly text: string;
   protected readonly settle: Settle<number>;
   protected error: DatabaseError | undefined;
@@ -390,11 +389,12 @@ abstract class CopyOperation extends Operation {
   constructor(text: string, settle: Settle<number>) {
     super();
     this.text = text;
+    this.script = text;
     this.settle = settle;
   }
 
   start(channel: Channel): boolean {
-    writeQuery(channel.writer, this.scriptPrefix + this.text);
+    writeQuery(channel.writer, this.script!);
     channel.block(this);
     this.channel = channel;
     return true;

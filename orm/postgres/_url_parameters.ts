@@ -273,6 +273,8 @@ const PARAMETERS: Readonly<
     if (truth(name, value)) options.prepare = false;
   },
   schema(options, value) {
+    if (value === "") return;
+
     const searchPath = `"${value.replaceAll('"', '""')}"`;
     options.settings = { ...options.settings, search_path: searchPath };
   },

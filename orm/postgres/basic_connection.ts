@@ -720,7 +720,7 @@ export class BasicConnection implements AsyncDisposable {
         continue;
       }
       this.#statements.confirm(true);
-      this.localSettings?.confirm(operation.text);
+      this.localSettings?.confirm();
       queue.popFront();
       operation.sent = true;
       this.#underWay.pushBack(operation);
@@ -869,12 +869,12 @@ export class BasicConnection implements AsyncDisposable {
           const { cause, query } = operation.aborted;
           operation.aborted = new DatabaseError("unknown_outcome", message, { cause, query });
         }
-        operation.refused(this.#channel, this.localSettings?.refused(operation, fields) ?? fields);
+        operation.refused(this.#channel, this.localSettings?.refused(fields) ?? fields);
         return;
       }
     }
     if (operation === undefined) malformed("a message has no question");
-    if (this.localSettings?.isPending) return this.localSettings.handle(type);
+    if (this.localSettings?.consumes(type)) return;
     operation.handle(this.#channel, type, start, end);
     if (type === ANSWER.commandComplete) this.#watchCommand(start, end);
   }

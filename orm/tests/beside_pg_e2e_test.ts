@@ -18,8 +18,10 @@ const CASES = IS_SOAK ? 2_000 : 40;
 /** Each part has its own databases, whose catalogs would otherwise fill with dead rows. */
 const CASES_PER_TEST = 250;
 const CALLERS = 6;
+const OUT_OF_RANGE = "22003";
 
 const SETUP = `
+  CREATE EXTENSION citext SCHEMA pg_catalog;
   CREATE SCHEMA tenant;
   CREATE TYPE mood AS ENUM ('t', 'abc');
   CREATE TYPE tenant.mood AS ENUM ('abc', 't');
@@ -45,6 +47,9 @@ const VALUES = [
   "P1DT2H", '{"b":1,  "a":2}', "{1, 2}", "10.0.0.1", "(1, 2)", "((0,0),(1,1))", "08-00-2B-01-02-03",
   "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11",
 ];
+
+/** The manual's operators of comparison, mathematics, strings and patterns. */
+const OPERATORS = ["=", "<>", "<", ">=", "+", "-", "*", "/", "%", "^", "||", "LIKE", "~"];
 
 const PREFIXES = ["", "/* job */ ", "-- job\n", "/* a /* nested */ comment */", ";"];
 const SESSION_CHANGES = [
@@ -122,7 +127,9 @@ async function readCatalog({ query }) {
 }
 
 /** Stores a value and reads it back, with the session's state. */
-function play(client, { id, value, entrance, isAtomic }) {
+function play(client, { id, value, entrance, isAtomic, operation }) {
+  if (operation) return client.query(operation, [value]);
+
   const run = async (query) => {
     if (entrance) await query(entrance);
     await query("INSERT INTO t VALUES ($1, $2)", [id, value]);
@@ -152,10 +159,37 @@ function retype(schema, type) {
   return `ALTER TABLE ${schema}.t DROP v, ADD v ${name};`;
 }
 
+/** Applies operators to the column and a parameter. Both rounds of a case use the same texts. */
+async function compareOperations(pick, pair, context, operators, message) {
+  const { clients, twin, catalog, seen } = context;
+  const operations = operators.flatMap((operator) => [
+    `SELECT (v ${operator} $1)::text FROM t ORDER BY id`,
+    `SELECT id, v FROM t WHERE v ${operator} $1 ORDER BY id`,
+  ]);
+  const firstColumn = (rows) => Array.isArray(rows) ? rows.map(([first]) => first) : rows;
+
+  for (const operation of operations) {
+    const caller = { operation, value: pick(catalog.valuesOf.get(pick(pair))) };
+    const ours = await playOurs(clients[1], caller, seen);
+    let theirs = await play(twin, caller).catch((error) => error.code);
+
+    // A known difference, in the manual: a cached statement compares an integer that the narrowed
+    // column cannot hold. To refuse it, no statement could be reused with an ID above 32,767.
+    const isNarrowed = pair[1] === "smallint" && ["integer", "bigint"].includes(pair[0]);
+    if (isNarrowed && theirs === OUT_OF_RANGE && Array.isArray(ours)) {
+      theirs = await twin.query(operation.replace("$1", "$1::integer"), [caller.value]);
+      console.log(`Compared beyond smallint: ${operation} with ${caller.value}`);
+    }
+    assertEquals(firstColumn(ours), firstColumn(theirs), `${Deno.inspect(caller)} of ${message}`);
+    if (Array.isArray(theirs)) seen.operations++;
+  }
+}
+
 async function runCase(seed, { clients, admin, twin, catalog, seen }) {
   const below = randomIntegers(seed);
   const pick = (list) => list[below(list.length)];
   const pair = pick(catalog.pairs);
+  const operators = [pick(OPERATORS), pick(OPERATORS)];
 
   for (const [round, [type, other]] of [pair, pair.toReversed()].entries()) {
     // Another program changes the schema, so our driver is not told.
@@ -193,6 +227,8 @@ async function runCase(seed, { clients, admin, twin, catalog, seen }) {
       if (caller.noise) seen.sessionChanges++;
     }
 
+    await compareOperations(pick, pair, { clients, twin, catalog, seen }, operators, message);
+
     const stored =
       "SELECT id, v::text FROM t UNION ALL SELECT -1 - id, v::text FROM tenant.t ORDER BY 1";
     assertEquals(await admin.query(stored), await twin.query(stored), message);
@@ -218,7 +254,7 @@ for (let start = 0; start < CASES; start += CASES_PER_TEST) {
     const settings = { IntervalStyle: "postgres" };
     await using db = open(url, { maxConnections: 1, postgres: { settings } });
     await using pool = new PostgresPool(url, { max: 2 });
-    const seen = { public: 0, tenant: 0, refused: 0, sessionChanges: 0, retried: 0 };
+    const seen = { public: 0, tenant: 0, refused: 0, sessionChanges: 0, operations: 0, retried: 0 };
     for (let at = start; at < end; at++) {
       clock.advance(1_001);
       await runCase(firstSeed + at, { clients: clientsOf(db, pool), admin, twin, catalog, seen });
@@ -230,3 +266,29 @@ for (let start = 0; start < CASES; start += CASES_PER_TEST) {
     assert(url !== directUrl || retried > 0);
   });
 }
+
+directAndPooledTest("an operator takes a parameter as its column's new type", async (url) => {
+  using _clock = new StoppedClock();
+  await using admin = await connectPg(url);
+  await using pool = new PostgresPool(url, { max: 1 });
+  await admin.query("CREATE EXTENSION citext");
+
+  const cases = [
+    ["text", "citext", "ADA", "v = $1", "ada"],
+    ["text", "citext", "ADA", "v LIKE $1", "a%"],
+    ["numeric", "int", 7, "v / $1 = 3", 2],
+    ["int", "real", 16_777_217, "v = $1", 16_777_217],
+    ["int", "real", 1, "(v / $1)::text = '0.33333334'", 3],
+  ];
+  for (const [from, to, stored, condition, value] of cases) {
+    for (const list of ["1", "v"]) {
+      const text = `SELECT ${list} FROM t WHERE ${condition}`;
+      await admin.query(`CREATE TABLE t AS SELECT '${stored}'::${from} AS v`);
+      await pool.query(text, [value]);
+
+      await admin.query(`ALTER TABLE t ALTER v TYPE ${to}`);
+      assertEquals((await pool.query(text, [value])).rowCount, 1, `${to}: ${text}`);
+      await pool.script("DROP TABLE t");
+    }
+  }
+});

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Statements, settings and errors behind PgBouncer. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { DatabaseError, open, sql } from "../mod.ts";
 import { directAndPooledTest, outcomeOf, pooledTest } from "../postgres/_test_pooled.ts";
 import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
@@ -163,6 +164,50 @@ directAndPooledTest("a SET on a held connection overrides the URL's setting", as
 
     await lease.script("SET SESSION statement_timeout TO 0; RESET search_path");
     assertEquals(await settingsOf(lease), ["s", "0"]);
+
+    await lease.query("SELECT set_config('search_path', $1, false)", ["public"]);
+    assertEquals(await settingsOf(lease), ["public", "0"]);
   }
   assertEquals(await settingsOf(pool), ["s", "10min"]);
+});
+
+directAndPooledTest("settings hold for each transaction of a script", async (url) => {
+  await using other = new PostgresPool(url);
+  await other.script(TWO_SCHEMAS);
+  await using pool = new PostgresPool(`${url}&schema=s`);
+  const schemasOf = async (text) => {
+    const results = await pool.script(text.replaceAll("?", "SELECT current_schema AS schema"));
+    return results.map(({ rows }) => rows[0]?.schema ?? "-").join(" ");
+  };
+
+  assertEquals(
+    await schemasOf("BEGIN; ?; COMMIT; /* ; */ ?;; BEGIN; ROLLBACK; ?"),
+    "- s - s - - s",
+  );
+  assertEquals(await schemasOf("BEGIN ISOLATION LEVEL SERIALIZABLE; ?; COMMIT"), "- s -");
+  assertEquals(await schemasOf("BEGIN; COMMIT AND CHAIN; ?; END"), "- - s -");
+  assertEquals(await schemasOf("BEGIN; SET search_path = public; COMMIT; ?"), "- - - public");
+  assertEquals(await schemasOf("BEGIN; SET search_path = public; ROLLBACK; ?"), "- - - s");
+
+  const failing = "BEGIN; SELECT '😀'; COMMIT; SELECT missing; COMMIT; SELECT 1";
+  assertEquals((await assertRejects(() => pool.script(failing))).position, 35);
+  assertEquals((await other.query(SETTINGS)).rows, [{ schema: "public", timeout: "0" }]);
+});
+
+pooledTest("a setting that may not outlast a commit gets a warning", async (url) => {
+  const calls = [
+    [1, (lease) => lease.batch([{ text: "DO 'BEGIN COMMIT; END'" }])],
+    [1, (lease) => lease.script("BEGIN; SET search_path = public; COMMIT")],
+    [0, (lease) => lease.script("BEGIN; SET LOCAL search_path = public; DO 'BEGIN END'; COMMIT")],
+    [0, (lease) => lease.query("DO 'BEGIN COMMIT; END'")],
+    [0, (lease) => lease.query("SELECT set_config('search_path', 'public', true)")],
+  ];
+  for (const [count, call] of calls) {
+    using warnings = collectWarnings();
+    await using pool = new PostgresPool(`${url}&schema=s`);
+    await using lease = await pool.acquire();
+    await call(lease);
+    const found = warnings.messages.filter((message) => message.includes("ALTER ROLE"));
+    assertEquals(found.length, count, String(call));
+  }
 });
