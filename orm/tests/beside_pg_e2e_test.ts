@@ -26,6 +26,7 @@ const SETUP = `
   CREATE TYPE mood AS ENUM ('t', 'abc');
   CREATE TYPE tenant.mood AS ENUM ('abc', 't');
   CREATE TABLE t (id int, v text);
+  CREATE TABLE operands (v text);
   CREATE TABLE tenant.t (id int, v text);
   CREATE FUNCTION enter() RETURNS text LANGUAGE sql
     AS $$ SELECT set_config('search_path', 'tenant', false) $$;
@@ -127,9 +128,7 @@ async function readCatalog({ query }) {
 }
 
 /** Stores a value and reads it back, with the session's state. */
-function play(client, { id, value, entrance, isAtomic, operation }) {
-  if (operation) return client.query(operation, [value]);
-
+function play(client, { id, value, entrance, isAtomic }) {
   const run = async (query) => {
     if (entrance) await query(entrance);
     await query("INSERT INTO t VALUES ($1, $2)", [id, value]);
@@ -159,29 +158,48 @@ function retype(schema, type) {
   return `ALTER TABLE ${schema}.t DROP v, ADD v ${name};`;
 }
 
-/** Applies operators to the column and a parameter. Both rounds of a case use the same texts. */
-async function compareOperations(pick, pair, context, operators, message) {
-  const { clients, twin, catalog, seen } = context;
-  const operations = operators.flatMap((operator) => [
-    `SELECT (v ${operator} $1)::text FROM t ORDER BY id`,
-    `SELECT id, v FROM t WHERE v ${operator} $1 ORDER BY id`,
+/**
+ * Applies operators to a column and a parameter, before and after the column is retyped. Any
+ * refusal makes the driver parse all statements again, so they run together on one connection.
+ */
+async function compareOperations(seed, { single, admin, catalog, seen }) {
+  const below = randomIntegers(seed);
+  const pick = (list) => list[below(list.length)];
+  const pair = pick(catalog.pairs);
+  const drawValue = (type) => pick(catalog.valuesOf.get(type)) ?? null;
+  const texts = [pick(OPERATORS), pick(OPERATORS)].flatMap((operator) => [
+    `SELECT (v ${operator} $1)::text FROM operands`,
+    `SELECT v::text, v FROM operands WHERE v ${operator} $1`,
   ]);
-  const firstColumn = (rows) => Array.isArray(rows) ? rows.map(([first]) => first) : rows;
 
-  for (const operation of operations) {
-    const caller = { operation, value: pick(catalog.valuesOf.get(pick(pair))) };
-    const ours = await playOurs(clients[1], caller, seen);
-    let theirs = await play(twin, caller).catch((error) => error.code);
+  const firstColumn = (rows) => rows.map(([first]) => first);
+  const ours = (text, value) =>
+    single.query(text, [value], { asArray: true })
+      .then(({ rows }) => firstColumn(rows), (error) => error.sqlState ?? error);
+  const theirs = (text, value) => admin.query(text, [value]).then(firstColumn, ({ code }) => code);
+
+  await admin.query(`ALTER TABLE operands DROP v, ADD v ${pair[0]}`);
+  await Promise.all(texts.map((text) => ours(text, null)));
+  await admin.query(`DELETE FROM operands; ALTER TABLE operands DROP v, ADD v ${pair[1]}`);
+  await admin.query(
+    `INSERT INTO operands VALUES ($1::${pair[1]}), ($2::${pair[1]})`,
+    pair.map(() => drawValue(pair[1])),
+  );
+
+  const values = texts.map(() => drawValue(pick(pair)));
+  const results = await Promise.all(texts.map((text, at) => ours(text, values[at])));
+  for (const [at, text] of texts.entries()) {
+    const message = `seed ${seed}, ${pair.join(" to ")}: ${text} with ${Deno.inspect(values[at])}`;
+    let expected = await theirs(text, values[at]);
 
     // A known difference, in the manual: a cached statement compares an integer that the narrowed
     // column cannot hold. To refuse it, no statement could be reused with an ID above 32,767.
-    const isNarrowed = pair[1] === "smallint" && ["integer", "bigint"].includes(pair[0]);
-    if (isNarrowed && theirs === OUT_OF_RANGE && Array.isArray(ours)) {
-      theirs = await twin.query(operation.replace("$1", "$1::integer"), [caller.value]);
-      console.log(`Compared beyond smallint: ${operation} with ${caller.value}`);
+    if (pair[1] === "smallint" && expected === OUT_OF_RANGE && Array.isArray(results[at])) {
+      expected = await theirs(text.replace("$1", "$1::integer"), values[at]);
+      console.log(`Known difference: ${message}`);
     }
-    assertEquals(firstColumn(ours), firstColumn(theirs), `${Deno.inspect(caller)} of ${message}`);
-    if (Array.isArray(theirs)) seen.operations++;
+    assertEquals(results[at], expected, message);
+    if (Array.isArray(expected)) seen.operations++;
   }
 }
 
@@ -189,7 +207,6 @@ async function runCase(seed, { clients, admin, twin, catalog, seen }) {
   const below = randomIntegers(seed);
   const pick = (list) => list[below(list.length)];
   const pair = pick(catalog.pairs);
-  const operators = [pick(OPERATORS), pick(OPERATORS)];
 
   for (const [round, [type, other]] of [pair, pair.toReversed()].entries()) {
     // Another program changes the schema, so our driver is not told.
@@ -227,8 +244,6 @@ async function runCase(seed, { clients, admin, twin, catalog, seen }) {
       if (caller.noise) seen.sessionChanges++;
     }
 
-    await compareOperations(pick, pair, { clients, twin, catalog, seen }, operators, message);
-
     const stored =
       "SELECT id, v::text FROM t UNION ALL SELECT -1 - id, v::text FROM tenant.t ORDER BY 1";
     assertEquals(await admin.query(stored), await twin.query(stored), message);
@@ -254,10 +269,12 @@ for (let start = 0; start < CASES; start += CASES_PER_TEST) {
     const settings = { IntervalStyle: "postgres" };
     await using db = open(url, { maxConnections: 1, postgres: { settings } });
     await using pool = new PostgresPool(url, { max: 2 });
+    await using single = new PostgresPool(url, { max: 1 });
     const seen = { public: 0, tenant: 0, refused: 0, sessionChanges: 0, operations: 0, retried: 0 };
     for (let at = start; at < end; at++) {
       clock.advance(1_001);
       await runCase(firstSeed + at, { clients: clientsOf(db, pool), admin, twin, catalog, seen });
+      await compareOperations(firstSeed + at, { single, admin, catalog, seen });
     }
 
     // A retry proves that a cached statement met a new schema. Behind a pooler none is cached.
