@@ -231,11 +231,12 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
     );
   }
   if (replication && path) refuse('give "path" or "replication", not both');
-  if (replication && isAnyAddress(hostname) && !options.advertised?.hostname) {
+  const isClustered = (replication?.members.length ?? 1) > 1;
+  if (isClustered && isAnyAddress(hostname) && !options.advertised?.hostname) {
     refuse(`a member of a cluster on ${hostname} needs an "advertised" hostname`);
   }
   if (sync && !path) refuse('"sync" needs "path"');
-  if (replication && replication.members.length > 1 && (options.topics || options.definitions)) {
+  if (isClustered && (options.topics || options.definitions)) {
     refuse('a member of a cluster takes no "topics" or "definitions"');
   }
   const defaults = {

@@ -30,6 +30,7 @@ Deno.test("A broker's options that contradict each other are refused", async () 
   }
   const accepted: BrokerOptions[] = [
     { replication: member },
+    { replication: single, ...open },
     { replication: member, ...open, advertised: { hostname: "a" } },
     { replication: single, topics: { a: { partitions: 2 } }, limits: { maxPartitions: 2 } },
     { sync: "never", dataDir: "data" },
