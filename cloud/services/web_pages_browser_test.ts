@@ -73,6 +73,7 @@ ifAllowed.test(
       for (const check of [CUT_OFF, LOW_CONTRAST]) assertEquals(await page.evaluate(check), []);
       const { pages } = await (await fetch(`${url}crawl/results.json`)).json();
       assertEquals(pages[0].data, { selected: ["4.50"] });
+      assertEquals(page.problems.filter((problem) => problem.includes("exceptionDetails")), []);
     });
   },
 );

@@ -6,9 +6,9 @@ const POLL_MS = 500;
 while (document.getElementById("stop")) {
   await delay(POLL_MS);
   const fresh = await fetchPage("/crawl/stats").catch(() => undefined);
-  if (!fresh?.querySelector("[data-live]")) continue;
+  if (!fresh?.querySelector("[data-refreshed]")) continue;
 
-  for (const part of document.querySelectorAll("[data-live]")) {
+  for (const part of document.querySelectorAll("[data-refreshed]")) {
     const next = fresh.getElementById(part.id);
     if (!part.isEqualNode(next)) part.replaceWith(next ?? "");
   }

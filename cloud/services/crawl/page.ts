@@ -37,18 +37,18 @@ ${NUMBER_INPUTS}
 <button class="button primary" type="submit">Start crawl</button>
 </form>
 {{- with .job}}
-<dl class="panel tiles" id="figures" data-live>
+<dl class="panel tiles" id="figures" data-refreshed>
 {{- range .figures}}<div class="tile"><dt>{{.label}}</dt><dd>{{.value}}</dd></div>{{end -}}
 </dl>
 <section class="panel">
-<div class="panel-head" id="controls" data-live>
+<div class="panel-head" id="controls" data-refreshed>
 <div class="row"><h2>Latest URLs</h2><span class="badge" id="state" data-tone="{{.badge.tone}}">{{.badge.label}}</span></div>
 {{- if .isRunning}}<form method="post" action="/crawl/stop"><button class="button danger" id="stop" type="submit">Stop</button></form>
 {{- else if .hasResult}}<a class="button" href="/crawl/results.json">Download JSON</a>{{end}}
 </div>
 <div class="table-wrap"><table>
 <thead><tr><th scope="col">Page</th><th scope="col" class="num">Links</th></tr></thead>
-<tbody id="rows" data-live>
+<tbody id="rows" data-refreshed>
 {{- range .rows}}
 <tr><td class="file"><p class="row">{{if .reason}}<span class="badge" data-tone="{{.tone}}">{{.reason}}</span>{{end}}{{.title}}<a class="code" href="{{.url}}" rel="noreferrer">{{.url}}</a></p>{{if .detail}}<p class="muted small">{{.detail}}</p>{{end}}</td><td class="num muted">{{.links}}</td></tr>
 {{- end}}
