@@ -34,6 +34,8 @@ const MINIO_FALLBACKS: Readonly<Record<string, string>> = {
 export interface Target {
   readonly key: string;
   readonly versionId?: string | undefined;
+  /** For a listing, the prefix in place of the request's. */
+  readonly prefix?: string;
 }
 
 /** The settings of a bucket that decide on access. */
@@ -72,7 +74,9 @@ export function isAllowed(call: Call, action: string, bucket: Guarded, target: T
 
   const path = `${bucket.name}/${target.key}`;
   const resources = [target.key === "" ? bucket.name : path];
-  const prefix = BUCKET_READS.includes(action) ? call.query.get("prefix") ?? "" : undefined;
+  const prefix = BUCKET_READS.includes(action)
+    ? target.prefix ?? call.query.get("prefix") ?? ""
+    : undefined;
   const deletesVersion = action === "s3:DeleteObject" && target.versionId !== undefined;
   const attempt = {
     action,
@@ -108,6 +112,18 @@ export function authorize(call: Call, action: string, bucket: Guarded, target: T
 
   const fallback = isMinio ? MINIO_FALLBACKS[action] : undefined;
   if (fallback === undefined || !isAllowed(call, fallback, bucket, target)) throw accessDenied();
+}
+
+/**
+ * Checks that the client may learn that a key is missing, for which Amazon needs the right to list.
+ *
+ * @throws {S3Error} `AccessDenied`.
+ */
+export function authorizeMissingKey(call: Call, bucket: Guarded, key: string): void {
+  const { access, hasUsers } = call.settings.flavor;
+  // RustFS, which has users, is not known to follow Amazon here.
+  if (access !== "amazon" || hasUsers) return;
+  authorize(call, "s3:ListBucket", bucket, { key: "", prefix: key });
 }
 
 /** @throws {S3Error} `AccessDenied`, if the bucket's public access block forbids an ACL. */

@@ -142,3 +142,16 @@ Deno.test("Amazon's public access block refuses new grants, and suspends the old
   await s3.send("DELETE /box?publicAccessBlock");
   assertEquals(await read(), [200, 200]);
 });
+
+Deno.test("Amazon tells that a key is missing only to a client that may list", async () => {
+  await using s3 = await TestS3.open();
+  const policy = JSON.parse(policyOf("Allow"));
+  await s3.send("PUT /box?policy", JSON.stringify(policy));
+  assertEquals((await s3.anonymous("GET /box/missing")).outcome, "AccessDenied");
+  assertEquals(await s3.outcome("GET /box/missing"), "NoSuchKey");
+
+  const listing = { ...policy.Statement, Action: "s3:ListBucket", Resource: "arn:aws:s3:::box" };
+  policy.Statement = [policy.Statement, listing];
+  await s3.send("PUT /box?policy", JSON.stringify(policy));
+  assertEquals((await s3.anonymous("GET /box/missing")).outcome, "NoSuchKey");
+});

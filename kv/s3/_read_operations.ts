@@ -1,6 +1,6 @@
 /** The operations that read an object. */
 import { Buffer } from "node:buffer";
-import { aclReply } from "./_access.ts";
+import { aclReply, authorizeMissingKey } from "./_access.ts";
 import { type Call, type Fields, type Reply, xmlReply } from "./_call.ts";
 import { type Checksum, checksumField, headerOf, typeOf } from "./_checksums.ts";
 import { isNotModified, noSuchKey, type Range, readRange } from "./_conditions.ts";
@@ -24,12 +24,16 @@ export function shownVersionId(bucket: Bucket, { versionId }: Version): string |
  * @throws {S3Error} If there is none, or it is a delete marker.
  */
 export function findObject(
-  { store }: Call,
+  call: Call,
   bucket: Bucket,
   key: string,
   versionId: string | undefined,
 ): Version {
-  const version = store.version(bucket.name, key, versionId);
+  const version = call.store.version(bucket.name, key, versionId);
+  if (versionId === undefined && (version === undefined || version.isDeleteMarker)) {
+    authorizeMissingKey(call, bucket, key);
+  }
+
   if (version === undefined) {
     if (versionId === undefined) throw noSuchKey(key);
     const details = { Key: key, VersionId: versionId };
