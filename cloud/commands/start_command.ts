@@ -10,6 +10,8 @@ import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
 import type { FolderServers } from "../host/folder_servers.ts";
 import { runHost, type RunningHost } from "../host/run_host.ts";
 import { CATALOG, findService } from "../services/catalog.ts";
+import { CONSOLE, type Selection } from "../services/load_services.ts";
+import { choosesLogin } from "../services/login_settings.ts";
 import { parsePublicUrl } from "../stack/access.ts";
 import type { Command } from "../stack/deletion_gate.ts";
 import { consoleUrlOf } from "../stack/defined_service.ts";
@@ -119,6 +121,18 @@ function announce({ host, publish, say }: RunningHost, options: StartArguments):
   console.log(`Data is kept in ${options.dataDir}. ${stopper} stops everything.`);
 }
 
+/** The console reaches each service from within, and so needs none of their passwords. */
+function warnOfOpenConsole({ warn }: RunningHost, selection: Selection): void {
+  const guarded = [...selection].filter(([{ name }, settings]) => choosesLogin(name, settings));
+  if (!selection.has(CONSOLE) || guarded.length === 0) return;
+
+  const names = guarded.map(([{ name }]) => name).join(", ");
+  warn(
+    `Warning: the console has no login, and bypasses the password of ${names}. ` +
+      "GROUNDWORK_PASSWORD sets one password for the console and all services.",
+  );
+}
+
 /** The stack would refuse it too, but only after notes on the services, which hide the mistake. */
 function checkPublicUrl({ publicUrl }: StartArguments): void {
   try {
@@ -150,6 +164,7 @@ export async function start(options: StartArguments): Promise<number> {
     return {
       async open(): Promise<void> {
         await startAll(running, specs, dataDir);
+        if (password === undefined) warnOfOpenConsole(running, selection);
         announce(running, options);
       },
       async backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {

@@ -134,6 +134,38 @@ services:
   assertMatch(await project.ok("down"), /^Stopped\./);
 });
 
+test("`up` lists every port, guards defined users, and notes empty secrets", async () => {
+  await using project = projectWith({
+    "compose.yaml": `services:
+  mq:
+    image: rabbitmq:4
+    ports: ["5672"]
+    volumes: [./rabbitmq.conf:/etc/rabbitmq/rabbitmq.conf, ./users.json:/users.json]
+  files:
+    image: minio/minio
+    command: server /data
+    ports: ["9000"]
+    environment: [MINIO_ROOT_PASSWORD=]
+  cache: { image: redis, command: [redis-server, --requirepass, ""], ports: ["6379"] }`,
+    "rabbitmq.conf": "load_definitions = /users.json",
+    "users.json": JSON.stringify({ users: [{ name: "ada", password: "sesame", tags: [] }] }),
+  });
+  const table = await project.ok("up -d --console mq");
+  const response = await fetch(`${new URL(urlsIn(table).console!).origin}/broker`);
+  await response.body?.cancel();
+  const notes = await project.ok("up -d");
+
+  assertEquals({
+    status: response.status,
+    ports: table.match(/Kafka|Management/g)?.sort(),
+    empty: notes.match(/\w+(?= is empty)/g)?.sort(),
+  }, {
+    status: 401,
+    ports: ["Kafka", "Management"],
+    empty: ["MINIO_ROOT_PASSWORD", "requirepass"],
+  });
+});
+
 test("`up` names the file and line of a mistake, and leaves nothing behind", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const port = freePort();

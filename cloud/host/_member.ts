@@ -1,7 +1,7 @@
-import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { serviceNamed } from "../services/catalog.ts";
 import { loadService } from "../services/load_services.ts";
+import { choosesLogin } from "../services/login_settings.ts";
 import { idOf, portsOf, siteOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { LogEntry } from "../stack/log.ts";
@@ -17,20 +17,6 @@ import { requestSnapshot, type SnapshotReply, type SnapshotRequest } from "../st
 import { describeAddress, type PublishedPort, type ServerSpec } from "./container_spec.ts";
 import { settle } from "./_first_start_settings.ts";
 import type { Run } from "./hosted_container.ts";
-
-/** The settings that give a server logins, which its URL need not show. */
-const LOGIN_SETTINGS = ["password", "secretKey", "users", "inboxUsers"];
-
-function hasRedisUsers(
-  { args = [], config }: { args?: readonly string[]; config?: string },
-): boolean {
-  if (args.some((arg) => /^--(?:user|aclfile)$/i.test(arg))) return true;
-  if (config === undefined) return false;
-
-  // The server may still have the users of a file that is gone.
-  return !existsSync(config) ||
-    /^[ \t]*(?:user|aclfile|include)\s/im.test(readFileSync(config, "utf8"));
-}
 
 /** Options of {@linkcode Member.load}. */
 export interface MemberOptions {
@@ -164,15 +150,15 @@ export class Member implements Service {
     );
   }
 
-  /** The main endpoint, and then those of its further ports that are published, or of all if none is. */
+  /** The main endpoint, and then those of all its further ports, published or not. */
   get endpoints(): readonly Endpoint[] {
     if (this.state !== "running") return [];
     if (this.ports.size === 0) return this.service.endpoints;
 
-    const { published, keepsPort } = this.#options;
-    const [[, port], ...others] = [...this.ports] as [[number, number], ...[number, number][]];
+    const ports = new Set([...this.ports.values(), ...this.#ports!.claimed.values()]);
+    const [port, ...others] = [...ports] as [number, ...number[]];
     const endpoints = this.#restoredEndpoints ?? this.service.endpoints;
-    const at = (port: number) => endpoints.filter(({ url }) => url.includes(`:${port}`));
+    const at = (port: number) => endpoints.filter(({ url }) => new RegExp(`:${port}\\b`).test(url));
 
     const loginUrl = describeAddress(this.#definition, this.server, port).url;
     const main = {
@@ -181,10 +167,7 @@ export class Member implements Service {
       url: withoutLogin(loginUrl),
       loginUrl,
     };
-    const further = keepsPort && published.length === 0
-      ? others
-      : others.filter(([target]) => published.some((open) => open.target === target));
-    return [main, ...further.flatMap(([, port]) => at(port))];
+    return [main, ...others.flatMap(at)];
   }
 
   /** Whether its clients need a password. */
@@ -193,8 +176,7 @@ export class Member implements Service {
     const { url } = describeAddress(this.#definition, server, 0);
     if (server.settings["trust"]) return false;
 
-    return url.includes("@") || LOGIN_SETTINGS.some((name) => name in server.settings) ||
-      server.kind === "redis" && hasRedisUsers(server.settings);
+    return url.includes("@") || choosesLogin(server.kind, server.settings);
   }
 
   async start(context: ServiceContext): Promise<void> {

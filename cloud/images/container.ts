@@ -12,6 +12,8 @@ import type { ContainerInput, Place, Variable } from "./container_input.ts";
 import { Mounts } from "./mounts.ts";
 import { readStartup, type Startup } from "./_startup.ts";
 
+const SECRET_VARIABLE = /(?<!ALLOW_EMPTY)_(?:PASS|PASSWORDS?|SECRET_KEY|(?:UI|SMTP)_AUTH)$/;
+
 /** A port of another service, as a container dials it. */
 export interface Link {
   readonly host: string;
@@ -214,7 +216,19 @@ export class Container {
       if (this.mounted(target) === undefined) this.fail(`nothing is mounted at ${target}`, name);
       return this.read(target).replace(/[\r\n]+$/, "");
     };
-    return names.map((name) => read(name) ?? readFile(`${name}_FILE`)).find(Boolean);
+    const value = names.map((name) => read(name) ?? readFile(`${name}_FILE`)).find(Boolean);
+    if (value !== undefined) return value;
+
+    const secrets = names.filter((name) => SECRET_VARIABLE.test(name));
+    for (const name of secrets.flatMap((name) => [name, `${name}_FILE`])) {
+      if (this.#variables.has(name)) this.noteEmptySecret(name);
+    }
+    return undefined;
+  }
+
+  /** Notes that a password is given but empty, which the image takes for none. */
+  noteEmptySecret(name: string): void {
+    this.notes.add(`${name} is empty, so it has its default login, or none`);
   }
 
   /** The version that the tag begins with: `8.2` for `v8.2-alpine`. Undefined for a tag such as `latest`. */

@@ -12,6 +12,7 @@ import type { Context } from "../../../web/mod.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { serveModule } from "../../console/assets.ts";
 import { systemClock } from "../../../_internal/time.ts";
+import { hidePasswords } from "../../console/hide_passwords.ts";
 
 const MAX_ROWS = 200;
 const MAX_MESSAGES = 15;
@@ -379,7 +380,7 @@ export function brokerPage(
       const show = async (c: Context, more: object = {}): Promise<Response> => {
         const [broker, query] = [running(), c.url.searchParams];
         if (!broker) return c.text("The broker does not run.\n", 503);
-        const [amqp, kafka] = endpoints().map(({ command }) => command);
+        const [amqp, kafka] = endpoints().map(({ command = "" }) => hidePasswords(command));
         const shown = await shownParts(broker, settings);
         const tabs = VIEWS.map((title) => ({ title, id: title.toLowerCase() }))
           .filter(({ id }) => shown.queues || !Object.hasOwn(LISTS, id));

@@ -1,10 +1,11 @@
 /** The first page of the console: services, traffic, requests as they come. */
-import type { ConsolePage, Service } from "../../stack/service.ts";
+import type { ConsolePage, Service, ServiceContext } from "../../stack/service.ts";
 import { CONSOLE } from "./definition.ts";
 import { serveModule } from "../../console/assets.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import type { Context } from "../../../web/mod.ts";
 import { copyTemplate } from "../../console/workspace.ts";
+import { shownEndpoint } from "../../console/hide_passwords.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -71,7 +72,12 @@ const TONES: Readonly<Record<string, string>> = {
   failed: "bad",
 };
 
-function describe(service: Service, problem?: string, canControl = false): Record<string, unknown> {
+function describe(
+  context: ServiceContext,
+  service: Service,
+  problem?: string,
+  canControl = false,
+): Record<string, unknown> {
   return {
     name: service.name,
     displayName: service.displayName ?? service.name,
@@ -84,7 +90,7 @@ function describe(service: Service, problem?: string, canControl = false): Recor
     action: canControl && service.name !== CONSOLE.name &&
       (service.state === "running" ? "stop" : "start"),
     endpoints: service.endpoints.filter(({ isDetail }) => !isDetail).flatMap((endpoint) => {
-      const { url, loginUrl = url, command } = endpoint;
+      const { url, loginUrl = url, command } = shownEndpoint(context, endpoint);
       return [loginUrl, command ?? []].flat().map((text) => ({ text }));
     }),
   };
@@ -106,9 +112,12 @@ export const overviewPage: ConsolePage = {
         uptime: `Up ${metrics.uptimeSeconds} s`,
         totalRequests,
         totalErrors,
-        demos: services.filter(({ isDemo }) => isDemo).map((demo) => describe(demo)),
+        demos: services.filter(({ isDemo }) => isDemo).map((demo) =>
+          describe(console.context, demo)
+        ),
         services: services.filter(({ isDemo }) => !isDemo).map((service) =>
           describe(
+            console.context,
             service,
             reports?.find(({ name }) => name === service.name)?.problem,
             control !== undefined,

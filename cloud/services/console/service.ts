@@ -28,6 +28,7 @@ import type {
   ServiceState,
 } from "../../stack/service.ts";
 import { CONSOLE } from "./definition.ts";
+import { shownEndpoint } from "../../console/hide_passwords.ts";
 
 /** Options of {@linkcode webConsole}. */
 export interface WebConsoleOptions {
@@ -261,9 +262,13 @@ class ConsoleFrame {
 }
 
 function servicesOf(
-  { services }: ServiceContext,
+  context: ServiceContext,
 ): { name: string; state: ServiceState; endpoints: readonly Endpoint[] }[] {
-  return services.map(({ name, state, endpoints }) => ({ name, state, endpoints }));
+  return context.services.map(({ name, state, endpoints }) => ({
+    name,
+    state,
+    endpoints: endpoints.map((endpoint) => shownEndpoint(context, endpoint)),
+  }));
 }
 
 /** Everything that a page needs to draw itself. */

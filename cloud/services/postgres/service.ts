@@ -8,6 +8,7 @@ import { driver } from "./driver.ts";
 import { EngineView, sqlPage } from "./page.ts";
 import type { PostgresServer } from "./_server.ts";
 import { snapshotsView } from "./_snapshots_view.ts";
+import { hidePasswords } from "../../console/hide_passwords.ts";
 
 /** Options of {@linkcode sqlService}. */
 export interface SqlServiceOptions extends PostgresSettings {
@@ -50,6 +51,6 @@ class SqlService extends DriverService<PostgresSettings, ClusterImage, PostgresS
     const { user, database: main } = loginOf(server.settings);
     const database = chosen ?? main;
     const { command } = this.endpointsOf(server, database)[0]!;
-    return new EngineView(server.open.engine, database, command!, user);
+    return new EngineView(server.open.engine, database, hidePasswords(command!), user);
   }
 }

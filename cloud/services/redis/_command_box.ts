@@ -2,12 +2,14 @@
 import {
   RespErrorReply,
   RespProtocolError,
+  type RespValue,
   splitArguments,
   utf8ByteString,
 } from "../../../cache/redis/mod.ts";
 import type { TabSession } from "../../console/tab_sessions.ts";
 import { decode, formatReply, MAX_SHOWN_CHARACTERS } from "./_reply.ts";
 import { type RedisAddress, RedisSession } from "./_session.ts";
+import { HIDDEN_PASSWORD } from "../../console/hide_passwords.ts";
 
 const MAX_INPUT = 10_000;
 const MAX_SUGGESTIONS = 50;
@@ -71,6 +73,16 @@ function refusalOf(text: string, args: readonly string[], hasSession: boolean): 
     : undefined;
 }
 
+/** Hides the passwords in a reply of CONFIG GET, since the console may have no login. */
+function withoutPasswords(reply: RespValue, name?: RespValue): RespValue {
+  if (Array.isArray(reply)) return reply.map((item, i) => withoutPasswords(item, reply[i - 1]));
+  if (reply instanceof Map) {
+    return new Map(Array.from(reply, ([key, value]) => [key, withoutPasswords(value, key)]));
+  }
+  const isPassword = typeof name === "string" && /^(?:requirepass|masterauth)$/i.test(name);
+  return isPassword && reply ? HIDDEN_PASSWORD : reply;
+}
+
 export async function runCommand(
   session: RedisSession,
   line: string,
@@ -87,7 +99,7 @@ export async function runCommand(
       (TEXTS.test(args[0]!) || TEXTS.test(args.slice(0, 2).join(" ")));
     return isText
       ? decode(reply).replaceAll("\r\n", "\n").slice(0, MAX_SHOWN_CHARACTERS)
-      : formatReply(reply);
+      : formatReply(/^(?:config|exec)$/i.test(args[0]!) ? withoutPasswords(reply) : reply);
   } catch (error) {
     if (!(error instanceof RespProtocolError)) throw error;
     // The rest of the reply would be taken for the next one.

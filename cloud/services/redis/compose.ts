@@ -323,6 +323,7 @@ function read(container: Container): Reading {
     .flatMap(({ name, values }) => [`--${name}`, ...values]);
   if (isStack(container) && !wantsInstalled()) args.push("--loadmodule", STACK_JSON_MODULE);
   const password = valueOf("requirepass") || undefined;
+  if (valueOf("requirepass") === "") container.noteEmptySecret("requirepass");
   if (container.isBitnami && !isSentinel) checkOpenServer(container, password);
   const port = Number(valueOf("port") ?? (isSentinel ? SENTINEL_PORT : DEFAULT_PORT));
   const requiresTls = tls && port === 0;

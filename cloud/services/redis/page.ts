@@ -20,6 +20,7 @@ import { describeSlowLog } from "./_slow_log.ts";
 import { STYLE, TEMPLATE } from "./_page_markup.ts";
 
 export { formatReply } from "./_reply.ts";
+import { hidePasswords } from "../../console/hide_passwords.ts";
 
 /** Keys on a page, about: a step of SCAN may give a few more. */
 const PAGE_KEYS = 50;
@@ -260,7 +261,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         const cursor = /^[0-9]{1,20}$/.test(parameter("cursor")) ? parameter("cursor") : "0";
         const hex = more["hex"] as string | undefined ?? query.get("hex") ?? undefined;
         const sent = more["sent"] as FormData | undefined;
-        const cli = current.command;
+        const cli = current.command && hidePasswords(current.command);
         // The links of pages are older than the tree.
         const asked = query.has("cursor") ? "list" : parameter("view");
         const view = Object.hasOwn(VIEWS, asked) ? asked : "";
