@@ -26,6 +26,7 @@ const OF_ONE_VERSION = [
   "feed_decoderbufs",
   "guarded_conditions.17",
   "named_features.17",
+  "permissions.17",
 ];
 /** The variant with a folder and a cache of a few pages, which has no answers of its own. */
 const PAGES = "pages";

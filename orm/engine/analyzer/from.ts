@@ -24,7 +24,13 @@ import { columnName } from "./expressions.ts";
 import { bindCollation } from "./collations.ts";
 import { withCollation } from "../catalog/collations.ts";
 import { applyOperator } from "./operators.ts";
-import { guardColumn, hasOption, requirePrivilege, viewScope } from "./privileges.ts";
+import {
+  guardColumn,
+  hasOption,
+  requirePrivilege,
+  SYSTEM_COLUMN,
+  viewScope,
+} from "./privileges.ts";
 import { project, type Relation, slotNumbers } from "./relations.ts";
 import { RowSecurity, securityBarrier } from "./row_security.ts";
 import { recordOf } from "./rows.ts";
@@ -279,7 +285,10 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
 
 function guarded(scope: Scope, table: Table, source: Source): Source {
   if (scope.rights.has(table, "select")) return source;
-  for (const column of source.entries[0]!.columns) {
+
+  const entry = source.entries[0]!;
+  entry.presence &&= guardColumn(scope, table, entry.presence, SYSTEM_COLUMN);
+  for (const column of entry.columns) {
     column.expr = guardColumn(scope, table, column.expr, (column.expr as Slot).origin![1]);
   }
   return source;

@@ -78,13 +78,13 @@ function arbiters(scope: Scope, target: WriteTarget, slots: Slot[], node: OnConf
   const { catalog } = scope.backend;
   const { table } = target;
   if (node.constraint !== undefined) {
-    const constraint = catalog.children(table.oid, "constraint").find(({ name }) =>
+    const constraint = catalog.children(target.named.oid, "constraint").find(({ name }) =>
       name === node.constraint
     );
     if (!constraint) {
       throw new SqlError(
         "42704",
-        `constraint "${node.constraint}" for table "${table.name}" does not exist`,
+        `constraint "${node.constraint}" for table "${target.named.name}" does not exist`,
       );
     }
     if ((constraint.type === "exclusion" || constraint.period) && node.set) {
@@ -171,12 +171,13 @@ function insert(scope: Scope, target: WriteTarget, node: Of<Modification, "inser
   const entry = target.entry(slots);
   scope.level.entries.push(entry);
   const [input, values] = insertSource(scope, target, node);
-  const entries = [{ ...entry, presence: tuple }];
+  const presence = target.guardTuple(tuple);
+  const entries = [{ ...entry, presence }];
   return {
     input: () => input,
     slots,
     tuple,
-    entries: [{ ...entry, presence: tuple, inserted: true }],
+    entries: [{ ...entry, presence, inserted: true }],
     actions: [{ kind: "insert", values: byColumn(table, values) }],
     conflict: node.onConflict &&
       onConflict(scope.with({ entries }), target, slots, node.onConflict),

@@ -36,6 +36,9 @@ export function requirePrivilege(
   }
 }
 
+/** The index that stands for any system column. Only a privilege on the table covers it. */
+export const SYSTEM_COLUMN = -1;
+
 /** A column that requires SELECT once it is referred to. */
 export function guardColumn(scope: Scope, table: Table, expr: Expr, index: number): Expr {
   return scope.rights.role.superuser

@@ -2,13 +2,22 @@
 import { byName } from "../catalog/catalog.ts";
 import type { Policy, StoredSql, Table } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
-import { call, conjuncts, constant, type Expr, junction } from "../plan/expr.ts";
+import {
+  call,
+  conjuncts,
+  constant,
+  contains,
+  type Expr,
+  hasSubquery,
+  junction,
+  sameExpr,
+} from "../plan/expr.ts";
 import { filter, type Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { PolicyCommand } from "../syntax/access_ast.ts";
 import * as t from "../types/mod.ts";
 import type { Scope } from "./scope.ts";
-import { rowCondition } from "./stored.ts";
+import { definitionScope, rowCondition } from "./stored.ts";
 
 /** Keeps the conditions of a query from seeing rows that `plan` filters out. */
 export function securityBarrier(plan: Plan): Plan {
@@ -48,6 +57,19 @@ function distinct(demands: Demand[]): Demand[] {
   return demands.filter((demand) => demands.find((other) => isSame(other, demand)) === demand);
 }
 
+/** PostgreSQL may test a condition first if two scans share it and it reads no row. */
+function hoistShared(conditions: Expr[], earlier: Expr[]): void {
+  for (const condition of conditions) {
+    const readsRows = contains(condition, ({ kind }) => kind === "slot" || kind === "subquery");
+    if (readsRows || condition.kind === "const") continue;
+
+    const twin = earlier.find((other) => sameExpr(other, condition));
+    if (twin === undefined) continue;
+    twin.policyLevel = undefined;
+    condition.policyLevel = undefined;
+  }
+}
+
 /** The policies of a table for the role that a scope reads as, over the slots of one row. */
 export class RowSecurity {
   private constructor(
@@ -82,6 +104,10 @@ export class RowSecurity {
     const conditions = distinct(commands.flatMap(restrictiveFirst)).flatMap((demand, policyLevel) =>
       conjuncts({ ...this.#condition(demand), policyLevel })
     );
+
+    const ofStatement = this.scope.analysis.policies ??= [];
+    hoistShared(conditions, ofStatement);
+    ofStatement.push(...conditions);
     return securityBarrier(filter(scan, conditions));
   }
 
@@ -113,7 +139,11 @@ export class RowSecurity {
       (one.command === "all" || one.command === command) && sqlOf(one) &&
       one.roles.some((role) => scope.rights.hasPrivilegesOf(role))
     ).sort(byName);
-    const permissive = policies.filter((policy) => policy.permissive);
+    // PostgreSQL tries the permissive policies from the last name to the first.
+    const permissive = policies.filter((policy) => policy.permissive).reverse();
+    if (permissive.length === 0) return [{ name: "", alternatives: [] }];
+
+    this.#refuseRecursion(policies);
     const restrictive = policies.filter((policy) => !policy.permissive);
     return [
       { name: "", alternatives: permissive.map((policy) => sqlOf(policy)!) },
@@ -123,18 +153,40 @@ export class RowSecurity {
 
   #condition({ alternatives }: Demand): Expr {
     if (alternatives.length === 0) return constant(t.bool, false);
-    return junction("or", alternatives.map((sql) => this.#analyze(sql)));
+    return this.#simplified(() => junction("or", alternatives.map((sql) => this.#analyze(sql))));
+  }
+
+  /** If a constant decides a condition, its other parts need no rights. */
+  #simplified(analyze: () => Expr): Expr {
+    const { analysis } = this.scope;
+    const { denial } = analysis;
+    const condition = analyze();
+    if (condition.kind !== "and" && condition.kind !== "or") return condition;
+
+    const decisive = condition.args.find((arg) =>
+      arg.kind === "const" && arg.value === (condition.kind === "or")
+    );
+    if (decisive) analysis.denial = denial;
+    return decisive ?? condition;
+  }
+
+  /** A policy may read its own table only under policies without a subquery in either clause. */
+  #refuseRecursion(policies: Policy[]): void {
+    const { scope, table, slots, tuple } = this;
+    if (!scope.expanding.includes(table)) return;
+
+    const conditions = policies.flatMap(({ using, check }) => [using ?? [], check ?? []].flat())
+      .map((sql) => rowCondition(definitionScope(scope.backend), sql, table, slots, tuple));
+    if (!conditions.some(hasSubquery)) return;
+    throw new SqlError(
+      "42P17",
+      `infinite recursion detected in policy for relation "${table.name}"`,
+    );
   }
 
   #analyze(sql: StoredSql): Expr {
     const { scope, table, slots, tuple } = this;
-    if (scope.expanding.includes(sql)) {
-      throw new SqlError(
-        "42P17",
-        `infinite recursion detected in policy for relation "${table.name}"`,
-      );
-    }
-    const inner = scope.with({ expanding: [...scope.expanding, sql] });
-    return rowCondition(inner, sql, table, slots, tuple);
+    const inner = scope.with({ expanding: [...scope.expanding, table] });
+    return this.#simplified(() => rowCondition(inner, sql, table, slots, tuple));
   }
 }

@@ -85,6 +85,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   untypedUses: Map<number, number> | undefined;
   /** Whether it calls a volatile function. */
   hasVolatileCall = false;
+  /** The conditions that policies put on the rows that it reads, if any do. */
+  policies: Expr[] | undefined;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}
 }

@@ -37,6 +37,8 @@ export interface TargetView {
 
 interface TargetRows {
   columns: readonly Expr[];
+  /** For a view: requires the rights to run its query. */
+  readAll?(): void;
   /** For each view from the innermost: its conditions, and whether new rows must meet them. */
   layers: { view: Table; conditions: Expr[]; checked: boolean }[];
 }
@@ -90,7 +92,10 @@ export function viewTarget(
   const base = tableOf(root, item.name);
   const over: TargetView["over"] = (slots) => {
     const below = base.over(slots);
-    const entry = rowEntry(root, source, below.columns, item.alias?.name ?? item.name.name);
+    // The view's own references count only if the statement reads one of its columns.
+    const used = new Set<Watched>();
+    const noted = below.columns.map((expr) => ({ ...expr, onRead: () => used.add(expr) }));
+    const entry = rowEntry(root, source, noted, item.alias?.name ?? item.name.name);
     item.alias?.columns.forEach(({ name }, i) => entry.columns[i]!.name = name);
     const scope = root.with({
       entries: [entry],
@@ -108,8 +113,12 @@ export function viewTarget(
     if (calls) throw refusal(`that return ${calls} functions`);
     const option = view.options?.check_option;
     // Whoever reads one column runs the whole query of the view, for which its owner needs the rights.
-    const readAll = () => columns.forEach((expr: Watched) => expr.onRead?.());
+    const readAll = () => {
+      columns.forEach((expr: Watched) => expr.onRead?.());
+      used.forEach((expr) => expr.onRead?.());
+    };
     return {
+      readAll,
       columns: columns.map((expr, i) => guardColumn(outer, view, watch(expr, readAll), i)),
       layers: [
         ...below.layers.map((layer) => ({
@@ -144,6 +153,7 @@ export function viewTarget(
       const own = sources().flatMap((source, i) => columns.includes(source) ? i : []);
       requirePrivilege(outer, view, privilege, own);
       base.authorize(privilege, columns);
+      if (privilege === "select") over(tableEntry(outer, base.table).slots).readAll?.();
     },
   };
 }

@@ -6,7 +6,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { PolicyCommand } from "../syntax/access_ast.ts";
 import type { Modification, Name } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
-import { guardColumn, hasOption, requirePrivilege, watch } from "./privileges.ts";
+import { guardColumn, hasOption, requirePrivilege, SYSTEM_COLUMN, watch } from "./privileges.ts";
 import { assertion, RowSecurity, securityBarrier } from "./row_security.ts";
 import { replacesStatement, rulesOn } from "./rules.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
@@ -116,7 +116,8 @@ export class WriteTarget {
   readonly statement: Modification;
   readonly authorize: TargetView["authorize"];
   readonly defaultOf: TargetView["defaultOf"];
-  readonly #named: Table;
+  /** The table or view that the statement names. */
+  readonly named: Table;
   readonly #path: TargetView;
   /** Whether the statement reads the table's columns, which brings in the policies for SELECT. */
   #isRead = false;
@@ -126,16 +127,18 @@ export class WriteTarget {
       ? node.clauses.map(({ kind }) => kind).filter((kind) => kind !== "nothing")
       : undefined;
     this.#path = targetView(scope, node.table, node.kind, actions);
-    this.#named = scope.relation(node.table) as Table;
+    this.named = scope.relation(node.table) as Table;
     this.table = this.#path.table;
     this.authorize = this.#path.authorize;
     this.defaultOf = this.#path.defaultOf;
-    // To find a conflict is to read the constraint's columns.
-    this.#isRead = node.kind === "insert" && Boolean(node.onConflict?.constraint);
+    // To find a conflict is to read the constraint's columns. DO NOTHING in MERGE is a read too.
+    this.#isRead = node.kind === "merge"
+      ? node.clauses.some(({ kind }) => kind === "nothing")
+      : node.kind === "insert" && Boolean(node.onConflict?.constraint);
     this.name = { name: node.alias ?? node.table.name, only: this.#path.only };
-    this.statement = this.#named === this.table
+    this.statement = this.named === this.table
       ? node
-      : retarget(scope, node, this.#named, this.#path);
+      : retarget(scope, node, this.named, this.#path);
   }
 
   /** The names that the statement has for a row of the table. */
@@ -143,15 +146,21 @@ export class WriteTarget {
     const watched = this.table.rowSecurity
       ? slots.map((slot) => watch(slot, () => this.#isRead = true))
       : slots;
-    const tuple = presence && this.table.rowSecurity
-      ? watch(presence, () => this.#isRead = true)
-      : presence;
-    return rowEntry(this.scope, this.#named, this.#path.over(watched).columns, name, tuple);
+    const tuple = presence && this.guardTuple(presence);
+    return rowEntry(this.scope, this.named, this.#path.over(watched).columns, name, tuple);
+  }
+
+  /** A stored row, whose system columns need the same rights as its other columns. */
+  guardTuple(tuple: Expr): Expr {
+    const watched = this.table.rowSecurity ? watch(tuple, () => this.#isRead = true) : tuple;
+    return guardColumn(this.scope, this.table, watched, SYSTEM_COLUMN);
   }
 
   /** The rows of a scan that the statement can change. It must have been analyzed in full. */
   restrict(scan: Plan, slots: Slot[], tuple: Expr | undefined): Plan {
     const { kind } = this.statement;
+    if (kind === "merge") this.#analyzeAllPolicies(slots, tuple);
+
     const reads = this.#isRead ? ["select" as const] : [];
     const commands = kind === "merge" ? reads : this.#commands(kind);
     return this.#path.over(slots).layers.reduce(
@@ -179,11 +188,19 @@ export class WriteTarget {
       ]);
     }
     if (kind === "delete") return;
-    const commands = kind === "insert" && this.statement.kind === "merge"
-      ? [kind]
-      : this.#commands(kind);
+    const commands =
+      kind === "insert" && this.statement.kind === "merge" && !this.statement.returning
+        ? [kind]
+        : this.#commands(kind);
     action.policy = allOf(policies?.checks(commands) ?? []);
     action.check = allOf(this.#viewChecks(slots));
+  }
+
+  /** MERGE fails for a recursive policy of any command, even if it has no such action. */
+  #analyzeAllPolicies(slots: Slot[], tuple: Expr | undefined): void {
+    const policies = this.#policies(slots, tuple);
+    policies?.checks(["update", "delete"], "target");
+    policies?.checks(["update", "insert"]);
   }
 
   #commands(command: PolicyCommand): PolicyCommand[] {
@@ -191,7 +208,9 @@ export class WriteTarget {
   }
 
   #policies(slots: Slot[], tuple?: Expr): RowSecurity | undefined {
-    return RowSecurity.of(this.#path.scope, this.table, slots, tuple);
+    // A policy may read a view through which the statement writes.
+    const scope = this.#path.scope.with({ expanding: this.scope.expanding });
+    return RowSecurity.of(scope, this.table, slots, tuple);
   }
 
   #viewChecks(slots: Slot[]): Expr[] {

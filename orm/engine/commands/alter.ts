@@ -1,3 +1,4 @@
+import { aclClassOf, ownerOf } from "../catalog/acl.ts";
 import { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { hasForeignKeys } from "../catalog/dependencies.ts";
@@ -259,7 +260,7 @@ function* alterTable(backend: CommandContext, table: Table, change: Alteration):
       const constraint = saveObject(backend, { ...old, valid: true });
       if (constraint.type !== "foreign" || old.valid) return;
       backend.transaction.lockTable(backend.catalog.get(constraint.target), "row share");
-      return yield* validateForeignKey(backend, constraint);
+      return yield* validateForeignKey(backend, constraint, { isFirstCheck: true });
     }
     case "alterConstraint": {
       const constraint = findConstraint(backend, table, change.name);
@@ -595,6 +596,12 @@ export function* alter(
 
   const object = unlessMissing(backend, ifExists, () => findObject(backend, reference));
   if (!object) return;
+  // Anyone may name the present owner again, except of a relation.
+  const keepsOwner = first?.kind === "owner" && alterations.length === 1 &&
+    aclClassOf(object) !== "table" && object.kind !== "sequence" && object.kind !== "index" &&
+    roleOf(backend, first.role).oid === ownerOf(backend.catalog, object);
+  if (keepsOwner && !backend.names.rights.owns(object) && isOfKind(object, reference.kind)) return;
+
   backend.names.rights.requireOwner(object);
   if (
     reference.kind === "table" || (reference.kind === "index" && first?.kind === "rename")

@@ -3,6 +3,7 @@ import { condition } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, columnName } from "../analyzer/expressions.ts";
 import { requireImmutable } from "../analyzer/immutability.ts";
+import { analyzeQuery } from "../analyzer/queries.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { SYSTEM_COLUMNS, systemColumnIndexed } from "../analyzer/system_columns.ts";
 import { recordingScope, rootScope } from "../analyzer/stored.ts";
@@ -26,8 +27,10 @@ import { exclusionGuard } from "../executor/exclusion.ts";
 import { ForeignKeyGuard, keyConversion } from "../executor/foreign_keys.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { leavesOf } from "../executor/partitions.ts";
+import { CompiledQuery } from "../executor/query.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { contains } from "../plan/expr.ts";
+import type { Row } from "../plan/rows.ts";
 import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
@@ -35,6 +38,9 @@ import type { Task } from "../state/wait.ts";
 import { Cursor, difference } from "../storage/btree.ts";
 import { heapOf, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
+import { parseWhole } from "../syntax/grammar.ts";
+import { query } from "../syntax/queries.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
 import type {
   ConstraintDefinition,
   Definition,
@@ -546,8 +552,15 @@ function* exclusion(
   };
 }
 
-/** Checks the types of a foreign key and, unless it is NOT VALID, the existing rows. */
-export function* validateForeignKey(backend: CommandContext, key: ForeignKey): Task {
+/**
+ * Checks the types of a foreign key and, unless it is NOT VALID, the existing rows. Policies apply
+ * only with `isFirstCheck`, since PostgreSQL may skip the check of a key that was valid before.
+ */
+export function* validateForeignKey(
+  backend: CommandContext,
+  key: ForeignKey,
+  { isFirstCheck = false } = {},
+): Task {
   const { catalog } = backend;
   key.columns.forEach((column, i) => {
     const from = catalog.field(catalog.get(key.parent).columns[column]!);
@@ -563,9 +576,51 @@ export function* validateForeignKey(backend: CommandContext, key: ForeignKey): T
     });
   });
   const guard = new ForeignKeyGuard(backend, key, tableWriter);
-  if (key.valid && !(yield* guard.isPlainlyValid())) {
+  if (!key.valid) return;
+
+  if (isFirstCheck && isValidatedUnderPolicies(backend, key) && guard.hasReferences()) {
+    const orphan = yield* visibleOrphan(backend, key);
+    if (orphan) guard.refuseOrphan(orphan);
+  } else if (!(yield* guard.isPlainlyValid())) {
     yield* checkEachRow(backend, guard);
   }
+}
+
+/**
+ * Whether policies apply to the validation of a foreign key, as they do for an owner under FORCE
+ * ROW LEVEL SECURITY. Any other validation, and the later checks of the key, see all rows.
+ */
+function isValidatedUnderPolicies({ names }: CommandContext, key: ForeignKey): boolean {
+  const { catalog, rights } = names;
+  const child = catalog.get(key.parent);
+  const parent = catalog.get(key.target);
+  const restricted = [child, parent].filter((table) => rights.isRestricted(table));
+
+  return !key.period && restricted.length > 0 && restricted.every((table) => rights.owns(table)) &&
+    rights.hasOnColumns(child, "select", key.columns) &&
+    rights.hasOnColumns(parent, "select", key.targetColumns);
+}
+
+/** The key of a row that the current role sees, and whose parent it does not see. */
+function* visibleOrphan(backend: CommandContext, key: ForeignKey): Task<Row | undefined> {
+  const { catalog, names, version } = backend;
+  const child = catalog.get(key.parent);
+  const parent = catalog.get(key.target);
+  const from = (table: Table) => `${table.partitionKey ? "" : "ONLY"} ${names.print(table, true)}`;
+  const nameOf = (table: Table, column: number) => quoteIdentifier(table.columns[column]!.name);
+
+  const columns = key.columns.map((column) => `c.${nameOf(child, column)}`);
+  const matches = key.targetColumns.map((column, i) =>
+    `p.${nameOf(parent, column)} = ${columns[i]}`
+  );
+  const sql = `SELECT ${columns.join()} FROM ${from(child)} c
+    WHERE pg_catalog.num_nonnulls(${columns.join()}) >= ${key.matchFull ? 1 : columns.length}
+    AND NOT EXISTS (SELECT FROM ${from(parent)} p WHERE ${matches.join(" AND ")}) LIMIT 1`;
+
+  const scope = rootScope(backend);
+  const relation = analyzeQuery(scope, parseWhole(sql, query, version));
+  const [orphan] = yield* new CompiledQuery(scope, relation).execute();
+  return orphan;
 }
 
 /** Under VALIDATE CONSTRAINT, others may change rows during the pauses. */
@@ -742,7 +797,7 @@ function* foreignKey(
       `cannot add NOT VALID foreign key on partitioned table "${table.name}" referencing relation "${target.name}"`,
     );
   }
-  yield* validateForeignKey(backend, key);
+  yield* validateForeignKey(backend, key, { isFirstCheck: true });
   return key;
 }
 

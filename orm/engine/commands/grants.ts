@@ -31,7 +31,7 @@ import {
   type SystemPrivileges,
   type Table,
 } from "../catalog/objects.ts";
-import { permissionDenied, type Rights } from "../catalog/rights.ts";
+import { insufficientPrivilege, permissionDenied, type Rights } from "../catalog/rights.ts";
 import { sameStructure } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { namedLargeObject } from "../state/large_object.ts";
@@ -175,6 +175,28 @@ function listsOf(
   return { acl, above: whole, label: `column "${name}" of relation "${object.name}"` };
 }
 
+function requireAnyOnColumn(held: string, label: string): void {
+  if ([...ACL_CLASSES.column.all].some((letter) => held.includes(letter))) return;
+  throw insufficientPrivilege(`permission denied for ${label}`);
+}
+
+/** Refuses a grant option to a role through which the grantor has its own. */
+function refuseOptionCycle(
+  backend: CommandContext,
+  { grantees }: GrantClauses,
+  acl: Acl,
+  owner: number,
+  { grantor, allowed }: Authority,
+): void {
+  const rights = backend.names.rights.of(grantor);
+  for (const grantee of grantees.map((spec) => granteeOf(backend, spec))) {
+    const rest = withoutOrphans(acl.filter((item) => item.grantee !== grantee), owner, true);
+    if (authorityIn(rights, rest, owner, allowed).allowed !== allowed) {
+      throw invalidGrant("grant options cannot be granted back to your own grantor");
+    }
+  }
+}
+
 /** The new list of an object or of one of its columns. What the role cannot do is left out, and reported last. */
 function changedAcl(
   backend: CommandContext,
@@ -187,11 +209,15 @@ function changedAcl(
   const owner = ownerOf(catalog, object);
   const { acl, above, label } = listsOf(backend, object, index);
   const { grantor, allowed } = authorityIn(rights, [...acl, ...above], owner, wanted);
+  if (node.option && !node.revoke) {
+    refuseOptionCycle(backend, node, acl, owner, { grantor, allowed });
+  }
   const applied = applyTo(backend, acl, node, grantor, allowed);
   const result = node.revoke ? withoutOrphans(applied, owner, node.cascade, above) : applied;
 
-  if (allowed || rights.held(object, index)) warnOfShortfall(backend, node, wanted, allowed, label);
-  else throw permissionDenied(object);
+  if (!allowed && index !== undefined) requireAnyOnColumn(rights.held(object, index), label);
+  else if (!allowed && !rights.held(object)) throw permissionDenied(object);
+  warnOfShortfall(backend, node, wanted, allowed, label);
   return result;
 }
 
@@ -213,13 +239,9 @@ function changedColumns(
   const { rights, catalog } = backend.names;
   const { allowed } = authorityIn(rights, aclOf(catalog, table), ownerOf(catalog, table), implied);
   for (const name of implied && table.kind !== "view" ? SYSTEM_COLUMNS : []) {
-    warnOfShortfall(
-      backend,
-      node,
-      implied,
-      allowed,
-      `column "${name}" of relation "${table.name}"`,
-    );
+    const label = `column "${name}" of relation "${table.name}"`;
+    if (!allowed) requireAnyOnColumn(rights.held(table), label);
+    warnOfShortfall(backend, node, implied, allowed, label);
   }
   return table.columns.map((column, i) => {
     const given = lettersOf(
@@ -397,7 +419,10 @@ export function alterDefaultPrivileges(
     throw invalidGrant("cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS");
   }
   for (const role of node.roles?.map((spec) => roleOf(backend, spec)) ?? [names.rights.role]) {
-    names.rights.requireMember(role);
+    if (backend.version < 16) names.rights.requireMember(role);
+    else if (!names.rights.hasPrivilegesOf(role.oid)) {
+      throw insufficientPrivilege("permission denied to change default privileges");
+    }
     for (const schema of node.schemas?.map((name) => names.schema(name)) ?? [0]) {
       saveDefaults(
         backend,

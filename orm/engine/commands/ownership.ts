@@ -4,6 +4,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { mentioning } from "../catalog/mentions.ts";
 import { type CatalogObject, FIRST_USER_OID, type Role } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
+import { grantsBy } from "../catalog/role_grants.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { SqlError } from "../sql_error.ts";
 import { LargeObject, largeObjectsOf, namedLargeObject } from "../state/large_object.ts";
@@ -14,7 +15,7 @@ import { removeObject, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { dropObjects } from "./drop.ts";
 import { saveDefaults, withoutOrphans } from "./grants.ts";
-import { roleOf } from "./roles.ts";
+import { removeGrants, roleOf } from "./roles.ts";
 
 const SUPERUSER_KINDS = ["event trigger", "foreign-data wrapper"];
 
@@ -133,6 +134,7 @@ export function reassignObjects(
 
 export function dropOwnedObjects(backend: CommandContext, node: Of<Definition, "dropOwned">): void {
   const roles = rolesToClear(backend, node.roles, "drop");
+  for (const role of roles) removeGrants(backend, grantsBy(backend.names.shared, role));
   for (const oid of largeObjectsOf(backend, roles)) new LargeObject(backend, oid, true).remove();
   dropObjects(
     backend,

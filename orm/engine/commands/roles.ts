@@ -5,6 +5,13 @@ import { describePart } from "../catalog/dependencies.ts";
 import { mentioning } from "../catalog/mentions.ts";
 import { FIRST_USER_OID, type Role } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
+import {
+  grantsBy,
+  grantsOfRole,
+  holdsAdmin,
+  type RoleGrant,
+  supportedGrants,
+} from "../catalog/role_grants.ts";
 import { onlyAdmins, onlyWith, refusal } from "../catalog/role_refusals.ts";
 import { isShared, plainRole } from "../catalog/shared_objects.ts";
 import { enforce, type Refusal } from "../refusals.ts";
@@ -144,7 +151,7 @@ function requireControl(
 
 /** A membership after GRANT or REVOKE. It is `old` itself if the statement has no effect. */
 function nextMembership(
-  { version, names: { rights } }: CommandContext,
+  { version }: CommandContext,
   { role, member, grantor }: Edge,
   old: Membership | undefined,
   { revoke, option, membership }: Partial<GrantClauses>,
@@ -157,8 +164,6 @@ function nextMembership(
 
   const amended = { ...old, ...options };
   if (!revoke) return sameStructure(amended, old) ? old : { ...amended, grantor };
-  // Since version 16, a role takes back only what it has given.
-  if (version >= 16 && !rights.role.superuser && !rights.hasPrivilegesOf(old.grantor)) return old;
   return option || membership ? { ...amended, grantor } : undefined;
 }
 
@@ -180,16 +185,66 @@ function reportNoChange(
   );
 }
 
-function setMembership(
+function replaceMembership(
   backend: CommandContext,
-  member: Role,
-  { oid }: Role,
+  memberOid: number,
+  old: Membership | undefined,
   next: Membership | undefined,
 ): void {
-  saveObject(backend, {
-    ...member,
-    memberOf: member.memberOf.filter(({ role }) => role !== oid).concat(next ?? []),
-  });
+  const member = backend.names.shared.findRole(memberOid)!;
+  const others = member.memberOf.filter((membership) => !sameStructure(membership, old));
+  saveObject(backend, { ...member, memberOf: others.concat(next ?? []) });
+}
+
+export function removeGrants(backend: CommandContext, grants: readonly RoleGrant[]): void {
+  for (const { member, membership } of grants) {
+    replaceMembership(backend, member, membership, undefined);
+  }
+}
+
+/** The role in whose name a membership is granted or revoked. */
+function grantorOf(backend: CommandContext, role: Role, clauses: Partial<GrantClauses>): number {
+  const { rights, shared } = backend.names;
+  const named = clauses.grantor ? roleOf(backend, clauses.grantor) : undefined;
+  if (backend.version < 16) {
+    if (named && named.oid !== rights.oid) rights.requireSuperuser("set grantor");
+    return (named ?? rights).oid;
+  }
+
+  const isAdmin = (oid: number) => oid === BOOTSTRAP_ROLE || holdsAdmin(shared, oid, role.oid);
+  const usable = rights.role.superuser ? [BOOTSTRAP_ROLE] : [...rights.inherited];
+  const grantor = named?.oid ?? usable.find(isAdmin);
+  if (grantor && rights.hasPrivilegesOf(grantor) && (clauses.revoke || isAdmin(grantor))) {
+    return grantor;
+  }
+
+  const action = clauses.revoke ? "revoke privileges granted by" : "grant privileges as";
+  throw insufficientPrivilege(
+    `permission denied to ${action} role "${(named ?? rights.role).name}"`,
+    {
+      detail: `You need the privileges of a grantor that has the ADMIN option on "${role.name}".`,
+    },
+  );
+}
+
+/** Refuses the ADMIN option to a member through which the grantor has its own. */
+function refuseAdminCycle(grants: readonly RoleGrant[], { member, grantor }: Edge): void {
+  const isIndependent = supportedGrants(grants.filter((grant) => grant.member !== member.oid))
+    .some((grant) => grant.member === grantor && grant.membership.admin);
+  if (grantor === BOOTSTRAP_ROLE || isIndependent) return;
+  throw new SqlError("0LP01", "ADMIN option cannot be granted back to your own grantor");
+}
+
+/** Removes the grants that have lost their source. */
+function revokeDependents(backend: CommandContext, rest: RoleGrant[], cascade = false): void {
+  const supported = new Set(supportedGrants(rest));
+  const dependents = rest.filter((grant) => !supported.has(grant));
+  if (dependents.length > 0 && !cascade) {
+    throw new SqlError("2BP01", "dependent privileges exist", {
+      hint: "Others are members by that grant. Add CASCADE to remove them too.",
+    });
+  }
+  removeGrants(backend, dependents);
 }
 
 function changeMembership(
@@ -198,25 +253,32 @@ function changeMembership(
   member: Role,
   clauses: Partial<GrantClauses>,
 ): void {
-  const { rights, shared } = backend.names;
-  const edge = {
-    role,
-    member,
-    grantor: (clauses.grantor ? roleOf(backend, clauses.grantor) : rights.role).oid,
-  };
-  const old = member.memberOf.find((membership) => membership.role === role.oid);
-  const next = nextMembership(backend, edge, old, clauses);
+  const { version, names: { shared } } = backend;
+  const { revoke, option, membership, cascade } = clauses;
+  requireControl(backend, role, revoke ? "revoke" : "grant");
 
-  if (edge.grantor !== rights.role.oid) rights.requireSuperuser("set grantor");
-  requireControl(backend, role, clauses.revoke ? "revoke" : "grant");
-  if (next === old) return reportNoChange(backend, edge, clauses.revoke);
+  const edge = { role, member, grantor: grantorOf(backend, role, clauses) };
+  const grants = grantsOfRole(shared, role.oid);
+  const held = grants.filter((grant) =>
+    grant.member === member.oid && (version < 16 || grant.source === edge.grantor)
+  );
+  if (version >= 16 && !revoke && (option || membership?.admin)) refuseAdminCycle(grants, edge);
+
+  const old = held[0]?.membership;
+  const next = nextMembership(backend, edge, old, clauses);
+  if (next === old) return reportNoChange(backend, edge, revoke);
 
   enforce(IMPOSSIBLE_EDGES, {
     ...edge,
     closesCycle: shared.memberships(role.oid, false).has(member.oid),
   });
   backend.transaction.lockTable(role, "access share");
-  setMembership(backend, member, role, next);
+  if (revoke && !next?.admin) {
+    revokeDependents(backend, grants.filter((grant) => !held.includes(grant)), cascade);
+  }
+  // A folder that a later version has written may have several.
+  removeGrants(backend, held.slice(1));
+  replaceMembership(backend, member.oid, old, next);
 }
 
 export function grantRoles(backend: CommandContext, node: GrantClauses): void {
@@ -230,12 +292,14 @@ export function grantRoles(backend: CommandContext, node: GrantClauses): void {
   }
 }
 
+const STRONG_ATTRIBUTES = ["superuser", "createdb", "replication", "bypassrls"] as const;
+
 /** Before version 16, only superusers give the stronger attributes. Since then, a role gives those that it has. */
 function checkCreation(backend: CommandContext, options: Partial<Record<RoleFlag, boolean>>): void {
   const { rights } = backend.names;
   const isLater = backend.version >= 16;
   const mayCreate = rights.hasAttribute("createrole");
-  for (const flag of ["superuser", "createdb", "replication", "bypassrls"] as const) {
+  for (const flag of STRONG_ATTRIBUTES) {
     const mayGive = isLater
       ? !mayCreate || rights.hasAttribute(flag)
       : flag === "createdb" || rights.role.superuser;
@@ -270,7 +334,7 @@ export function createRole(
 
   saveUnderNewName(backend, draft);
   if (backend.version >= 16 && !creator.superuser) {
-    setMembership(backend, creator, draft, { role: draft.oid, ...CREATOR_MEMBERSHIP });
+    replaceMembership(backend, creator.oid, undefined, { role: draft.oid, ...CREATOR_MEMBERSHIP });
   }
   for (const { of, to, option } of grants) {
     changeMembership(backend, roleOf(backend, of), roleOf(backend, to), { option });
@@ -329,18 +393,26 @@ function refuseProtected(backend: CommandContext, role: Role, verb: RoleVerb): v
 }
 
 /** With `bySelf`, the change is one that any role may make to itself. */
-export function checkRoleChange(backend: CommandContext, role: Role, bySelf: boolean): void {
-  const { rights } = backend.names;
+function mayChangeRole(
+  { names: { rights } }: CommandContext,
+  role: Role,
+  bySelf: boolean,
+): boolean {
   const isDelegated = (bySelf && role.oid === rights.role.oid) || rights.manages(role.oid);
-  if (role.superuser ? rights.role.superuser : isDelegated) {
-    return refuseProtected(backend, role, "alter");
-  }
+  return role.superuser ? rights.role.superuser : isDelegated;
+}
+
+export function checkRoleChange(backend: CommandContext, role: Role, bySelf: boolean): void {
+  if (mayChangeRole(backend, role, bySelf)) return refuseProtected(backend, role, "alter");
   throw insufficientPrivilege(
     role.superuser ? "must be superuser to alter superusers" : "permission denied",
   );
 }
 
-/** The attributes that only a superuser changes. Some also shield their holders from all other changes. */
+/**
+ * The attributes that only a superuser changes before version 16. Some also shield their holders
+ * from all other changes.
+ */
 const GUARDED_ATTRIBUTES = [
   { flag: "bypassrls", shields: false },
   { flag: "superuser", shields: true },
@@ -354,17 +426,29 @@ export function alterRole(
   const old = roleOf(backend, spec);
   const next = withOptions(backend, old, options);
   const named = Object.keys(options);
+  const bySelf = named.join() === "password";
   const guard = GUARDED_ATTRIBUTES.find(({ flag, shields }) =>
     named.includes(flag) || (shields && old[flag])
   );
 
-  if (guard) {
+  if (backend.version >= 16) {
+    const lacking = STRONG_ATTRIBUTES.find((flag) =>
+      (named.includes(flag) || (flag === "superuser" && old.superuser)) &&
+      !backend.names.rights.hasAttribute(flag)
+    );
+    if (lacking || !mayChangeRole(backend, old, bySelf)) {
+      const detail = lacking
+        ? `You need ${lacking.toUpperCase()} yourself for this change.`
+        : onlyAdmins(old, "alter");
+      throw insufficientPrivilege("permission denied to alter role", { detail });
+    }
+  } else if (guard) {
     const { flag, shields } = guard;
     backend.names.rights.requireSuperuser(
       `${shields ? `alter ${flag} roles or ` : ""}change ${flag} attribute`,
     );
   }
-  checkRoleChange(backend, old, named.join() === "password");
+  checkRoleChange(backend, old, bySelf);
   if (next.oid === BOOTSTRAP_ROLE && !next.superuser) {
     throw unsupported("taking SUPERUSER from the first role");
   }
@@ -397,6 +481,10 @@ function usesOfRole(backend: CommandContext, oid: number): string[] {
       describePart(names, [one.oid])
     }`
   );
+  for (const { member, membership } of grantsBy(names.shared, oid)) {
+    const [inner, outer] = [member, membership.role].map((role) => names.shared.roleName(role));
+    if (member !== oid) lines.push(`privileges for membership of role ${inner} in role ${outer}`);
+  }
   for (const one of largeObjectsOf(backend, [oid])) lines.push(`owner of large object ${one}`);
   for (const [name, other] of database.cluster.databases) {
     const count = other === database
@@ -412,9 +500,6 @@ function dropRole(backend: CommandContext, role: Role): void {
   refuseProtected(backend, role, "drop");
   requireControl(backend, role, "drop");
   const uses = usesOfRole(backend, role.oid);
-  const members = backend.names.shared.roles.filter(({ memberOf }) =>
-    memberOf.some((edge) => edge.role === role.oid)
-  );
 
   if (uses.length > 0) {
     throw new SqlError(
@@ -423,7 +508,7 @@ function dropRole(backend: CommandContext, role: Role): void {
       { detail: uses.join("\n") },
     );
   }
-  for (const member of members) setMembership(backend, member, role, undefined);
+  removeGrants(backend, grantsOfRole(backend.names.shared, role.oid));
   removeObject(backend, role);
 }
 
@@ -465,6 +550,10 @@ export function setSessionDefault(
   if (holder.kind === "role") checkRoleChange(backend, holder, true);
   else rights.requireOwner(holder);
   const key = holder === database ? 0 : database?.oid ?? 0;
+  const { name, value, fromCurrent } = node.setting;
+  const resetsCustom = name?.includes(".") && value === undefined && !fromCurrent;
+  if (resetsCustom && Object.keys(holder.settings[key] ?? {}).length === 0) return;
+
   saveObject(backend, {
     ...holder,
     settings: {

@@ -127,8 +127,7 @@ export class ForeignKeyGuard {
   /** Checks that a row of the child table has its parent, and locks the parent's key. */
   *checkParent(values: Row): Task {
     const key = this.#childKey(values);
-    const message =
-      `insert or update on table "${this.#child.name}" violates foreign key constraint "${this.key.name}"`;
+    const message = this.#orphanMessage;
     if (key.includes(null)) {
       if (this.key.matchFull && key.some((value) => value !== null)) {
         this.#fail(message, "With MATCH FULL, the key's columns are all NULL or none is.");
@@ -138,6 +137,30 @@ export class ForeignKeyGuard {
     if (yield* this.#hasParent(key)) return;
     const subject = this.#describe(this.#child, this.key.columns, values);
     this.#fail(message, `${subject} is not present in table "${this.#parent.name}".`);
+  }
+
+  get #orphanMessage(): string {
+    return `insert or update on table "${this.#child.name}" violates foreign key constraint ` +
+      `"${this.key.name}"`;
+  }
+
+  /** Fails for a key without a parent, which the current role has read itself. */
+  refuseOrphan(key: Row): never {
+    const fields = this.#fields(this.#child, this.key.columns);
+    const names = fields.map(({ name }) => name).join(", ");
+    const values = key.map((value, i) =>
+      value === null ? "null" : fields[i]!.type.format(value, this.backend)
+    ).join(", ");
+    const detail = `Key (${names})=(${values}) is not present in table "${this.#parent.name}".`;
+    this.#fail(this.#orphanMessage, detail);
+  }
+
+  /** Whether any row of the child table needs a parent. */
+  hasReferences(): boolean {
+    for (const keys of this.#childKeys()) {
+      if (keys.some((key) => !key.includes(null))) return true;
+    }
+    return false;
   }
 
   /**

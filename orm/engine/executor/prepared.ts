@@ -70,6 +70,9 @@ function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolea
 /** Learns the columns of a query that has its locks and has passed the checks of privileges. */
 export type StartListener = (fields: readonly ResultField[]) => void;
 
+/** PostgreSQL plans so many runs of a statement with parameters anew (PREPARE in its manual). */
+const CUSTOM_PLANS = 5;
+
 /** A parsed statement with its cached plan. */
 export class Prepared {
   /** The text. This and the next three are what `pg_prepared_statements` shows. */
@@ -81,6 +84,8 @@ export class Prepared {
   isNamed = false;
   /** The basis of the cached routine that it is part of, until its first plan has been counted there. */
   keeper: Basis | undefined;
+  /** The number of its runs that have got past planning. */
+  #starts = 0;
   #bound: BoundPlan | undefined;
   /** Takes the place of the plan while the statement has only been described. */
   #analyzed: AnalyzedQuery | undefined;
@@ -202,6 +207,18 @@ export class Prepared {
     return tracked(backend, fingerprints.get(statement)!, task);
   }
 
+  /** Whether PostgreSQL may have kept a plan from an earlier run. */
+  #mayReusePlan(backend: ExecutorContext): boolean {
+    if (this.#starts === 0) return false;
+    if (!this.isNamed) {
+      // SQL functions keep their plans since version 18.
+      const { routine, version } = backend;
+      return routine !== undefined && (routine.language !== "sql" || version >= 18);
+    }
+    return this.#starts >= CUSTOM_PLANS || this.parameters.types.length === 0 ||
+      backend.setting("plan_cache_mode") === "force_generic_plan";
+  }
+
   /** `onStart` gets the columns of a query that changes no rows. */
   *#run(
     params: Row,
@@ -220,7 +237,8 @@ export class Prepared {
         const fields = this.plan(), compiled = this.compiled!;
         const limit = maxRows !== "loop" ? maxRows : compiled.isLazyInLoop ? 1 : Infinity;
         const values = this.#bound!.literals ?? params;
-        const run = compiled.open(values);
+        const run = compiled.open(values, this.#mayReusePlan(backend));
+        this.#starts++;
         onStart?.(compiled.changesRows ? undefined : fields);
         const bulk = !fields && bulkDeletion(compiled);
         const count = bulk ? yield* deleteInBulk(compiled, bulk, values) : undefined;

@@ -2,9 +2,16 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Analysis, Scope } from "../analyzer/scope.ts";
 import { contains, type Expr } from "../plan/expr.ts";
-import type { Plan } from "../plan/plan.ts";
+import { type Plan, SINGLE_ROW } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
-import { listNodesOf, plannedExprs, throwIfCertain, unfoldedParts } from "../planner/folding.ts";
+import { estimatedOperands } from "../planner/estimated_operands.ts";
+import {
+  evaluate,
+  listNodesOf,
+  plannedExprs,
+  throwIfCertain,
+  unfoldedParts,
+} from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -69,6 +76,8 @@ export class CompiledQuery {
   /** Whether the plan is as good for other values of its lifted literals as a plan for those values would be. */
   readonly isGeneric: boolean;
   readonly #formula: Formula | undefined;
+  /** Computes the stable operands that PostgreSQL estimates with, in a statement with policies. */
+  readonly #estimates: CompiledQuery | undefined;
   readonly #start: (execution: Execution) => RowStream;
 
   constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
@@ -83,6 +92,7 @@ export class CompiledQuery {
     c.optimizer.isKept = !scope.analysis.isExplained;
     c.optimizer.isOfCursor = scope.analysis.isOfCursor;
     c.optimizer.hasClientParameters = !scope.analysis.lifted;
+    const operands = scope.analysis.policies ? estimatedOperands(c.optimizer, plan, exprs) : [];
     this.plan = c.optimizer.optimize(plan);
     const listNodes = listNodesOf(this.plan);
     for (const node of listNodes) {
@@ -106,6 +116,11 @@ export class CompiledQuery {
     const needsValues = c.optimizer.needsValues ||
       (!this.#isFixed && c.optimizer.estimates.hasLargeTable);
     this.isGeneric = !denial && lifted?.isComplete === true && !(lifted.hasCompared && needsValues);
+
+    if (operands.length > 0) {
+      const columns = operands.map((expr) => ({ name: "", expr }));
+      this.#estimates = new CompiledQuery(scope, { plan: SINGLE_ROW, columns });
+    }
   }
 
   get analysis(): Analysis<ExecutorContext> {
@@ -136,7 +151,15 @@ export class CompiledQuery {
 
   /** Throws the error of a constant such as `1 / 0`, which PostgreSQL reports before execution. */
   checkConstants(): void {
-    this.compiler.optimizer.unfolded.forEach(throwIfCertain);
+    for (const expr of this.compiler.optimizer.unfolded) throwIfCertain(() => evaluate(expr));
+  }
+
+  /** Throws the error of a stable operand, such as a tenant's setting, as planning would. */
+  #checkEstimates(params: Row): void {
+    const estimates = this.#estimates;
+    // A NULL may rule out a table before anything is estimated.
+    if (estimates === undefined || params.includes(null)) return;
+    throwIfCertain(() => estimates.isFormula ? estimates.compute(params) : estimates.run(params));
   }
 
   /** Whether it only computes one row from its parameters, as most expressions of PL/pgSQL do. */
@@ -150,8 +173,10 @@ export class CompiledQuery {
     return this.#formula!({ params });
   }
 
-  open(params: Row = []): QueryRun {
+  /** With `mayReusePlan`, PostgreSQL may run the statement without planning it again. */
+  open(params: Row = [], mayReusePlan = false): QueryRun {
     this.checkConstants();
+    if (!mayReusePlan) this.#checkEstimates(params);
     return new QueryRun(this.compiler.scope.analysis, this.#start, params);
   }
 

@@ -42,6 +42,7 @@ export function factor(condition: Expr): Expr[] {
   const has = (list: Expr[], expr: Expr) => list.some((other) => sameExpr(other, expr));
   const common = arms[0]!.filter((expr) => arms.every((arm) => has(arm, expr)));
   if (common.length === 0) return [condition];
+  if (arms.some((arm) => arm.every((expr) => has(common, expr)))) return common;
   return [
     ...common,
     junction("or", arms.map((arm) => junction("and", arm.filter((expr) => !has(common, expr))))),

@@ -53,10 +53,10 @@ export function tryEvaluate(expr: Expr): t.Value | undefined {
 /** The errors that may only mean that the engine lacks a feature, or a part of a pattern's or of XPath's syntax. */
 const UNCERTAIN_CODES = ["0A000", "2201B", "XX000"];
 
-/** Throws the error of a constant expression, unless PostgreSQL may have a value for it. */
-export function throwIfCertain(expr: Expr): void {
+/** Throws the error of a computation, unless PostgreSQL may have a value for it. */
+export function throwIfCertain(compute: () => unknown): void {
   try {
-    evaluate(expr);
+    compute();
   } catch (error) {
     if (!(error instanceof SqlError && UNCERTAIN_CODES.includes(error.code))) throw error;
   }

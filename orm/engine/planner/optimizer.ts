@@ -64,6 +64,12 @@ function isCostly(condition: Expr): boolean {
   return contains(condition, (part) => part.kind === "subquery" && isCorrelated(part.plan));
 }
 
+/** Whether a policy has a value such as `(SELECT auth.uid())`, which may fail at its first use. */
+function isPolicyWithValue(condition: Expr): boolean {
+  return condition.policyLevel !== undefined && !isCostly(condition) &&
+    contains(condition, (part) => part.kind === "subquery" && part.mode === "scalar");
+}
+
 /** The fastest order of conditions that can neither fail nor have effects. */
 function subqueriesLast(conditions: Expr[]): Expr[] {
   const [costly, cheap] = partition(conditions, isCostly);
@@ -334,9 +340,10 @@ export class Optimizer implements Planner {
     if (conditions.length === 0) return input;
     if (conditions.some(isNeverTrue)) return withoutRows(input);
 
-    const tests = conditions.length > 1 && conditions.some(needsGuard)
-      ? inTestOrder(this, conditions, input)
-      : subqueriesLast(conditions);
+    const tests =
+      conditions.length > 1 && (conditions.some(needsGuard) || conditions.some(isPolicyWithValue))
+        ? inTestOrder(this, conditions, input)
+        : subqueriesLast(conditions);
     const firstCostly = tests.findIndex(isCostly);
     if (firstCostly < 0) return filter(input, tests);
 

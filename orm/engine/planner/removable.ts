@@ -26,7 +26,7 @@ export function readsCommonTable({ inputs, slots }: Plan): boolean {
 }
 
 /** The columns that subqueries fill with constants, which PostgreSQL puts in their place. */
-function constantSlots(plan: Plan): number[] {
+export function constantSlots(plan: Plan): number[] {
   const below = plan.inputs.flatMap(constantSlots);
   if (plan.kind === "values" && plan.rows.length === 1) return plan.slots;
   if (plan.kind !== "project") return below;
@@ -51,7 +51,7 @@ export function mayLoseNodes(root: Plan, hasClientParameters: boolean): boolean 
   return visit(root);
 }
 
-function subqueriesOf(expr: Expr): Plan[] {
+export function subqueriesOf(expr: Expr): Plan[] {
   const below = expr.args.flatMap(subqueriesOf);
   return expr.kind === "subquery" ? [expr.plan, ...below] : below;
 }
@@ -62,7 +62,7 @@ function hasConditions(plan: Plan): boolean {
 }
 
 /** The inputs that no plan can do without, if `wanted` is computed from the node's rows. */
-function neededInputs(plan: Plan, wanted: readonly Expr[], isFiltered: boolean): Plan[] {
+export function neededInputs(plan: Plan, wanted: readonly Expr[], isFiltered: boolean): Plan[] {
   const [first, second] = plan.inputs as [Plan, Plan];
   const isWanted = (side: Plan) => wanted.some((expr) => readsAny(expr, slotsWithin(side)));
   switch (plan.kind) {

@@ -632,12 +632,15 @@ export class Settings {
     isSystem = false,
   ): Record<string, string> {
     if (name === undefined) {
-      return Object.fromEntries(Object.entries(old).filter(([key]) => !this.#mayChange(key)));
+      return Object.fromEntries(Object.entries(old).filter(([key]) => !this.#mayStore(key)));
     }
     if (fromCurrent) value = this.get(name);
     if (!isSystem) checkSessionSetting(name);
     if (value !== undefined) this.checkName(name);
     this.#check(name, value);
+    if (!this.#mayStore(name)) {
+      throw insufficientPrivilege(`permission denied to set parameter "${name}"`);
+    }
     if (name === SEARCH_CONFIG && value !== undefined && !this.#searchConfigName(value)) {
       // Another database may have it.
       this.backend.notice("NOTICE", "42704", `text search configuration "${value}" does not exist`);
@@ -661,7 +664,8 @@ export class Settings {
   /** Like `amend()` for a routine, which fails for a value that the engine lacks only when it is called. */
   amendForRoutine(old: Record<string, string>, clause: SettingClause): Record<string, string> {
     const { name, value } = clause;
-    if (name === undefined || value === undefined || !this.lacks(name, value)) {
+    if (name === undefined) return {};
+    if (value === undefined || !this.lacks(name, value)) {
       return this.amend(old, clause);
     }
     checkSessionSetting(name);
@@ -746,6 +750,12 @@ export class Settings {
   #mayChange(name: string): boolean {
     return this.#isStarting || contextOf(name) === "user" ||
       this.backend.names.rights.role.superuser;
+  }
+
+  /** A custom setting may turn out to be for superusers, so only they can store it for later. */
+  #mayStore(name: string): boolean {
+    const isCustom = name.includes(".") && !DEFINITIONS.has(name);
+    return isCustom ? this.backend.names.rights.role.superuser : this.#mayChange(name);
   }
 
   resetValue(name: string): string {

@@ -38,7 +38,7 @@ function grantClauses<T>(p: Parser, revoke: boolean, target: (p: Parser) => T): 
   const onlyOption = revoke && p.choose("grant option for", "admin option for") !== undefined;
   const revoked = revoke &&
     ["inherit", "set"].find((name) => p.acceptSince(16, `${name} option for`));
-  const items = p.list(grantItem);
+  const items = p.at("all") ? [grantItem(p)] : p.list(grantItem);
   const isOfRoles = !p.at("on");
   const withOption = () => {
     if (!p.accept("with")) return false;

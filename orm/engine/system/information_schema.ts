@@ -1,6 +1,14 @@
 // PostgreSQL 15, chapter 37. Except in `tables`, `columns`, `routines` and `parameters`, only
 // objects that users have created are listed.
-import { type Acl, aclOf, EVERYBODY, ownerOf, withGrant } from "../catalog/acl.ts";
+import {
+  type Acl,
+  ACL_CLASSES,
+  aclOf,
+  EVERYBODY,
+  ownerOf,
+  PRIVILEGES,
+  withGrant,
+} from "../catalog/acl.ts";
 import { userCollation } from "../catalog/collations.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import {
@@ -15,6 +23,7 @@ import {
   type Table,
   type Trigger,
 } from "../catalog/objects.ts";
+import type { Rights } from "../catalog/rights.ts";
 import { isInsertable, isUpdatable } from "./updatable.ts";
 import {
   checkExpression,
@@ -59,6 +68,15 @@ const BINARY_PRECISIONS: Record<string, number> = {
   float4: 24,
   float8: 53,
 };
+
+const CHANGING_PRIVILEGES = [
+  "insert",
+  "update",
+  "delete",
+  "truncate",
+  "references",
+  "trigger",
+] as const;
 
 export const ROUTINE_KEYS = { routine_name: withName, specific_name: withSpecificName };
 
@@ -114,15 +132,26 @@ export function identifyCollation(backend: SystemContext, key: string): SystemRo
   return identify(backend, "collation", defined, defined?.name ?? key);
 }
 
-/** The objects that the current role owns or has any privilege on. */
-function accessible(
+/** The objects that the current role owns or has any privilege on, other than MAINTAIN. */
+function accessible<T extends CatalogObject>(
   { names: { rights } }: CatalogContext,
-  objects: readonly CatalogObject[],
-): CatalogObject[] {
+  objects: readonly T[],
+): T[] {
   return objects.filter((one) =>
-    rights.owns(one) || rights.held(one) ||
-    isTable(one) && liveColumns(one).some((i) => rights.held(one, i))
+    rights.owns(one) || rights.held(one).replaceAll(PRIVILEGES.maintain, "") ||
+    isTable(one) && liveColumns(one).some((i) => seesColumn(rights, one, i))
   );
+}
+
+function seesColumn(rights: Rights, table: Table, column: number): boolean {
+  return rights.owns(table) ||
+    [...rights.held(table, column)].some((letter) => ACL_CLASSES.column.all.includes(letter));
+}
+
+/** Whether the current role owns a table, or has a privilege on it beyond reading. */
+function mayChange({ names: { rights } }: CatalogContext, table: Table): boolean {
+  return rights.owns(table) ||
+    CHANGING_PRIVILEGES.some((privilege) => rights.hasOnColumns(table, privilege));
 }
 
 export function tablesAndViews(backend: CatalogContext, among: readonly CatalogObject[]): Table[] {
@@ -303,7 +332,7 @@ function listedColumns(backend: SystemContext, object: CatalogObject): SystemRow
   }
   return tablesAndViews(backend, [object]).flatMap((table) =>
     liveColumns(table)
-      .filter((index) => rights.owns(table) || rights.held(table, index))
+      .filter((index) => seesColumn(rights, table, index))
       .map((index) => columnRow(backend, table, index))
   );
 }
@@ -379,6 +408,7 @@ function constraintColumnUsage(): SystemTable {
     const [table, columns] = one.type === "foreign"
       ? [backend.catalog.get(one.target), one.targetColumns]
       : [own, one.columns];
+    if (!backend.names.rights.owns(table)) return [];
     return columns.map((column) => ({
       ...identify(backend, "table", table),
       column_name: table.columns[column]!.name,
@@ -404,7 +434,7 @@ function constraintColumnUsage(): SystemTable {
     },
     rowsOf: (backend, one) => [
       ...view.rowsOf!(backend, one),
-      ...one.kind === "table" ? notNullRows(backend, one) : [],
+      ...one.kind === "table" && backend.names.rights.owns(one) ? notNullRows(backend, one) : [],
     ],
   };
 }
@@ -555,6 +585,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     rows: (backend, among) =>
       among.ofKind("view").flatMap((view) =>
         tablesAndViews(backend, usedBy(backend, view))
+          .filter((table) => backend.names.rights.owns(table))
           .map((table) => ({
             ...identify(backend, "view", view),
             ...identify(backend, "table", table),
@@ -609,9 +640,9 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     },
     keys: { table_name: withName },
     rows: (backend, among) =>
-      among.ofKind("view").map((view) => ({
+      tablesAndViews(backend, among.ofKind("view")).map((view) => ({
         ...identify(backend, "table", view),
-        view_definition: viewDefinition(backend, view),
+        view_definition: backend.names.rights.owns(view) ? viewDefinition(backend, view) : null,
         check_option: view.options?.check_option?.toUpperCase() ?? "NONE",
         is_updatable: yesOrNo(isUpdatable(backend, view.oid, false)),
         is_insertable_into: yesOrNo(isInsertable(backend, view.oid)),
@@ -666,20 +697,21 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       enforced: "varchar",
       nulls_distinct: "varchar",
     },
-    (one, _, { catalog }) => [{
-      constraint_type: CONSTRAINT_TYPES[one.type],
-      is_deferrable: yesOrNo(one.deferrable),
-      initially_deferred: yesOrNo(one.deferred),
-      enforced: "YES",
-      nulls_distinct: one.type === "unique"
-        ? yesOrNo(!catalog.get<Index>(one.index).nullsNotDistinct)
-        : null,
-    }],
+    (one, table, backend) =>
+      !mayChange(backend, table) ? [] : [{
+        constraint_type: CONSTRAINT_TYPES[one.type],
+        is_deferrable: yesOrNo(one.deferrable),
+        initially_deferred: yesOrNo(one.deferred),
+        enforced: "YES",
+        nulls_distinct: one.type === "unique"
+          ? yesOrNo(!backend.catalog.get<Index>(one.index).nullsNotDistinct)
+          : null,
+      }],
   ),
   check_constraints: constraintView(
     { check_clause: "varchar" },
-    (one, _, backend) => {
-      if (one.type !== "check") return [];
+    (one, table, backend) => {
+      if (one.type !== "check" || !backend.names.rights.owns(table)) return [];
       const text = checkExpression(backend, one);
       return [{ check_clause: backend.version >= 17 ? text : `(${text})` }];
     },
@@ -691,7 +723,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       ordinal_position: "int4",
       position_in_unique_constraint: "int4",
     },
-    (one, table, { catalog }) =>
+    (one, table, { catalog, names: { rights } }) =>
       one.type === "check" ? [] : one.columns.map((column, i) => ({
         column_name: table.columns[column]!.name,
         ordinal_position: i + 1,
@@ -700,7 +732,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
             keyColumn(key) === one.targetColumns[i]
           ) + 1
           : null,
-      })),
+      })).filter((_, i) => seesColumn(rights, table, one.columns[i]!)),
   ),
   constraint_column_usage: constraintColumnUsage(),
   referential_constraints: constraintView(
@@ -710,8 +742,8 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       update_rule: "varchar",
       delete_rule: "varchar",
     },
-    (one, _, backend) => {
-      if (one.type !== "foreign") return [];
+    (one, table, backend) => {
+      if (one.type !== "foreign" || !mayChange(backend, table)) return [];
       const { constraint } = indexAccess(backend, backend.catalog.get<Index>(one.index));
       return [{
         ...(constraint && identify(backend, "unique_constraint", constraint)),
@@ -736,7 +768,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     },
     keys: { sequence_name: withName },
     rows: (backend, among) =>
-      among.ofKind("sequence").filter(({ parent, column }) =>
+      accessible(backend, among.ofKind("sequence")).filter(({ parent, column }) =>
         !parent || !backend.catalog.get(parent).columns[column!]!.identity
       ).map((one) => (
         {
@@ -822,16 +854,20 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     },
     keys: { trigger_name: withName, event_object_table: partsOf(withName, "trigger") },
     rows: (backend, among) =>
-      among.ofKind("trigger").flatMap((one) =>
+      among.ofKind("trigger").filter(({ parent }) =>
+        mayChange(backend, backend.catalog.get(parent))
+      ).flatMap((one) =>
         LISTED_EVENTS.filter((event) => one.events.includes(event)).map((event) => ({
           ...identify(backend, "trigger", one),
           ...identify(backend, "event_object", one),
           event_manipulation: event.toUpperCase(),
           event_object_table: backend.catalog.get(one.parent).name,
           action_order: firingOrder(backend, one, event),
-          action_condition: / WHEN \((.+)\) EXECUTE FUNCTION/s.exec(
-            triggerDefinition(backend, one, false),
-          )?.[1],
+          action_condition: !backend.names.rights.owns(one)
+            ? null
+            : / WHEN \((.+)\) EXECUTE FUNCTION/s.exec(
+              triggerDefinition(backend, one, false),
+            )?.[1],
           action_reference_old_table: one.transitions?.old,
           action_reference_new_table: one.transitions?.new,
           action_orientation: one.forEachRow ? "ROW" : "STATEMENT",

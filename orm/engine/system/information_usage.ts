@@ -177,14 +177,11 @@ export const USAGE_VIEWS: Record<string, SystemTable> = {
   constraint_table_usage: {
     ...constraintView(
       path("table"),
-      (one, table, backend) =>
-        one.type === "check" ? [] : [
-          identify(
-            backend,
-            "table",
-            one.type === "foreign" ? backend.catalog.get(one.target) : table,
-          ),
-        ],
+      (one, own, backend) => {
+        const table = one.type === "foreign" ? backend.catalog.get(one.target) : own;
+        const isListed = one.type !== "check" && backend.names.rights.owns(table);
+        return isListed ? [identify(backend, "table", table)] : [];
+      },
     ),
     columns: { ...path("table"), ...path("constraint") },
   },

@@ -1,4 +1,5 @@
 // PostgreSQL 15, table 9.67.
+import { SYSTEM_COLUMNS } from "../analyzer/system_columns.ts";
 import {
   ACL_CLASSES,
   aclClassOf,
@@ -142,6 +143,7 @@ function inquiry(kind: InquiredClass): Inquiry {
       rights.held(object, index, option ? "grantable" : "granted").includes(letter);
     if (kind !== "column" || !isTable(object)) return has();
     if (column === undefined) return has() || liveColumns(object).some(has);
+    if (object.kind !== "view" && SYSTEM_COLUMNS.has(String(column))) return has();
     const index = typeof column === "string" ? columnIndex(object, column) : column - 1;
     return liveColumns(object).includes(index) ? has(index) : undefined;
   };

@@ -1,6 +1,6 @@
 // A function that writes or draws from a sequence must run as often as in PostgreSQL. These rules
 // rewrite a naive plan to that end; `conformance/effects` compares the result with a real server.
-import { type Expr, hasSubquery, junction, rewrite, sameExpr } from "../../plan/expr.ts";
+import { type Expr, hasSubquery, junction, partOf, rewrite, sameExpr } from "../../plan/expr.ts";
 import { mapExpressions } from "../../plan/map_expressions.ts";
 import { isObservable } from "../../plan/observable.ts";
 import {
@@ -96,7 +96,12 @@ export class CallRewriter {
         plan.keys.filter(({ expr }) => !isFixed(expr, inputs[0]!)),
       );
     }
-    if ("conditions" in plan) return { ...plan, conditions: plan.conditions.map(withoutRepeats) };
+    if ("conditions" in plan) {
+      return {
+        ...plan,
+        conditions: plan.conditions.map((test) => partOf(test, withoutRepeats(test))),
+      };
+    }
     if (plan.kind === "modify") {
       const actions = plan.actions.map((action) => ({
         ...action,

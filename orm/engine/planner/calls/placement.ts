@@ -1,6 +1,13 @@
 // The node at which a condition is tested, where that decides how often a function runs. The rest
 // of the planner leaves volatile conditions and gates where these rules put them.
-import { baseType, conjuncts, constant, contains, type Expr } from "../../plan/expr.ts";
+import {
+  baseType,
+  conjuncts,
+  constant,
+  contains,
+  type Expr,
+  hasSubquery,
+} from "../../plan/expr.ts";
 import { callsVolatile, isObservable } from "../../plan/observable.ts";
 import {
   filter,
@@ -83,11 +90,14 @@ export class Placement {
         isVolatile(test) || (test.kind === "subquery" && test.args.some(isObservable))
       );
     const conditions = this.#split(hasEffects ? withKnownValues(this.#split(given)) : given);
+    // A policy that reads no column must not spare another policy's subquery, which may fail.
+    const policies = conditions.filter(({ policyLevel }) => policyLevel !== undefined);
+    const inOrder = policies.length > 1 && policies.some(hasSubquery) ? policies : [];
     const [fixed, varying] = partition(
       conditions,
       (condition) =>
         hasCalls && !(hasEffects && (isMerged(plan) || plan.kind === "hash")) &&
-        !callsVolatile(condition) &&
+        !callsVolatile(condition) && !inOrder.includes(condition) &&
         !readsAny(condition, outputs),
     );
 

@@ -54,7 +54,10 @@ function hasPolicies(rows: Plan): boolean {
 }
 
 function stageOf(condition: Expr, isUnderPolicies: boolean): number {
-  if (!callsVolatile(condition) && outerSlots(condition).length === 0) return BEFORE_ROWS;
+  if (!callsVolatile(condition) && outerSlots(condition).length === 0) {
+    // A policy is tested for each row, even if it reads none of its columns.
+    return condition.policyLevel === undefined ? BEFORE_ROWS : 0;
+  }
   if (isUnderPolicies && isLeakproof(condition)) return 0;
   return condition.policyLevel ?? (isJoined(condition) ? AS_JOIN : AFTER_POLICIES);
 }
