@@ -220,7 +220,7 @@ ifAllowed.test(
   },
 );
 
-ifAllowed.test("without --parallel nothing is preloaded", { ignore }, async () => {
+ifAllowed.test("a serial run without Node.js preloads nothing", { ignore }, async () => {
   const { output } = await runProject({ options: "redis", script: "env", files: {} });
   assertNotMatch(output, /NODE_OPTIONS|groundwork-parallel/);
 });

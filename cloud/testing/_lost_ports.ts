@@ -11,6 +11,8 @@ const DETOUR_TABLE = new URL("../parallel/detour_table.ts", import.meta.url);
 
 export interface LostPorts {
   readonly detours: readonly Detour[];
+  /** Whether the command may start Node.js, or a detour protects another program. */
+  readonly needsPreload: boolean;
   /** A line for each port that another program has, for the start and the end of the run. */
   readonly warnings: readonly string[];
 }
@@ -75,10 +77,12 @@ export async function createDetourTable(): Promise<DetourTable> {
   return new (await import(DETOUR_TABLE.href)).DetourTable();
 }
 
-/** Returns the table for a command's detours, if it has any. */
-export async function createCommandTable({ detours }: LostPorts): Promise<DetourTable | undefined> {
+/** Returns the table for a command's detours, if it needs one. */
+export async function createCommandTable(
+  { detours, needsPreload }: LostPorts,
+): Promise<DetourTable | undefined> {
   try {
-    return detours.length > 0 ? (await createDetourTable()).guard() : undefined;
+    return needsPreload ? (await createDetourTable()).guard() : undefined;
   } catch (error) {
     // Unless data is at risk, a temporary folder that is full or read-only stops no run.
     const isOfDisk = (error as { code?: string }).code !== undefined;

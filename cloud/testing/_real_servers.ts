@@ -201,9 +201,14 @@ export async function guardPorts(
 
   const isClosed = (known: KnownPort) =>
     guarded.includes(known) || needsDocker && taken.includes(known) && known.isOfNearest === true;
+  const detours = all.filter((known) => isServed(known) || isClosed(known))
+    .map((known) => detourOf(known, !taken.includes(known), isCommand));
+
+  // A global set-up has no steps. It cannot unload the preload, so free ports alone do not load it.
+  const mayStartNode = steps.some(({ kind }) => kind !== "utility" && kind !== "client");
   return {
-    detours: all.filter((known) => isServed(known) || isClosed(known))
-      .map((known) => detourOf(known, !taken.includes(known), isCommand)),
+    detours,
+    needsPreload: detours.some(({ isFree }) => mayStartNode || !isFree),
     warnings: taken.map((known) => describeTaken(known, isClosed(known), isCommand)),
   };
 }

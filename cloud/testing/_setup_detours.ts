@@ -53,11 +53,9 @@ export class SetUpDetours implements Disposable {
     this.#publish();
   }
 
-  static async start({ detours, warnings }: LostPorts): Promise<SetUpDetours> {
+  static async start({ detours, needsPreload, warnings }: LostPorts): Promise<SetUpDetours> {
     warnNowAndAtExit(warnings);
-    // The preload cannot be taken out of the runner again, so free ports alone do not load it.
-    const isNeeded = detours.some(({ isFree }) => !isFree);
-    const table = isNeeded ? await (state.table ??= loadTable()) : undefined;
+    const table = needsPreload ? await (state.table ??= loadTable()) : undefined;
     return new SetUpDetours(table, detours);
   }
 

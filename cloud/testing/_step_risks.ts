@@ -35,17 +35,15 @@ function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
   if (isOurClient(step)) return undefined;
 
   const { defaultPort, variable = "", advice } = clientNamed(step.program)!;
-  const line = step.words
-    .filter((_, at) => step.program !== "psql" || !SQL_OPTION.test(step.words[at - 1] ?? "")).join(
-      " ",
-    );
+  const { program, words } = step;
+  const isStatement = (at: number) => program === "psql" && SQL_OPTION.test(words[at - 1] ?? "");
+  const line = words.filter((_, at) => !isStatement(at)).join(" ");
   const address = line.match(WRITTEN_PORT)?.join() ?? step.env[variable] ?? String(defaultPort);
   if (!hasWord(address, port)) return undefined;
 
   const isDropped = variable !== "" && !(variable in step.env);
-  return `connects to port ${port}; ${
-    isDropped ? `pass ${variable} on to it` : `give it ${advice}`
-  }`;
+  const remedy = isDropped ? `pass ${variable} on to it` : `give it ${advice}`;
+  return `connects to port ${port}; ${remedy}`;
 }
 
 function riskOfRuntime(

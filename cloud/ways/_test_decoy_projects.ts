@@ -7,21 +7,22 @@ const KINDS = {
   redis: { ports: [6_379, 6_380, 6_381], url: "REDIS_URL", prefix: "CACHE" },
 };
 
-/** Takes a kind, and a port or a variable with an address. Says whether a server has answered. */
+/** Takes pairs of a kind and a port or variable. Says for each whether a server has answered. */
 const CLIENT = String.raw`import fs from "node:fs";
 import net from "node:net";
 import process from "node:process";
 const text = fs.existsSync(".env") ? fs.readFileSync(".env", "utf8") : "";
 const ofFile = Object.fromEntries(text.split("\n").map((line) => line.split("=")));
 const env = { ...ofFile, ...process.env };
-const [kind, place] = process.argv.slice(2);
-const port = /(?:^|:)(\d+)(?:\/|$)/.exec(env[place] ?? place)?.[1] ?? 1;
-let outcome = "hung up";
-const socket = net.connect(Number(port), "127.0.0.1")
-  .on("data", () => { outcome = "answered"; socket.destroy(); })
-  .on("error", (error) => outcome = error.message)
-  .on("close", () => console.log(kind, place, outcome));
-socket.write(kind === "postgres" ? new Uint8Array([0, 0, 0, 8, 4, 210, 22, 47]) : "PING\r\n");`;
+for (const [, kind, place] of process.argv.slice(2).join(" ").matchAll(/(\S+) (\S+)/g)) {
+  const port = /(?:^|:)(\d+)(?:\/|$)/.exec(env[place] ?? place)?.[1] ?? 1;
+  let outcome = "hung up";
+  const socket = net.connect(Number(port), "127.0.0.1")
+    .on("data", () => { outcome = "answered"; socket.destroy(); })
+    .on("error", (error) => outcome = error.message)
+    .on("close", () => console.log(kind, place, outcome));
+  socket.write(kind === "postgres" ? new Uint8Array([0, 0, 0, 8, 4, 210, 22, 47]) : "PING\r\n");
+}`;
 
 function servicesOf(ports, key, more = {}) {
   return Object.fromEntries(
@@ -87,9 +88,8 @@ const VARIABLES = [
   (kind, port) => `TEST_${kind.toUpperCase()}_PORT=${port}`,
 ];
 
+/** The steps outside Node.js. */
 const STEPS = {
-  node: (kind, port) => `node client.mjs ${kind} ${port}`,
-  "node with a variable": (kind, _, variable) => `node client.mjs ${kind} ${variable}`,
   deno: (kind, port) => `deno run -A --no-config client.mjs ${kind} ${port}`,
   "deno with a variable": (kind, _, variable) =>
     `deno run -A --no-config client.mjs ${kind} ${variable}`,
@@ -148,11 +148,13 @@ export function drawProject(seed) {
     ...random.chance(0.2) ? ["--parallel=1"] : [],
   ];
 
-  const steps = ["node", "node with a variable", random.pick(Object.keys(STEPS))];
-  const script = steps.map((step) => STEPS[step](...random.pick(addresses))).join("; ");
+  const places = addresses.map(([kind, port, variable]) => `${kind} ${port} ${kind} ${variable}`);
+  const hasOtherStep = random.chance(0.6);
+  const other = hasOtherStep ? random.pick(Object.values(STEPS))(...random.pick(addresses)) : ":";
+  const script = `node client.mjs ${places.join(" ")}; ${other}`;
   const [command, own] = RUNNERS[runner](`${script}; true`);
   const decoys = Object.values(KINDS).flatMap(({ ports }) => ports).filter(() =>
-    random.chance(0.6)
+    random.chance(0.8)
   );
-  return { files: { ...own, ...files }, options, command, decoys };
+  return { files: { ...own, ...files }, options, command, decoys, hasOtherStep };
 }

@@ -179,6 +179,10 @@ testInNamespaces(
         assertNotMatch(output, /: (?:command )?not found/);
         assertEquals(visits.filter((port) => !named.includes(port)), [], `Unnamed: ${story}`);
 
+        for (const port of project.hasOtherStep ? [] : visits) {
+          assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
+        }
+
         for (const release of visits.length > 0 ? RELEASES : []) {
           const before = await runBesideDecoys(project, release);
           const spared = visits.filter((port) => !before.visits.includes(port));
