@@ -1,4 +1,5 @@
 // @ts-nocheck: tests need no type annotations
+// Slow: it replays migrations in the SQL engine.
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
