@@ -3,7 +3,6 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import type { Preparation } from "../compose/for_tests.ts";
 import { listInvocations, readManifest } from "../compose/package_scripts.ts";
 import { shellWord } from "../stack/program.ts";
-import { isLoadedEnvFile } from "./_env_files.ts";
 import { listProjectFiles, textOf } from "./_project_files.ts";
 import { findPreparation } from "./_wanted.ts";
 import { findDependent } from "./_workspace_packages.ts";
@@ -19,9 +18,6 @@ const DRIVERS: Readonly<Record<string, RegExp>> = {
   mail: /^nodemailer$/,
   etcd: /^etcd3$/,
 };
-
-const LOCAL_LOGIN =
-  /^[^#\n]*postgres\w*:\/\/(?<user>[\w-]+)\S*@(?:localhost|127[\d.]+)[:\d]*\/(?<name>[\w-]+)/m;
 
 /** The arguments of `run`, before and after `--`. */
 export interface RunArguments {
@@ -58,14 +54,6 @@ function guessServices(): string[] {
     );
 }
 
-/** Returns the options for the PostgreSQL login in an env file, preferring a file for tests. */
-function guessLogin(): string[] {
-  const paths = listProjectFiles().filter(isLoadedEnvFile);
-  const text = [...paths.filter((path) => path.includes("test")), ...paths].map(textOf).join("\n");
-  const { user, name } = LOCAL_LOGIN.exec(text)?.groups ?? {};
-  return user === undefined ? [] : ["--postgres-user", user, "--postgres-database", name!];
-}
-
 /** Returns a command that runs others first. */
 function precede(child: readonly string[], commands: readonly string[]): readonly string[] {
   if (commands.length === 0) return child;
@@ -79,9 +67,7 @@ export async function adviseServices({ own, child }: RunArguments): Promise<stri
   if (services.length === 0) return undefined;
 
   const { commands = [] } = await findPreparation(lineOf(child)) ?? {};
-  const hasLogin = own.some((arg) => /^--(?:postgres-)?(?:user|database)\b/.test(arg));
-  const login = services.includes("postgres") && !hasLogin ? guessLogin() : [];
-  const line = runLineOf({ own: [...services, ...login, ...own], child: precede(child, commands) });
+  const line = runLineOf({ own: [...services, ...own], child: precede(child, commands) });
   const advice = `The project has drivers for ${services.join(", ")}, so name the services`;
   return line === undefined
     ? `${advice}.`

@@ -185,19 +185,17 @@ ifAllowed.test("a project without services gets a command that works", { ignore 
       on: "push",
       jobs: { test: { steps: ["npm ci", "sh migrate.sh", "sh test.sh"].map((run) => ({ run })) } },
     }),
-    "api/.env.test": "POSTGRES_URL=postgres://app:secret@localhost:1/shop",
     "migrate.sh": 'redis-cli -u "$REDIS_URL" SET version 3',
     "test.sh": 'redis-cli -u "$REDIS_URL" GET version | grep 3',
   });
   const runWith = (...args: string[]) => run(["run", ...args], {}, ENTRY, folder.path);
-  const options = "postgres redis --postgres-user app --postgres-database shop";
   const script = "sh migrate.sh && sh test.sh";
 
-  for (const services of [[], options.split(" ")]) {
+  for (const services of [[], ["postgres", "redis"]]) {
     const { stderr } = await runWith(...services, "--", "sh", "test.sh");
-    assertStringIncludes(stderr, ` run ${options} -- sh -c '${script}'\n`);
+    assertStringIncludes(stderr, ` run postgres redis -- sh -c '${script}'\n`);
   }
-  const { code, stdout } = await runWith(...options.split(" "), "--", "sh", "-c", script);
+  const { code, stdout } = await runWith("postgres", "redis", "--", "sh", "-c", script);
   assertEquals([code, stdout], [0, "OK\n3\n"]);
 });
 
