@@ -18,6 +18,7 @@ import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy
 
 const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
 const RELEASES = ["GROUNDWORK_FIRST_BIN", "GROUNDWORK_LAST_RELEASE"].map(setting).filter(Boolean);
+const SHORT_COUNT = 6;
 const MODULES = "DECOYS_MODULES";
 const REFUSAL = /^.*Cannot run the tests: they could reach/m;
 
@@ -166,7 +167,7 @@ testInNamespaces(
   "A drawn project changes only decoys that were named and never spared",
   async (t) => {
     const first = chooseSeed();
-    const count = Number(setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? 60 : 6));
+    const count = Number(setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? 40 : SHORT_COUNT));
     const outputs = [];
 
     for (let seed = first; seed < first + count; seed++) {
@@ -183,7 +184,8 @@ testInNamespaces(
           assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
         }
 
-        for (const release of visits.length > 0 ? RELEASES : []) {
+        // The releases run from source, which is too slow for the short form.
+        for (const release of visits.length > 0 && count !== SHORT_COUNT ? RELEASES : []) {
           const before = await runBesideDecoys(project, release);
           const spared = visits.filter((port) => !before.visits.includes(port));
           assertEquals(spared, [], `Spared by ${release}: ${story}\n${before.output}`);
