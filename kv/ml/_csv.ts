@@ -1,4 +1,9 @@
-/** Records of delimited text (RFC 4180, with any line end), and the choice of the delimiter. */
+/**
+ * Records of delimited text (RFC 4180, with any line end), and the choice of the delimiter.
+ *
+ * The SQL engine has its own reader, which streams a file and keeps cells exact. This one tidies
+ * cells, and reads on past broken quotes while it tries each delimiter.
+ */
 import { MlError, type MlErrorPlace } from "./errors.ts";
 
 /** A record that is not empty. Cells are trimmed. */

@@ -372,3 +372,18 @@ Deno.test("JSON5 takes what its specification has", () => {
     ] as const
   ) assertEquals(failure(text, { dialect: "json5" }).offset, offset, text);
 });
+
+Deno.test("A number kept as written stays so in `Response.json()`", async () => {
+  const text = "[1.10,9007199254740993]";
+  assertEquals(await Response.json(parse(text, { numbers: "source" })).text(), text);
+});
+
+Deno.test("`parse()` names the types that it takes when given an `ArrayBuffer`", () => {
+  assertThrows(() => parse(new TextEncoder().encode("1").buffer as never), TypeError, "Uint8Array");
+});
+
+Deno.test("Strings with thousands of escapes are read whole, one after the other", () => {
+  const value = { ["\t".repeat(1500)]: ["a\n".repeat(5000), "b"] };
+  assertEquals(parse(JSON.stringify(value)), value);
+  assertEquals(parse(JSON.stringify(value), { dialect: "jsonc" }), value);
+});

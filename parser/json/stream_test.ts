@@ -306,3 +306,25 @@ Deno.test("the JSON streams say that they need bytes when they are given somethi
     await assertRejects(() => validateStream(source()), TypeError, advice);
   }
 });
+
+Deno.test("`JsonLinesParseStream` with `onError` goes on after a broken line", async () => {
+  const broken: number[] = [];
+  const lines = new JsonLinesParseStream({ onError: (error) => void broken.push(error.line) });
+  const values = await Array.fromAsync(
+    ReadableStream.from([encoder.encode("1\n{\n3")]).pipeThrough(lines),
+  );
+  assertEquals([values, broken], [[1, 3], [2]]);
+});
+
+Deno.test("JSON streams over data in memory let timers run", async () => {
+  const chunk = encoder.encode(`"${"x".repeat(10_000)}"\n`);
+  for (const stream of [new JsonParseStream({ multiple: true }), new JsonLinesParseStream()]) {
+    let fired = false;
+    setTimeout(() => fired = true, 1);
+    const chunks = function* () {
+      for (let i = 0; i < 100_000 && !fired; i++) yield chunk;
+    };
+    await ReadableStream.from(chunks()).pipeThrough(stream).pipeTo(new WritableStream());
+    assert(fired);
+  }
+});

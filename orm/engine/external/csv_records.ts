@@ -1,4 +1,6 @@
-// The syntax of CSV (RFC 4180). As in spreadsheets, a quote within an unquoted field is an ordinary character.
+// The syntax of CSV (RFC 4180). As in spreadsheets, a quote within an unquoted field is an ordinary
+// character. Unlike the forgiving reader of `kv/ml`, this one streams, tells NULL from an empty
+// string, and takes COPY's options for quotes and escapes.
 import { badFile, MAX_RECORD_LENGTH } from "./lines.ts";
 
 export interface Dialect {

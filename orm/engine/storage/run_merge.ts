@@ -1,4 +1,5 @@
 // Merges sorted runs of index entries, of which it keeps one leaf each in memory.
+// It has its own heap, since `BinaryHeap` cannot replace its top: each entry would need two sifts.
 import type { IndexEntry } from "./items.ts";
 
 type Leaves = Iterator<readonly IndexEntry[], void>;
