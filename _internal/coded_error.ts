@@ -2,7 +2,21 @@
 import { isDiskFull } from "./disk/disk_full.ts";
 
 /**
- * A failure in words that are the same for all systems.
+ * A class of failures that is the same in all modules:
+ *
+ * - `invalid_argument`: an argument or option is not valid;
+ * - `not_found`: the requested item does not exist;
+ * - `conflict`: the operation conflicts with existing data or a concurrent change;
+ * - `too_large`: a limit was exceeded;
+ * - `denied`: the caller lacks a login or a permission;
+ * - `in_use`: another owner has the folder, lock or port;
+ * - `corrupt`: stored data is damaged;
+ * - `disk_full`: the disk has no room;
+ * - `unavailable`: the service cannot be reached, or cannot serve now;
+ * - `timeout`: a deadline has passed;
+ * - `unsupported`: the feature or format is not supported;
+ * - `closed`: the object was closed;
+ * - `other`: any other failure.
  *
  * @category Shared types
  */

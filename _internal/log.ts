@@ -158,7 +158,10 @@ export function formatTextLog(entry: LogEntry): string {
  * @category Metrics, tracing and logs
  */
 export function consoleLog(
-  options: { format?: "json" | "text" } = {},
+  options: {
+    /** The format of each line. @default {"json"} */
+    format?: "json" | "text";
+  } = {},
 ): (entry: LogEntry | NativeLogEntry) => void {
   checkOptions("consoleLog()", options, { format: oneOf("json", "text") });
   const format = options.format === "text" ? formatTextLog : formatJsonLog;

@@ -33,11 +33,24 @@ export interface CacheStats {
  * @category Start here
  */
 export interface CacheOptions<K, V> {
-  /** The most entries it holds: 1 to 16,777,215, the size at which a JavaScript `Map` is full. */
+  /**
+   * The most entries it holds: 1 to 16,777,215, the size at which a JavaScript `Map` is full.
+   *
+   * @default {required without `maxBytes`; otherwise 16,777,215}
+   */
   maxEntries?: number;
-  /** The most bytes it holds, as {@linkcode CacheOptions.sizeOf} or `set()` states them. */
+  /**
+   * The most bytes it holds, as {@linkcode CacheOptions.sizeOf} or `set()` states them.
+   *
+   * @default {required without `maxEntries`; otherwise no limit}
+   */
   maxBytes?: number;
-  /** The size of an entry in bytes, a finite number of at least 0. Needed with `maxBytes` unless `set()` is given sizes. */
+  /**
+   * The size of an entry in bytes, a finite number of at least 0. Needed with `maxBytes` unless
+   * `set()` is given sizes.
+   *
+   * @default {none}
+   */
   sizeOf?: (value: V, key: K) => number;
   /** How long an entry is fresh after it was set, in milliseconds. Default: no expiry. */
   ttlMs?: number;
@@ -48,8 +61,10 @@ export interface CacheOptions<K, V> {
    */
   renewOnUse?: boolean;
   /**
-   * How often a timer drops expired entries, in milliseconds. It keeps neither the process nor the cache
-   * alive, and disposal stops it. Without it, later writes drop them.
+   * How often a timer drops expired entries, in milliseconds. It keeps neither the process nor the
+   * cache alive, and disposal stops it. Without it, later writes drop them.
+   *
+   * @default {no timer}
    */
   sweepIntervalMs?: number;
   /**
@@ -74,10 +89,12 @@ export interface CacheOptions<K, V> {
    */
   refreshAheadMs?: number;
   /**
-   * Called with each value that leaves the cache, so this is the place to close it. A
-   * value that `getOrLoad()` returns without keeping it (too large, or its key was deleted meanwhile)
-   * comes here too, after those who waited for it got it; one that `set()` refuses stays the
-   * caller's. The listener may use the cache; what it throws reaches the caller.
+   * Called with each value that leaves the cache, so this is the place to close it. A value that
+   * `getOrLoad()` returns without keeping it (too large, or its key was deleted meanwhile) comes
+   * here too, after those who waited for it got it; one that `set()` refuses stays the caller's.
+   * The listener may use the cache; what it throws reaches the caller.
+   *
+   * @default {none}
    */
   onEvict?: (key: K, value: V, reason: EvictionReason) => void;
   /**
@@ -94,9 +111,13 @@ export interface CacheOptions<K, V> {
  * @category Caches
  */
 export interface SetOptions {
-  /** How long it is fresh, in milliseconds, instead of the cache's own `ttlMs`; `Infinity` for no expiry. */
+  /**
+   * How long the entry is fresh, in milliseconds; `Infinity` for no expiry.
+   *
+   * @default {the cache's `ttlMs`}
+   */
   ttlMs?: number;
-  /** Its size in bytes, instead of what `sizeOf` would say. */
+  /** The entry's size in bytes. @default {the result of `sizeOf`} */
   sizeBytes?: number;
 }
 
@@ -106,11 +127,17 @@ export interface SetOptions {
  * @category Caches
  */
 export interface LoadOptions extends SetOptions {
-  /** Ends this caller's wait. The load goes on as long as another caller waits for it. */
+  /**
+   * Ends this caller's wait. The load goes on as long as another caller waits for it.
+   *
+   * @default {none}
+   */
   signal?: AbortSignal;
   /**
-   * Receives a background reload, for a host that stops work after the response. Without it, a caller
-   * on Cloudflare Workers waits for the reload.
+   * Receives a background reload, for a host that stops work after the response. Without it, a
+   * caller on Cloudflare Workers waits for the reload.
+   *
+   * @default {none}
    */
   waitUntil?: (work: Promise<unknown>) => void;
 }

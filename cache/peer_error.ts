@@ -1,7 +1,11 @@
 /**
- * The kind of a peer's failure: it could not be reached or took too long (`unreachable`), it refused
- * the shared secret (`unauthorized`), its response was not a valid message (`protocol`), it failed to
- * load the value (`load`), or a key or value is over its limit (`limit`).
+ * The kind of a peer's failure:
+ *
+ * - `unreachable`: it could not be reached, or took too long;
+ * - `unauthorized`: it refused the shared secret;
+ * - `protocol`: its response was not a valid message;
+ * - `load`: it failed to load the value;
+ * - `limit`: a key or value is over its limit.
  *
  * @category Peers
  */
@@ -35,7 +39,14 @@ export class PeerError extends Error {
   declare readonly status?: number;
 
   /** Makes an error; `options.cause` holds what it came from, if anything. */
-  constructor(code: PeerErrorCode, message: string, options?: ErrorOptions & { status?: number }) {
+  constructor(
+    code: PeerErrorCode,
+    message: string,
+    options?: ErrorOptions & {
+      /** The HTTP status of the response. @default {none} */
+      status?: number;
+    },
+  ) {
     super(message, options);
     this.code = code;
     if (options?.status !== undefined) this.status = options.status;

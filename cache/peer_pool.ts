@@ -48,11 +48,17 @@ const MESSAGE_OVERHEAD_BYTES = 64;
 export interface PeerPoolOptions extends HashRingOptions {
   /** The base URL under which the other peers reach this process, `http://10.0.0.1:8001` say. */
   self: string;
-  /** The base URLs of all peers; whether this process is among them does not matter. */
+  /**
+   * The base URLs of all peers; whether this process is among them does not matter.
+   *
+   * @default {none}
+   */
   peers?: Iterable<string>;
   /**
-   * The secret that all peers present. Without it, anyone who reaches the port can read and remove; an
-   * empty one, or `undefined` from a variable that is not set, is an error.
+   * The secret that all peers present. Without it, anyone who reaches the port can read and remove;
+   * an empty one, or `undefined` from a variable that is not set, is an error.
+   *
+   * @default {none}
    */
   secret?: string;
   /**
@@ -74,9 +80,13 @@ export interface PeerPoolOptions extends HashRingOptions {
    * @default {1000}
    */
   retryMs?: number;
-  /** Sends the requests; for tests and for special transports. */
+  /** Sends the requests; for tests and for special transports. @default {the global `fetch`} */
   fetch?: (request: Request) => Promise<Response>;
-  /** Records a span for each request of a peer. Without one, a peer's trace is only passed on. */
+  /**
+   * Records a span for each request of a peer. Without one, a peer's trace is only passed on.
+   *
+   * @default {none}
+   */
   tracer?: Tracer;
 }
 

@@ -23,11 +23,17 @@ export interface RedisStoreClient {
 export interface RedisStoreOptions {
   /** Put before each key, such as `"users:"`. Default: nothing. */
   prefix?: string;
-  /** Restores values as they are read, like the second argument of `JSON.parse()`. */
+  /**
+   * Restores values as they are read, like the second argument of `JSON.parse()`.
+   *
+   * @default {none}
+   */
   reviver?: (key: string, value: unknown) => unknown;
   /**
-   * Whether a value is refused if it holds a `Date`, a `URL` or another object that other processes
-   * would get as a string. By default the first one causes a warning, unless there is a `reviver`.
+   * Refuses a value that holds a `Date`, a `URL` or another object that other processes would get
+   * as a string. Otherwise the first such value causes a warning, unless there is a `reviver`.
+   *
+   * @default {false}
    */
   strict?: boolean;
 }

@@ -53,7 +53,11 @@ export type { CacheDatabase };
  * @category Two tiers
  */
 export interface TieredCacheOptions<K> {
-  /** Keeps this cache's keys apart from those of others in Redis or a `kv` database. */
+  /**
+   * Keeps this cache's keys apart from those of others in Redis or a `kv` database.
+   *
+   * @default {none}
+   */
   prefix?: string;
   /**
    * Called when the store fails or times out during `get()` or `getOrLoad()`. If it returns `true`,

@@ -38,19 +38,23 @@ import { declareSharing, sharedMode } from "./files/sharing.ts";
  * @category Repositories
  */
 export interface InitOptions extends OpenOptions {
-  /** No worktree. */
+  /** No worktree. @default {false} */
   bare?: boolean;
   /** Name of the first branch. Default `init.defaultBranch`, else `master`. */
   initialBranch?: ByteString | undefined;
   /** Hash. Default SHA-1. */
   algorithm?: HashAlgorithm | undefined;
-  /** How refs are stored. Default `files`; Git reads `reftable` from version 2.45 on. */
+  /** The storage format of refs. Git reads `reftable` from version 2.45 on. @default {"files"} */
   refFormat?: "files" | "reftable" | undefined;
-  /** Put the Git directory here and a `.git` file into the worktree. */
+  /** Put the Git directory here and a `.git` file into the worktree. @default {none} */
   separateGitDir?: ByteString | undefined;
-  /** Directory whose files are copied into the new Git directory. */
+  /**
+   * Directory whose files are copied into the new Git directory.
+   *
+   * @default {the built-in template}
+   */
   template?: ByteString | undefined;
-  /** `core.sharedRepository` as an octal word, `group`, `all`. */
+  /** `core.sharedRepository` as an octal word, `group`, `all`. @default {not shared} */
   shared?: ByteString | undefined;
 }
 

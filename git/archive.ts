@@ -33,11 +33,11 @@ export interface ArchiveEntry {
 export interface ArchiveOptions {
   /** Time of every entry (seconds). */
   readonly time: number;
-  /** The commit, recorded as a comment. */
+  /** The commit, recorded as a comment. @default {none} */
   readonly commit?: ObjectId | undefined;
   /** Bits taken from modes (`tar.umask`). Default 0o002. */
   readonly umask?: number;
-  /** Level of compression, 0 to 9. */
+  /** Level of compression, 0 to 9. @default {zlib's default, 6} */
   readonly level?: number | undefined;
 }
 

@@ -62,31 +62,45 @@ export interface BlameResult {
  * @category History
  */
 export interface BlameOptions {
-  /** Content of the file that is not committed yet. */
+  /** Content of the file that is not committed yet. @default {none} */
   content?: Uint8Array | undefined;
-  /** Turns a version of a file into the text that is compared and shown, or leaves it alone. */
+  /**
+   * Turns a version of a file into the text that is compared and shown, or leaves it alone.
+   *
+   * @default {none}
+   */
   textconv?: ((path: ByteString, data: Uint8Array) => Uint8Array | undefined) | undefined;
-  /** Commits at which the search ends. */
+  /** Commits at which the search ends. @default {none} */
   stop?: readonly ObjectId[];
-  /** Only these lines: start and end, 0-based, end excluded. Called with the lines of the file. */
+  /**
+   * Only these lines: start and end, 0-based, end excluded. Called with the lines of the file.
+   *
+   * @default {all lines}
+   */
   ranges?: (lines: Lines) => readonly (readonly [from: number, to: number])[];
-  /** Do not look into the second and later parents of merges. */
+  /** Do not look into the second and later parents of merges. @default {false} */
   firstParent?: boolean;
-  /** Lines that differ in whitespace only are the same. */
+  /** Lines that differ in whitespace only are the same. @default {false} */
   ignoreWhitespace?: boolean;
-  /** Follows lines that moved within the file, in runs of at least this many letters and digits. */
+  /**
+   * Follows lines that moved within the file, in runs of at least this many letters and digits.
+   *
+   * @default {moves are not followed}
+   */
   moveScore?: number | undefined;
   /**
    * Follows lines that came from other files, in runs of at least `score` letters and digits. With
-   * `effort` 1, only files that the same commit changed are searched; with 2, all files in the commit
-   * that creates the file; with 3, all files in every commit.
+   * `effort` 1, only files that the same commit changed are searched; with 2, all files in the
+   * commit that creates the file; with 3, all files in every commit.
+   *
+   * @default {copies are not followed}
    */
   copies?: { score: number; effort: number } | undefined;
-  /** First commits of the history do not count as boundaries. */
+  /** First commits of the history do not count as boundaries. @default {false} */
   rootIsNoBoundary?: boolean;
   /** After so many versions of the file the search ends as at a boundary. No limit by default. */
   maxVersions?: number;
-  /** Stops the search. */
+  /** Stops the search. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -6,7 +6,21 @@
 import { CodedError } from "../_internal/coded_error.ts";
 
 /**
- * The kind of failure, as a stable code for programs.
+ * The kind of failure, as a stable code for programs:
+ *
+ * - `corrupt`: an object, a pack or another file of the repository is damaged;
+ * - `not_found`: a repository, revision, object or path does not exist;
+ * - `invalid`: a name, a setting or another input is malformed;
+ * - `encoding`: a file cannot be converted to or from its `working-tree-encoding`;
+ * - `conflict`: local or concurrent changes are in the way;
+ * - `locked`: another process holds a lock file;
+ * - `exists`: the name or path is taken;
+ * - `limit`: an input exceeds a limit on size or depth;
+ * - `unsafe`: a path, an address or a repository is not safe to use;
+ * - `protocol`: the other side does not follow the protocol;
+ * - `refused`: a command, a hook or a server declined; `reason` may say why;
+ * - `usage`: the arguments are wrong, or do not fit the repository's state;
+ * - `io`: a read or a write failed.
  *
  * @category The class Git
  */
@@ -26,8 +40,13 @@ export type GitErrorCode =
   | "io";
 
 /**
- * A finer cause of an error with the code `refused` or `invalid`, for the cases that programs often
- * handle.
+ * A finer cause of an error with the code `refused` or `invalid`:
+ *
+ * - `authentication_failed`: the server needs credentials, or refused them;
+ * - `push_rejected`: a ref was not updated, as when the push is not a fast-forward;
+ * - `nothing_to_commit`: the commit would change nothing;
+ * - `conflict`, `exists`, `invalid`, `not_found`: the same as the {@linkcode GitErrorCode} of that
+ *   name.
  *
  * @category The class Git
  */
@@ -68,7 +87,12 @@ export class GitError extends CodedError {
   constructor(
     code: GitErrorCode,
     message: string,
-    options?: ErrorOptions & { reason?: GitErrorReason | undefined; exitCode?: number },
+    options?: ErrorOptions & {
+      /** The finer cause. @default {none} */
+      reason?: GitErrorReason | undefined;
+      /** The exit code of the command that failed. @default {none} */
+      exitCode?: number;
+    },
   ) {
     super(message, options);
     this.code = code;

@@ -25,9 +25,9 @@ import { populateWorktree } from "./worktree.ts";
  * @category Remotes
  */
 export interface ExchangeOptions extends TransportOptions {
-  /** Called with how many objects are indexed or written. */
+  /** Called with how many objects are indexed or written. @default {none} */
   progress?: (done: number, total: number) => void;
-  /** Stops the work. */
+  /** Stops the work. @default {none} */
   signal?: AbortSignal;
 }
 
@@ -119,7 +119,10 @@ export async function pushBranches(
   repository: Repository,
   branches: readonly string[],
   remote = "origin",
-  options: ExchangeOptions & { force?: boolean } = {},
+  options: ExchangeOptions & {
+    /** Allows updates that are not fast-forwards. @default {false} */
+    force?: boolean;
+  } = {},
 ): Promise<PushReport> {
   const target = remoteOf(repository, remote);
   const refspecs = Array.from(new Set(branches), (branch) => {
@@ -172,15 +175,15 @@ export interface CloneOptions extends TransportOptions {
   bare?: boolean;
   /** The branch or tag to check out. Default what the other side's `HEAD` names. */
   branch?: string;
-  /** Only so many commits of each branch. */
+  /** Only so many commits of each branch. @default {the whole history} */
   depth?: number;
-  /** Partial clone filter, such as `blob:none`; such a clone is made bare. */
+  /** Partial clone filter, such as `blob:none`; such a clone is made bare. @default {none} */
   filter?: string;
   /** Write files into the worktree. Default true. */
   checkout?: boolean;
   /** Flush writes to disk. Default true. */
   fsync?: boolean;
-  /** Called with how many objects are indexed. */
+  /** Called with how many objects are indexed. @default {none} */
   progress?: (done: number, total: number) => void;
 }
 

@@ -86,7 +86,11 @@ import { undoMerge } from "./methods/undo_merge.ts";
  * @category The class Git
  */
 export interface GitOptions {
-  /** Settings that win over all files, such as `{ "user.name": "Ada" }`. They are not stored. */
+  /**
+   * Settings that win over all files, such as `{ "user.name": "Ada" }`. They are not stored.
+   *
+   * @default {none}
+   */
   config?: Readonly<Record<string, ConfigValue>>;
   /** The environment of verbs and hooks. Default: this process's, without `GIT_DIR` and the like. */
   env?: Readonly<Record<string, string>>;
@@ -304,7 +308,12 @@ export class Git {
    */
   static async init(
     directory: string,
-    options: GitOptions & { bare?: boolean; initialBranch?: string } = {},
+    options: GitOptions & {
+      /** Creates no working tree. @default {false} */
+      bare?: boolean;
+      /** The name of the first branch. @default {`init.defaultBranch`, or else `"master"`} */
+      initialBranch?: string;
+    } = {},
   ): Promise<Git> {
     const { bare, initialBranch, ...rest } = checkCall("init", arguments, options);
     const git = new Git(directory, rest);
@@ -343,9 +352,13 @@ export class Git {
       & GitOptions
       & GitTransferOptions
       & {
+        /** Creates no working tree. @default {false} */
         bare?: boolean;
+        /** The branch to check out. @default {the remote's `HEAD`} */
         branch?: string;
+        /** The number of commits of a shallow clone. @default {the whole history} */
         depth?: number;
+        /** Also clones the submodules. @default {false} */
         submodules?: boolean;
       } = {},
   ): Promise<Git> {
@@ -549,7 +562,10 @@ export class Git {
    * assertEquals((await git.status())[0]?.staged, "added");
    * ```
    */
-  async stage(paths: readonly string[], options: { force?: boolean } = {}): Promise<void> {
+  async stage(paths: readonly string[], options: {
+    /** Also stages ignored files. @default {false} */
+    force?: boolean;
+  } = {}): Promise<void> {
     const request = checkCall("stage", arguments, options);
     return await this.#perform(
       "add",
@@ -606,7 +622,12 @@ export class Git {
    */
   async remove(
     paths: readonly string[],
-    options: { cached?: boolean; force?: boolean } = {},
+    options: {
+      /** Keeps the files in the working tree. @default {false} */
+      cached?: boolean;
+      /** Also removes files with uncommitted changes. @default {false} */
+      force?: boolean;
+    } = {},
   ): Promise<void> {
     const request = checkCall("remove", arguments, options);
     return await this.#perform(
@@ -638,7 +659,10 @@ export class Git {
    * assertEquals(await git.status(), []);
    * ```
    */
-  async restore(paths: readonly string[], options: { source?: string } = {}): Promise<void> {
+  async restore(paths: readonly string[], options: {
+    /** The revision to take the files from. @default {the index} */
+    source?: string;
+  } = {}): Promise<void> {
     const request = checkCall("restore", arguments, options);
     const source = request.source && encodeText(request.source);
     await this.#perform(
@@ -672,12 +696,23 @@ export class Git {
   async commit(
     message: string | undefined,
     options: {
+      /** Also commits the unstaged changes of tracked files. @default {false} */
       all?: boolean;
+      /** Replaces the last commit. @default {false} */
       amend?: boolean;
+      /** Commits even if nothing has changed. @default {false} */
       allowEmpty?: boolean;
+      /**
+       * The author, as `Name <mail>`.
+       *
+       * @default {the configured user; with `amend`, the old author}
+       */
       author?: string;
+      /** The author's date. @default {now; with `amend`, the old date} */
       date?: Date;
+      /** The only files to commit. @default {all that is staged} */
       paths?: readonly string[];
+      /** Signs the commit. @default {the setting `commit.gpgSign`} */
       sign?: boolean;
     } = {},
   ): Promise<ObjectId> {
@@ -912,7 +947,10 @@ export class Git {
   async readTextFile(
     revision: string,
     path: string,
-    options: { keepByteOrderMark?: boolean } = {},
+    options: {
+      /** Keeps a byte order mark at the start of the text. @default {false} */
+      keepByteOrderMark?: boolean;
+    } = {},
   ): Promise<string> {
     const { keepByteOrderMark = false } = checkCall("readTextFile", arguments, options);
     const decoder = new TextDecoder("utf-8", { ignoreBOM: keepByteOrderMark });
@@ -975,7 +1013,14 @@ export class Git {
    */
   async branch(
     name: string,
-    options: { start?: string; delete?: boolean; force?: boolean } = {},
+    options: {
+      /** The revision at which the branch starts. @default {"HEAD"} */
+      start?: string;
+      /** Deletes the branch. @default {false} */
+      delete?: boolean;
+      /** Moves an existing branch, or deletes an unmerged one. @default {false} */
+      force?: boolean;
+    } = {},
   ): Promise<void> {
     const request = checkCall("branch", arguments, options);
     return await this.#perform("branch", (context) => {
@@ -1031,9 +1076,13 @@ export class Git {
   async tag(
     name: string,
     options: {
+      /** The revision to tag. @default {"HEAD"} */
       target?: string;
+      /** The message of an annotated tag. @default {a lightweight tag} */
       message?: string;
+      /** Deletes the tag. @default {false} */
       delete?: boolean;
+      /** Replaces an existing tag. @default {false} */
       force?: boolean;
     } = {},
   ): Promise<void> {
@@ -1067,7 +1116,12 @@ export class Git {
    */
   async checkout(
     revision: string,
-    options: { create?: boolean; force?: boolean } = {},
+    options: {
+      /** Creates the branch at `HEAD`. @default {false} */
+      create?: boolean;
+      /** Discards local changes. @default {false} */
+      force?: boolean;
+    } = {},
   ): Promise<void> {
     const request = checkCall("checkout", arguments, options);
     return await this.#perform(
@@ -1149,9 +1203,21 @@ export class Git {
   async merge(
     revision: string,
     options: {
+      /** The merge commit's message. @default {a message that names the revision} */
       message?: string;
+      /**
+       * Makes a merge commit even if a fast-forward is possible.
+       *
+       * @default {the setting `merge.ff`, or else `false`}
+       */
       noFastForward?: boolean;
+      /**
+       * Fails unless a fast-forward is possible.
+       *
+       * @default {the setting `merge.ff`, or else `false`}
+       */
       fastForwardOnly?: boolean;
+      /** Stages the changes without committing them. @default {false} */
       squash?: boolean;
     } = {},
   ): Promise<Integration> {
@@ -1198,7 +1264,16 @@ export class Git {
    */
   async rebase(
     upstream: string,
-    options: { onto?: string; autostash?: boolean } = {},
+    options: {
+      /** The new base. @default {`upstream`} */
+      onto?: string;
+      /**
+       * Stashes local changes first, and applies them afterwards.
+       *
+       * @default {the setting `rebase.autoStash`, or else `false`}
+       */
+      autostash?: boolean;
+    } = {},
   ): Promise<Integration> {
     const request = checkCall("rebase", arguments, options);
     return await this.#integrate(
@@ -1234,7 +1309,10 @@ export class Git {
    * assertEquals(await git.readTextFile("main", "a.txt"), "two");
    * ```
    */
-  async cherryPick(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
+  async cherryPick(revision: string, options: {
+    /** The parent to compare with, counted from 1. @default {required for a merge commit} */
+    mainline?: number;
+  } = {}): Promise<Integration> {
     const request = checkCall("cherryPick", arguments, options);
     return await this.#integrate(
       "cherry-pick",
@@ -1261,7 +1339,10 @@ export class Git {
    * assertEquals(await git.readTextFile("main", "a.txt"), "one");
    * ```
    */
-  async revert(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
+  async revert(revision: string, options: {
+    /** The parent to compare with, counted from 1. @default {required for a merge commit} */
+    mainline?: number;
+  } = {}): Promise<Integration> {
     const request = checkCall("revert", arguments, options);
     return await this.#integrate(
       "revert",
@@ -1332,7 +1413,12 @@ export class Git {
    * assertEquals(await git.status(), []);
    * ```
    */
-  async stash(options: { message?: string; untracked?: boolean } = {}): Promise<boolean> {
+  async stash(options: {
+    /** The description of the stash. @default {a message that names the branch and its commit} */
+    message?: string;
+    /** Also stashes untracked files. @default {false} */
+    untracked?: boolean;
+  } = {}): Promise<boolean> {
     const request = checkCall("stash", arguments, options);
     const { message, untracked } = request;
     return await this.#call((context) =>
@@ -1431,7 +1517,22 @@ export class Git {
    */
   async fetch(
     remote?: string,
-    options: GitTransferOptions & { prune?: boolean; tags?: boolean; depth?: number } = {},
+    options: GitTransferOptions & {
+      /**
+       * Deletes the remote-tracking branches that the remote no longer has.
+       *
+       * @default {the setting `remote.<name>.prune` or `fetch.prune`, or else `false`}
+       */
+      prune?: boolean;
+      /**
+       * Fetches all tags if `true`, and none if `false`.
+       *
+       * @default {the setting `remote.<name>.tagOpt`, or else the tags of fetched commits}
+       */
+      tags?: boolean;
+      /** Limits the history to this many commits. @default {all new commits} */
+      depth?: number;
+    } = {},
   ): Promise<void> {
     const request = checkCall("fetch", arguments, options);
     return await this.#perform("fetch", (context) => {
@@ -1466,7 +1567,20 @@ export class Git {
    * ```
    */
   async pull(
-    options: GitTransferOptions & { rebase?: boolean; fastForwardOnly?: boolean } = {},
+    options: GitTransferOptions & {
+      /**
+       * Rebases instead of merging.
+       *
+       * @default {the setting `branch.<name>.rebase` or `pull.rebase`, or else `false`}
+       */
+      rebase?: boolean;
+      /**
+       * Fails unless a fast-forward is possible.
+       *
+       * @default {the setting `pull.ff` or `merge.ff`, or else `false`}
+       */
+      fastForwardOnly?: boolean;
+    } = {},
   ): Promise<Integration> {
     const request = checkCall("pull", arguments, options);
     return await this.#integrate("pull", (context) => {
@@ -1503,7 +1617,14 @@ export class Git {
   async push(
     remote?: string,
     refspecs?: readonly string[],
-    options: GitTransferOptions & { force?: boolean; tags?: boolean; setUpstream?: boolean } = {},
+    options: GitTransferOptions & {
+      /** Allows updates that are not fast-forwards. @default {false} */
+      force?: boolean;
+      /** Also pushes all tags. @default {false} */
+      tags?: boolean;
+      /** Makes each pushed branch track its remote branch. @default {false} */
+      setUpstream?: boolean;
+    } = {},
   ): Promise<void> {
     const request = checkCall("push", arguments, options);
     return await this.#perform("push", (context) => push(context, remote, refspecs, request));

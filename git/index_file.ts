@@ -234,8 +234,13 @@ export class GitIndex {
   add(
     entry: IndexEntry,
     options: {
+      /**
+       * Keeps entries that conflict with this one as a file does with a folder.
+       *
+       * @default {false}
+       */
       keepDirectoryConflicts?: boolean;
-      /** An entry of a higher stage leaves the one of stage 0 in place. */
+      /** An entry of a higher stage leaves the one of stage 0 in place. @default {false} */
       keepMerged?: boolean;
     } = {},
   ): void {

@@ -119,11 +119,11 @@ export class MemoryRefStore {
 export interface MemoryCommitOptions {
   /** `Name <mail> seconds zone`. */
   author: string;
-  /** The committer; the author unless given. */
+  /** The committer. @default {the author} */
   committer?: string;
   /** The message. */
   message: string;
-  /** Further parents: what is merged. */
+  /** Further parents: what is merged. @default {none} */
   merges?: readonly ObjectId[];
 }
 
@@ -167,7 +167,12 @@ export class MemoryRepository {
    * assertEquals(MemoryRepository.init({ branch: "main" }).head(), undefined);
    * ```
    */
-  static init(options: { algorithm?: HashAlgorithm; branch?: string } = {}): MemoryRepository {
+  static init(options: {
+    /** The hash function of object ids. @default {SHA-1} */
+    algorithm?: HashAlgorithm;
+    /** The name of the first branch. @default {"master"} */
+    branch?: string;
+  } = {}): MemoryRepository {
     return new MemoryRepository(options.algorithm ?? SHA1, options.branch ?? "master");
   }
 

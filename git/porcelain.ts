@@ -62,7 +62,7 @@ export interface StatusEntry {
 export interface StatusOptions {
   /** List ignored files too. Default false. */
   ignored?: boolean;
-  /** Stops the work. */
+  /** Stops the work. @default {none} */
   signal?: AbortSignal;
 }
 
@@ -162,7 +162,10 @@ function messageOf(text: string): ByteString {
 export function stage(
   repository: Repository,
   paths: readonly string[],
-  options: { signal?: AbortSignal } = {},
+  options: {
+    /** Cancels the operation. @default {none} */
+    signal?: AbortSignal;
+  } = {},
 ): ByteString[] {
   const top = worktreeOf(repository);
   return repository.updateIndex((index) => {
@@ -189,7 +192,7 @@ export interface CommitOptions {
   message: string;
   /** `Name <mail> seconds zone`. Default: from the settings and the environment, now. */
   author?: string;
-  /** The committer, like `author`. */
+  /** The committer, like `author`. @default {`author`, or else the configured user} */
   committer?: string;
   /** Commit even when nothing changed. Default false. */
   allowEmpty?: boolean;
@@ -258,9 +261,13 @@ export interface CheckoutOptions {
   create?: boolean;
   /** Give up changes that are in the way. Default false. */
   force?: boolean;
-  /** Called with how many files are written. */
+  /** Called with how many files are written. @default {none} */
   progress?: (done: number, total: number) => void;
-  /** Stops the work: the files that were written stay, the index and `HEAD` are as they were. */
+  /**
+   * Stops the work: the files that were written stay, the index and `HEAD` are as they were.
+   *
+   * @default {none}
+   */
   signal?: AbortSignal;
 }
 

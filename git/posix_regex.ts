@@ -19,9 +19,13 @@ import { GitError } from "./errors.ts";
 export interface PosixRegexOptions {
   /** Extended syntax (`+ ? | ( ) { }` without backslashes). Default basic. */
   extended?: boolean;
-  /** Case of letters does not count. */
+  /** Case of letters does not count. @default {false} */
   ignoreCase?: boolean;
-  /** `^` and `$` match at line feeds as well, and `.` and `[^…]` do not match them. */
+  /**
+   * `^` and `$` match at line feeds as well, and `.` and `[^…]` do not match them.
+   *
+   * @default {false}
+   */
   multiline?: boolean;
 }
 

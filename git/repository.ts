@@ -53,7 +53,7 @@ export interface RepositoryPaths {
 export interface OpenOptions {
   /** Environment variables; none by default. */
   environment?: Environment;
-  /** `key` and `value` pairs that win over files (`git -c`). */
+  /** `key` and `value` pairs that win over files (`git -c`). @default {none} */
   overrides?: readonly (readonly [ByteString, ByteString | undefined])[];
   /** Flush writes to disk. Default true. */
   fsync?: boolean;

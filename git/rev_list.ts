@@ -19,37 +19,45 @@ import type { Pathspec } from "./pathspec.ts";
 export interface RevListOptions {
   /** Start here. */
   include: readonly ObjectId[];
-  /** Leave out these and everything they reach. */
+  /** Leave out these and everything they reach. @default {none} */
   exclude?: readonly ObjectId[];
-  /** Whether `exclude` holds the merge bases of `include`, as for `A...B`. */
+  /** Whether `exclude` holds the merge bases of `include`, as for `A...B`. @default {false} */
   symmetric?: boolean;
   /** Order. Default by time. */
   order?: "time" | "topo" | "date" | "author-date";
-  /** Oldest first. */
+  /** Oldest first. @default {false} */
   reverse?: boolean;
-  /** Only these commits, their ancestors and their descendants. It implies `fullHistory`. */
+  /**
+   * Only these commits, their ancestors and their descendants. It implies `fullHistory`.
+   *
+   * @default {none}
+   */
   ancestryPath?: readonly ObjectId[] | undefined;
-  /** Only the first parent of merges. */
+  /** Only the first parent of merges. @default {false} */
   firstParent?: boolean;
-  /** Only commits that change these paths, with history simplified. */
+  /** Only commits that change these paths, with history simplified. @default {all paths} */
   pathspec?: Pathspec | undefined;
-  /** Do not simplify merges away. */
+  /** Do not simplify merges away. @default {false} */
   fullHistory?: boolean;
-  /** With `fullHistory`: keep merges that change nothing, as they hold the history together. */
+  /**
+   * With `fullHistory`: keep merges that change nothing, as they hold the history together.
+   *
+   * @default {false}
+   */
   keepMerges?: boolean;
-  /** Time window in seconds: not older than, not newer than. */
+  /** The earliest commit time, in epoch seconds. @default {no bound} */
   since?: number | undefined;
-  /** Not newer than this (seconds). */
+  /** The latest commit time, in epoch seconds. @default {no bound} */
   until?: number | undefined;
-  /** Parents: at least, at most. */
+  /** The minimum number of parents. @default {0} */
   minParents?: number | undefined;
-  /** At most so many parents. */
+  /** The maximum number of parents. @default {Infinity} */
   maxParents?: number | undefined;
-  /** Do not walk: only the given commits. */
+  /** Do not walk: only the given commits. @default {false} */
   noWalk?: boolean;
-  /** Time of authorship, for `author-date`. */
+  /** Time of authorship, for `author-date`. @default {the commit time} */
   authorTime?: (id: ObjectId) => number;
-  /** Stops the walk. */
+  /** Stops the walk. @default {none} */
   signal?: AbortSignal;
 }
 
@@ -367,17 +375,17 @@ export interface WalkedObject {
 export interface ObjectWalkOptions {
   /** Commits, tags, trees or blobs, with the paths of trees and blobs where they have one. */
   include: readonly { id: ObjectId; name?: ByteString }[];
-  /** Left out with all they reach. */
+  /** Left out with all they reach. @default {none} */
   exclude?: readonly ObjectId[];
-  /** Only these paths. */
+  /** Only these paths. @default {all paths} */
   pathspec?: Pathspec | undefined;
-  /** Skip objects: `blob:none`, `blob:limit=n`, `tree:n`. */
+  /** Skip objects: `blob:none`, `blob:limit=n`, `tree:n`. @default {none} */
   filter?: ObjectFilter | undefined;
   /** Take only so many commits, and the objects of those. No limit by default. */
   maxCommits?: number | undefined;
-  /** Further options of the commit walk. */
+  /** Further options of the commit walk. @default {none} */
   commits?: Partial<RevListOptions>;
-  /** Stops the walk. */
+  /** Stops the walk. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -33,11 +33,11 @@ export class AmbiguousIdError extends GitError {
  * @category History
  */
 export interface RevisionOptions {
-  /** Prefer objects of this kind when a prefix is ambiguous. */
+  /** Prefer objects of this kind when a prefix is ambiguous. @default {none} */
   prefer?: "commit" | "committish" | "tree" | "treeish" | "blob" | "tag";
-  /** Path of the current directory below the worktree, for `:./x`. */
+  /** Path of the current directory below the worktree, for `:./x`. @default {none} */
   prefix?: ByteString;
-  /** Receives warnings. */
+  /** Receives warnings. @default {none} */
   warn?: (message: ByteString) => void;
 }
 

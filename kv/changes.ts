@@ -11,9 +11,13 @@ import type { CommittedBatch, CommittedOperation } from "./operation.ts";
  * @category Scans and changes
  */
 export interface ChangesOptions {
-  /** Give the batches behind this sequence number. Default: the newest one, so only what comes. */
+  /**
+   * Yields the batches after this sequence number.
+   *
+   * @default {the current one, so only new batches}
+   */
   readonly since?: number;
-  /** Ends the stream with the signal's reason. */
+  /** Ends the stream with the signal's reason. @default {none} */
   readonly signal?: AbortSignal;
 }
 
@@ -23,7 +27,7 @@ export interface ChangesOptions {
  * @category Scans and changes
  */
 export interface WatchOptions extends KeyRange {
-  /** Ends the stream with the signal's reason. */
+  /** Ends the stream with the signal's reason. @default {none} */
   readonly signal?: AbortSignal;
 }
 

@@ -95,6 +95,8 @@ export interface DatabaseOptions {
   /**
    * What the caches and two memtables may take together, in bytes; it sets the defaults of the
    * options below. Iterators and results come on top: a few blocks for each iterator.
+   *
+   * @default {each size has its own default}
    */
   readonly memoryBytes?: number;
   /** Memtable size at which it is written out, in bytes. Default 4 MiB. */
@@ -110,11 +112,13 @@ export interface DatabaseOptions {
   readonly maxOpenTables?: number;
   /** Size at which a block of a table is closed, in bytes before compression. Default 4096. */
   readonly blockBytes?: number;
-  /** How blocks are compressed. Default `"snappy"`; `"zstd"` needs `levelDbCompatible: false`. */
+  /** The compression of blocks. `"zstd"` needs `levelDbCompatible: false`. @default {"snappy"} */
   readonly compression?: "none" | "snappy" | "zstd";
   /**
-   * Whether LevelDB may open the database too. Given up once and for all with `false` when it is
-   * created; `ttl` gives it up too. Default `true`.
+   * Whether LevelDB can open the database too. Creating it with `false`, or with `ttl`, rules that
+   * out permanently.
+   *
+   * @default {true}
    */
   readonly levelDbCompatible?: boolean;
   /**
@@ -132,9 +136,11 @@ export interface DatabaseOptions {
    */
   readonly compaction?: "thread" | "worker";
   /**
-   * Whether a transaction's function is refused a write through the database, with a
-   * `DatabaseOptionsError`. By default the write takes effect apart from the transaction, and the
-   * first one causes a warning.
+   * Throws a `DatabaseOptionsError` if a transaction's function writes through the database instead
+   * of the transaction. Otherwise such a write takes effect outside the transaction, and the first
+   * one causes a warning.
+   *
+   * @default {false}
    */
   readonly strictTransactions?: boolean;
   /**
@@ -146,7 +152,12 @@ export interface DatabaseOptions {
   readonly fileSystem?: FileSystem;
   /** The clock by which entries expire. Default: `Date.now()`, also where fake timers replace it. */
   readonly clock?: Clock | undefined;
-  /** Is told of a torn tail that opening cuts off, and of a folder that is deleted while in use. */
+  /**
+   * Receives an entry when opening discards an incomplete last record, or when the folder is
+   * deleted while in use.
+   *
+   * @default {nothing is logged}
+   */
   readonly log?: Log | undefined;
 }
 
@@ -156,7 +167,7 @@ export interface DatabaseOptions {
  * @category Database
  */
 export interface LongOptions {
-  /** Ends it with the signal's reason. */
+  /** Ends it with the signal's reason. @default {none} */
   readonly signal?: AbortSignal;
 }
 

@@ -2,7 +2,25 @@ import { CodedError, UNKNOWN_OUTCOME } from "../_internal/coded_error.ts";
 import { messageOf } from "../_internal/message_of.ts";
 
 /**
- * Stable codes of the errors that this module throws.
+ * The stable codes of this module's errors:
+ *
+ * - `KV_CHANGES_GONE`: the requested changes are no longer in the log
+ *   ({@linkcode ChangesGoneError});
+ * - `KV_CLOSED`: the database, iterator or transaction is closed ({@linkcode DatabaseClosedError});
+ * - `KV_COMPARATOR`: the database was written with a custom key order
+ *   ({@linkcode ComparatorError});
+ * - `KV_CONFLICT`: another transaction committed first ({@linkcode TransactionConflictError});
+ * - `KV_CORRUPTION`: a file is damaged ({@linkcode CorruptionError});
+ * - `KV_ENCODING`: a codec cannot encode or decode a value ({@linkcode EncodingError});
+ * - `KV_EXISTS`: the path was to be new, but exists ({@linkcode DatabaseExistsError});
+ * - `KV_LIMIT`: a size limit was exceeded, or a watcher fell behind ({@linkcode LimitError});
+ * - `KV_LOCKED`: the database is already open ({@linkcode DatabaseLockedError});
+ * - `KV_NOT_FOUND`: there is no database at the path ({@linkcode DatabaseNotFoundError});
+ * - `KV_OPTIONS`: the options conflict, or forbid the call ({@linkcode DatabaseOptionsError});
+ * - `KV_ORDER`: a sorted run is out of order, or repeats a key ({@linkcode OrderError});
+ * - `KV_READ_ONLY`: the database refuses writes, as after a failed fsync
+ *   ({@linkcode ReadOnlyError});
+ * - `KV_WRITE`: a write failed, as on a full disk, and was undone ({@linkcode WriteError}).
  *
  * @category Errors
  */

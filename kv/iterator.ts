@@ -9,19 +9,19 @@ import type { Snapshot } from "./snapshot.ts";
  * @category Scans and changes
  */
 export interface KeyRange {
-  /** The first key, inclusive. */
+  /** The first key, inclusive. @default {no bound} */
   readonly from?: Uint8Array | undefined;
-  /** The end, exclusive. */
+  /** The end, exclusive. @default {no bound} */
   readonly to?: Uint8Array | undefined;
-  /** Keys greater than this one. */
+  /** Keys greater than this one. @default {no bound} */
   readonly gt?: Uint8Array | undefined;
-  /** Keys greater than or equal to this one, as `from`. */
+  /** Keys greater than or equal to this one, as `from`. @default {no bound} */
   readonly gte?: Uint8Array | undefined;
-  /** Keys less than this one, as `to`. */
+  /** Keys less than this one, as `to`. @default {no bound} */
   readonly lt?: Uint8Array | undefined;
-  /** Keys less than or equal to this one. */
+  /** Keys less than or equal to this one. @default {no bound} */
   readonly lte?: Uint8Array | undefined;
-  /** Keys that begin with these bytes. */
+  /** Keys that begin with these bytes. @default {no bound} */
   readonly prefix?: Uint8Array | undefined;
 }
 
@@ -43,9 +43,9 @@ export interface ReadOptions {
 export interface IteratorOptions extends KeyRange, ReadOptions {
   /** From the greatest key to the smallest. Default `false`. */
   readonly reverse?: boolean | undefined;
-  /** The most entries; a negative number means all, which is the default. */
+  /** The most entries; a negative number means all, which is the default. @default {no limit} */
   readonly limit?: number | undefined;
-  /** Ends the iteration: the next step throws the signal's reason. */
+  /** Ends the iteration: the next step throws the signal's reason. @default {none} */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -44,7 +44,7 @@ export interface JsonLinesProgress {
  * @category Import and maintenance
  */
 export interface ExportOptions extends IteratorOptions {
-  /** Told after each chunk. */
+  /** Told after each chunk. @default {none} */
   readonly onProgress?: ((progress: JsonLinesProgress) => void) | undefined;
 }
 
@@ -54,9 +54,9 @@ export interface ExportOptions extends IteratorOptions {
  * @category Import and maintenance
  */
 export interface ImportOptions {
-  /** Ends it between batches with the signal's reason. */
+  /** Ends it between batches with the signal's reason. @default {none} */
   readonly signal?: AbortSignal | undefined;
-  /** Told after each batch. */
+  /** Told after each batch. @default {none} */
   readonly onProgress?: ((progress: JsonLinesProgress) => void) | undefined;
 }
 

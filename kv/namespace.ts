@@ -72,19 +72,23 @@ export interface NamespaceOptions<K, V> {
  * @category Namespaces and encodings
  */
 export interface NamespaceRange<K> {
-  /** The first key, as `gte`. */
+  /** The first key, as `gte`. @default {no bound} */
   readonly from?: K | undefined;
-  /** The end, which is not part of it, as `lt`. */
+  /** The end, which is not part of it, as `lt`. @default {no bound} */
   readonly to?: K | undefined;
-  /** Keys greater than this one. */
+  /** Keys greater than this one. @default {no bound} */
   readonly gt?: K | undefined;
-  /** Keys greater than or equal to this one. */
+  /** Keys greater than or equal to this one. @default {no bound} */
   readonly gte?: K | undefined;
-  /** Keys less than this one. */
+  /** Keys less than this one. @default {no bound} */
   readonly lt?: K | undefined;
-  /** Keys less than or equal to this one. */
+  /** Keys less than or equal to this one. @default {no bound} */
   readonly lte?: K | undefined;
-  /** Keys that begin with this one: a text's beginning, or a tuple's first elements. */
+  /**
+   * Keys that begin with this one: a text's beginning, or a tuple's first elements.
+   *
+   * @default {no bound}
+   */
   readonly prefix?: K | undefined;
 }
 
@@ -102,7 +106,7 @@ export interface NamespaceIteratorOptions<K>
  * @category Namespaces and encodings
  */
 export interface NamespacePutOptions extends PutOptions {
-  /** A lifetime in milliseconds, for a database opened with `ttl`. */
+  /** A lifetime in milliseconds, for a database opened with `ttl`. @default {no expiry} */
   readonly ttl?: number | undefined;
 }
 
@@ -658,7 +662,10 @@ export class Namespace<K, V> {
    * ```
    */
   watch(
-    options: NamespaceRange<K> & { readonly signal?: AbortSignal | undefined } = {},
+    options: NamespaceRange<K> & {
+      /** Cancels the operation. @default {none} */
+      readonly signal?: AbortSignal | undefined;
+    } = {},
   ): AsyncIterableIterator<NamespaceEvent<K, V>> & AsyncDisposable {
     if (!this.#target.watch) throw new TypeError("A transaction cannot be watched");
     options = checkOptions("watch()", options, WATCH_RULES, POLICY);

@@ -92,9 +92,17 @@ export interface WriteOptions {
 export interface PutOptions extends WriteOptions {
   /** @deprecated Use `ttlMs`, which is the same. */
   readonly ttl?: number | undefined;
-  /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
+  /**
+   * Lifetime in milliseconds from the write on; only in a database opened with `ttl`.
+   *
+   * @default {no expiry}
+   */
   readonly ttlMs?: number | undefined;
-  /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
+  /**
+   * The end of its life in milliseconds since the epoch; only in a database opened with `ttl`.
+   *
+   * @default {no expiry}
+   */
   readonly expires?: number | undefined;
 }
 

@@ -39,19 +39,27 @@ export type TransactionIsolation = "snapshot" | "serializable";
  */
 export interface TransactionOptions {
   /**
-   * `"serializable"`: as if the transactions had run one behind the other; keys that were read (there
-   * or not) and ranges that were iterated are checked. `"snapshot"`: only keys that were written are,
-   * so two transactions may each read what the other writes (write skew). Default `"serializable"`.
+   * With `"serializable"`, transactions behave as if they ran one after another: a commit checks
+   * every key and range that was read, including missing keys. With `"snapshot"`, it checks only
+   * the keys that were written, which allows write skew.
+   *
+   * @default {"serializable"}
    */
   readonly isolation?: TransactionIsolation | undefined;
   /** Resolve only once the commit is durable. Default `false`. */
   readonly sync?: boolean | undefined;
   /**
-   * How often to run again after a conflict. Default 16, which takes other writes than those of transactions: from the third on
-   * the commits of others wait.
+   * How often to run again after a conflict. From the third retry on, other transactions wait with
+   * their commits, so only writes outside transactions can use up the retries.
+   *
+   * @default {16}
    */
   readonly retries?: number | undefined;
-  /** Ends it before the next run, and before the commit, with the signal's reason. */
+  /**
+   * Ends it before the next run, and before the commit, with the signal's reason.
+   *
+   * @default {none}
+   */
   readonly signal?: AbortSignal | undefined;
   /** Refuse writes, and check nothing. Default `false`. */
   readonly readOnly?: boolean | undefined;
@@ -206,8 +214,11 @@ export class Transaction {
     key: Uint8Array,
     value: Uint8Array,
     options?: {
+      /** The same as `ttlMs`. @default {no expiry} */
       readonly ttl?: number | undefined;
+      /** The entry's lifetime in milliseconds. @default {no expiry} */
       readonly ttlMs?: number | undefined;
+      /** The time at which the entry expires, in epoch milliseconds. @default {no expiry} */
       readonly expires?: number | undefined;
     },
   ): void {

@@ -17,9 +17,13 @@ import { DatabaseError } from "./errors.ts";
  * @category Database
  */
 export interface DeadlineOptions {
-  /** Ends the call. Its reason becomes the error's `cause`. */
+  /** Ends the call. Its reason becomes the error's `cause`. @default {none} */
   signal?: AbortSignal | undefined;
-  /** Ends the call after this many milliseconds, in place of the default; 0 for no limit. */
+  /**
+   * Aborts the call after this many milliseconds; 0 for no limit.
+   *
+   * @default {the database's `timeoutMs`}
+   */
   timeoutMs?: number | undefined;
 }
 

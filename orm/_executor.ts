@@ -59,7 +59,15 @@ export interface Executor {
   stream(
     query: CompiledQuery,
     wide: boolean,
-    options: { batchRows: number; signal?: AbortSignal; timeoutMs?: number; replica?: boolean },
+    options: {
+      batchRows: number;
+      /** Cancels the operation. @default {none} */
+      signal?: AbortSignal;
+      /** Aborts the stream after this many milliseconds. @default {the database's `timeoutMs`} */
+      timeoutMs?: number;
+      /** Whether a read replica may serve the query. @default {false} */
+      replica?: boolean;
+    },
   ): AsyncIterableIterator<DriverValue[][]>;
   /** Runs a function whose statements happen all or not at all. */
   atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T>;

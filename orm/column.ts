@@ -507,7 +507,10 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.minutes, 120);
    * ```
    */
-  generatedAs(expression: Sql, options: { stored?: boolean } = {}): ColumnBuilder<T, "never"> {
+  generatedAs(expression: Sql, options: {
+    /** Stores the value when the row is written. @default {false} */
+    stored?: boolean;
+  } = {}): ColumnBuilder<T, "never"> {
     const { stored = false } = checkOptions(
       "generatedAs()",
       options,
@@ -698,6 +701,8 @@ export interface TimestampOptions {
    * How SQLite keeps it, for columns that other programs write: as ISO 8601 with `Z` (`iso`, the
    * default) or with `+00:00` (`offset`), as SQLite's own functions write it (`datetime`), or as a
    * number of `milliseconds` or `seconds` since 1970. It changes nothing on PostgreSQL.
+   *
+   * @default {"iso"}
    */
   format?: "iso" | "offset" | "datetime" | "milliseconds" | "seconds";
 }

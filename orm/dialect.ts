@@ -309,7 +309,12 @@ export interface Dialect {
   /** The query that gives the names of the columns of the table whose name is its parameter. */
   readonly columnNames: string;
   /** The statement that starts a transaction. */
-  begin(options: { isolation?: string; readOnly?: boolean }): string;
+  begin(options: {
+    /** The isolation level. @default {the server's setting} */
+    isolation?: string;
+    /** Whether the transaction only reads. @default {false} */
+    readOnly?: boolean;
+  }): string;
   /** The statement that allows writes again after a read-only transaction, where its end does not. */
   readonly allowWrites?: string;
   /** The clause that stands for no limit where an offset needs one; empty where it does not. */

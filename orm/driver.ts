@@ -25,7 +25,11 @@ export interface DriverQueryOptions {
   wide: boolean;
   /** Whether a read replica may serve it; `false` by default. */
   replica?: boolean;
-  /** Ends the wait for a session, and cancels the statement where the database can. */
+  /**
+   * Ends the wait for a session, and cancels the statement where the database can.
+   *
+   * @default {none}
+   */
   signal?: AbortSignal | undefined;
 }
 
@@ -37,9 +41,9 @@ export interface DriverQueryOptions {
 export interface StreamQueryOptions extends DriverQueryOptions {
   /** The most rows in a batch. */
   batchRows: number;
-  /** Ends the reading. */
+  /** Ends the reading. @default {none} */
   signal?: AbortSignal;
-  /** Gets the names of the columns before the first batch. */
+  /** Gets the names of the columns before the first batch. @default {none} */
   onColumns?: (names: readonly string[]) => void;
 }
 

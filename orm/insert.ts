@@ -52,19 +52,30 @@ import {
  * @category Queries
  */
 export interface ConflictOptions<T extends TableBase> {
-  /** The columns whose constraint decides; any constraint where they are left out. */
+  /**
+   * The columns of the unique constraint that detects the conflict. With `set`, PostgreSQL needs
+   * this or `constraint`.
+   *
+   * @default {any unique constraint}
+   */
   columns?: readonly Column[];
-  /** The condition of the unique index on these columns, where it has one. */
+  /** The condition of the unique index on these columns, where it has one. @default {none} */
   indexWhere?: Sql;
-  /** The constraint that decides, by its name, in place of `columns`. PostgreSQL only. */
+  /**
+   * The constraint that decides, by its name, in place of `columns`. PostgreSQL only.
+   *
+   * @default {none}
+   */
   constraint?: string;
   /**
    * The new values of the existing row; without them the row is left alone. As in an update, the
    * version is incremented, `onUpdateWith()` runs, and a soft-deleted row is skipped, unless the
    * column concerned is set here: `{ deletedAt: null }` restores a row.
+   *
+   * @default {the existing row is left alone}
    */
   set?: OrUndefined<InferUpdate<T>>;
-  /** Which rows to update. */
+  /** Which rows to update. @default {all rows} */
   where?: Sql;
 }
 

@@ -35,13 +35,22 @@ export interface OpenOptions extends SqliteDatabaseOptions {
    * mode.
    *
    * `?pgbouncer=true` in the URL turns it off too.
+   *
+   * @default {`true`, unless the login reveals a pooler}
    */
   prepare?: boolean;
-  /** Further options of PostgreSQL's pools: TLS, timeouts, settings, `onConnect`. */
+  /**
+   * Further options of PostgreSQL's pools: TLS, timeouts, settings, `onConnect`.
+   *
+   * @default {none}
+   */
   postgres?: PoolOptions;
   /**
-   * The URLs of read replicas of a PostgreSQL server. They take turns at the builder's selects, except
-   * those in a transaction, with a lock or with `onPrimary()`. The primary stands in for one that is down.
+   * The URLs of read replicas of a PostgreSQL server. They take turns at the builder's selects,
+   * except those in a transaction, with a lock or with `onPrimary()`. The primary stands in for one
+   * that is down.
+   *
+   * @default {none}
    */
   replicas?: readonly string[];
 }

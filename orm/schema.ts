@@ -225,25 +225,34 @@ export type TargetOf<R, K, P> = RelationAt<R, K, P> extends Relation<infer To> ?
  * @category Relations
  */
 export interface FindOptions<T extends TableMap, R, K> {
-  /** The condition. */
+  /** The condition. @default {all rows} */
   where?: Sql | undefined;
-  /** The order. */
+  /** The order. @default {no particular order} */
   orderBy?: readonly (Sql | Order)[] | undefined;
-  /** The most rows. */
+  /** The most rows. @default {no limit} */
   limit?: number | undefined;
-  /** How many rows to leave out first. */
+  /** The number of rows to skip. @default {0} */
   offset?: number | undefined;
-  /** The relations to read. */
+  /** The relations to read. @default {none} */
   with?: Include<T, R, K> & Closed;
   /** The properties to read; all by default. */
   columns?: readonly (keyof T[K & string] & string)[];
-  /** The properties to leave out, even if `columns` names them. */
+  /** The properties to leave out, even if `columns` names them. @default {none} */
   omit?: readonly (keyof T[K & string] & string)[];
-  /** The relations whose rows are counted into `_count`: all of them, or those that meet a condition. */
+  /**
+   * The relations whose rows are counted into `_count`: all of them, or those that meet a
+   * condition.
+   *
+   * @default {none}
+   */
   count?: { readonly [P in RelationNames<R, K>]?: true | Sql } & Closed;
-  /** Further properties of each row, which the database computes. */
+  /** Further properties of each row, which the database computes. @default {none} */
   computed?: { readonly [name: string]: Sql };
-  /** Includes soft-deleted rows: here, in counts, and in relations that do not say otherwise. */
+  /**
+   * Includes soft-deleted rows: here, in counts, and in relations that do not say otherwise.
+   *
+   * @default {false}
+   */
   withDeleted?: boolean | undefined;
 }
 

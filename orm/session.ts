@@ -54,9 +54,9 @@ export interface LogEntry extends SharedLogEntry {
  * @category Database
  */
 export interface DatabaseOptions {
-  /** Called after each statement. */
+  /** Called after each statement. @default {nothing is logged} */
   log?: (entry: LogEntry) => void;
-  /** From how many milliseconds on a statement counts as slow; 100 by default. */
+  /** The duration in milliseconds at which a statement counts as slow. @default {100} */
   slowMs?: number;
   /**
    * Whether SQLite's columns are checked for values in other programs' formats before they are compared;
@@ -93,18 +93,30 @@ export interface DatabaseOptions {
 export interface TransactionOptions {
   /**
    * The isolation level. SQLite's transactions are always serializable; the level is for servers.
+   *
+   * @default {the server's setting}
    */
   isolation?: "read committed" | "repeatable read" | "serializable";
   /** Whether it only reads; `false` by default. */
   readOnly?: boolean;
   /**
-   * How often to run it again when it fails with `serialization` or `busy`; 0 by default. The
-   * function must then bear to run several times.
+   * How often to run the transaction again after the code `serialization` or `busy`. Its function
+   * must then be safe to repeat.
+   *
+   * @default {0}
    */
   retries?: number;
-  /** Cancels the running statement and rolls back, without waiting for the function to return. */
+  /**
+   * Cancels the running statement and rolls back, without waiting for the function to return.
+   *
+   * @default {none}
+   */
   signal?: AbortSignal | undefined;
-  /** Does the same after this many milliseconds, which include all retries; 0 for no limit. */
+  /**
+   * Aborts the transaction after this many milliseconds, which include all retries; 0 for no limit.
+   *
+   * @default {the database's `timeoutMs`}
+   */
   timeoutMs?: number | undefined;
 }
 
@@ -632,7 +644,10 @@ export abstract class Session implements Executor {
    * assertEquals(await db.hasTable(users), false);
    * ```
    */
-  async dropTable(table: TableBase, options: { ifExists?: boolean } = {}): Promise<void> {
+  async dropTable(table: TableBase, options: {
+    /** Does nothing if the table does not exist. @default {false} */
+    ifExists?: boolean;
+  } = {}): Promise<void> {
     const info = infoOf(table);
     const { ifExists } = checkOptions("dropTable()", options, { ifExists: truthy }, BAD_QUERY);
     const drop = `DROP ${info.view ? "VIEW" : "TABLE"} ${ifExists ? "IF EXISTS " : ""}`;

@@ -57,26 +57,34 @@ export interface ForeignKeyDefinition {
  */
 export interface TableOptions {
   /**
-   * The schema that holds the table, `auth` for `auth.users`; on SQLite the name of a database that is
-   * attached. The connection's own schema where it is left out.
+   * The schema that holds the table, such as `auth` for `auth.users`. On SQLite, the name of an
+   * attached database.
+   *
+   * @default {the connection's schema}
    */
   schema?: string;
-  /** The primary key, where it has several columns. */
+  /**
+   * The primary key, where it has several columns.
+   *
+   * @default {the column with `primaryKey()`, if any}
+   */
   primaryKey?: readonly Column[];
-  /** Sets of columns in which no two rows agree. */
+  /** Sets of columns in which no two rows agree. @default {none} */
   uniques?: readonly (readonly Column[])[];
-  /** The indexes. */
+  /** The indexes. @default {none} */
   indexes?: readonly IndexDefinition[];
-  /** Conditions by their constraint's name. */
+  /** Conditions by their constraint's name. @default {none} */
   checks?: Readonly<Record<string, Sql>>;
-  /** Foreign keys of several columns. */
+  /** Foreign keys of several columns. @default {none} */
   foreignKeys?: readonly ForeignKeyDefinition[];
   /**
    * A timestamp column that a delete sets instead of removing the row. Selects, updates and
    * deletes then leave out such rows.
+   *
+   * @default {a delete removes the row}
    */
   softDelete?: Column;
-  /** An integer column that every update adds one to. */
+  /** An integer column that every update adds one to. @default {none} */
   version?: Column;
 }
 

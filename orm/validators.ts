@@ -55,7 +55,11 @@ export interface RowSchema<Row, Input = unknown> {
  * @category Tables and columns
  */
 export interface RowSchemaOptions<K extends string> {
-  /** Properties that the input must not have, since the program sets them: a key, an owner, a role. */
+  /**
+   * Properties that the input must not have, since the program sets them: a key, an owner, a role.
+   *
+   * @default {none}
+   */
   omit?: readonly K[];
   /** Whether the input may set the table's `version` and `softDelete` columns; `false` by default. */
   managed?: boolean;

@@ -53,7 +53,7 @@ export interface RenderDiagnosticOptions {
   color?: boolean;
   /** Columns to a tab stop. Default 4. */
   tabWidth?: number;
-  /** A longer source line is cut around the mark. In columns, default 160. */
+  /** The width in columns beyond which a source line is cut around the mark. @default {160} */
   maxLineWidth?: number;
 }
 

@@ -12,7 +12,7 @@ import { SourceText, type Span } from "./span.ts";
 export interface TokenStreamOptions<K extends string> {
   /** Diagnostics beyond this many are counted and not kept. Default 100. */
   maxDiagnostics?: number;
-  /** Brackets that belong together: recovery skips them as a whole. */
+  /** Brackets that belong together: recovery skips them as a whole. @default {none} */
   pairs?: readonly (readonly [open: K, close: K])[];
   /** The name of a kind in messages. Default: its name in quotes. */
   describe?: (kind: string, text: string) => string;
@@ -399,7 +399,10 @@ export class TokenStream<K extends string = string> {
     separator: K,
     close: K,
     item: () => void,
-    options: { trailing?: boolean } = {},
+    options: {
+      /** Allows a separator after the last item. @default {false} */
+      trailing?: boolean;
+    } = {},
   ): boolean {
     if (this.accept(close)) return true;
     for (;;) {

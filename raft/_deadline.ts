@@ -7,7 +7,7 @@ import type { Settled } from "./_replica.ts";
  * @category Members and state machines
  */
 export interface OperationOptions {
-  /** Ends the waiting; what was proposed may still be committed. */
+  /** Ends the waiting; what was proposed may still be committed. @default {none} */
   signal?: AbortSignal;
   /** Milliseconds to wait. Default: 5000. */
   timeoutMs?: number;

@@ -24,7 +24,7 @@ export interface CoreOptions {
   electionTicks?: number;
   /** Ticks between heartbeats. Default: 1. */
   heartbeatTicks?: number;
-  /** The last entry that the state machine has already; it is not handed out again. */
+  /** The last entry that the state machine has already; it is not handed out again. @default {0} */
   applied?: number;
   /** Whether a candidate asks if it could win before it starts a new term. Default: true. */
   preVote?: boolean;
@@ -47,6 +47,8 @@ export interface CoreOptions {
    * Lets changes of membership into the log that do not fit the present configuration. Only for
    * programs that order and check them by themselves: one that fails when applied stops the member.
    * Such a program must also store the commit index in one atomic write with the entries.
+   *
+   * @default {false}
    */
   skipConfChangeValidation?: boolean;
   /** Whether writes and applies are answered by messages instead of `advance()`. Default: false. */
@@ -61,7 +63,7 @@ export interface CoreOptions {
   maxInflightMessages?: number;
   /** Bytes of entries under way to one follower. Default: no limit. */
   maxInflightBytes?: number;
-  /** Takes a line for each event, such as an election. */
+  /** Takes a line for each event, such as an election. @default {nothing is logged} */
   log?: (level: "debug" | "info" | "warn" | "error", text: string) => void;
 }
 

@@ -81,7 +81,12 @@ function etcdMember(id: MemberId, address: string): Uint8Array {
  * @category Members and state machines
  */
 export interface ProposeOptions extends OperationOptions {
-  /** Rejects with `no_leader`, rather than forward the proposal, unless this member leads in this term. */
+  /**
+   * Rejects with `no_leader`, rather than forward the proposal, unless this member leads in this
+   * term.
+   *
+   * @default {a follower forwards the proposal}
+   */
   leaderTerm?: number;
   /** With false the log keeps the array itself, which must then never change. Default: true. */
   copy?: boolean;
@@ -757,7 +762,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    */
   async changeMembership(
     changes: readonly MemberChange[],
-    options: OperationOptions & { context?: Uint8Array } = {},
+    options: OperationOptions & {
+      /** Bytes of your own that are stored with the change. @default {none} */
+      context?: Uint8Array;
+    } = {},
   ): Promise<Position> {
     const owner = "RaftNode.changeMembership()";
     options = checkOptions(owner, options, MEMBERSHIP_RULES, POLICY);
@@ -956,7 +964,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /** Sends bytes to a member, by default the leader, and gives the answer of its `onRequest`. */
   async ask(
     data: Uint8Array,
-    options: OperationOptions & { to?: MemberId } = {},
+    options: OperationOptions & {
+      /** The member to ask. @default {the leader} */
+      to?: MemberId;
+    } = {},
   ): Promise<Uint8Array> {
     options = checkOptions("RaftNode.ask()", options, ASK_RULES, POLICY);
     data = new Uint8Array(checkValue("RaftNode.ask()", "data", data, "bytes", POLICY));

@@ -68,7 +68,11 @@ export interface RaftNodeOptions<Result> {
   clusterId?: bigint;
   /** The state that the log replicates. */
   stateMachine: StateMachine<Result> | DurableStateMachine<Result>;
-  /** The folder for log and snapshots, in etcd's format. Without it everything is in memory. */
+  /**
+   * The folder for the log and the snapshots, in etcd's format.
+   *
+   * @default {everything is kept in memory}
+   */
   dataDir?: string;
   /** Milliseconds between a leader's heartbeats. Default: 50. */
   heartbeatMs?: number;
@@ -99,11 +103,11 @@ export interface RaftNodeOptions<Result> {
   disk?: Disk;
   /** The data that the log of a new group has with each member. Default: that of etcd, with the address. */
   memberContext?: (id: MemberId, address: string) => Uint8Array;
-  /** Responds to other members' `ask()`. */
+  /** Responds to other members' `ask()`. @default {requests are refused} */
   onRequest?: (data: Uint8Array, from: MemberId) => Uint8Array | Promise<Uint8Array>;
-  /** Called when role, term or leader changed. */
+  /** Called when role, term or leader changed. @default {none} */
   onStatus?: (status: NodeStatus) => void;
-  /** Takes the log. */
+  /** Takes the log. @default {nothing is logged} */
   log?: (entry: NodeLogEntry) => void;
   /** Drives heartbeats, elections and timeouts, and dates the log. Default: the system's clock. */
   clock?: Clock;

@@ -30,7 +30,11 @@ const KEEP_ALIVE_MS = 5000;
  * @category Transports
  */
 export interface TransportLimits {
-  /** Bytes that wait for a member before more frames are dropped. No frame can be longer. */
+  /**
+   * Bytes that wait for a member before more frames are dropped. No frame can be longer.
+   *
+   * @default {67108864}
+   */
   maxQueuedBytes: number;
 }
 
@@ -51,13 +55,22 @@ export interface RpcTransportOptions {
   id: MemberId;
   /** Connections of other clusters are refused. */
   clusterId: bigint;
-  /** Where to listen: `host:port`, or `unix:` and a path. Without it, hand connections to `accept()`. */
+  /**
+   * Where to listen: `host:port`, or `unix:` and a path. Without it, hand connections to
+   * `accept()`.
+   *
+   * @default {none}
+   */
   listen?: string;
-  /** Limits; those not given are {@linkcode DEFAULT_TRANSPORT_LIMITS}. */
+  /**
+   * Limits; those not given are {@linkcode DEFAULT_TRANSPORT_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<TransportLimits>;
   /** Opens a connection, for TLS or tests. Default: TCP or a Unix socket, by the address. */
   connect?: (address: string) => Promise<RpcStream>;
-  /** Takes a line when a member cannot be reached. */
+  /** Takes a line when a member cannot be reached. @default {nothing is logged} */
   log?: (text: string) => void;
 }
 

@@ -16,11 +16,19 @@ import type { RpcCall } from "./rpc_call.ts";
  * @category Clients
  */
 export interface CallOptions {
-  /** Gives up the call when it aborts; the server is told. */
+  /** Gives up the call when it aborts; the server is told. @default {none} */
   signal?: AbortSignal;
-  /** How long the call may take, streams included, in milliseconds. */
+  /**
+   * How long the call may take, streams included, in milliseconds.
+   *
+   * @default {the client's `timeoutMs`}
+   */
   timeoutMs?: number;
-  /** Texts for the server's interceptors and `callContext()`. */
+  /**
+   * Texts for the server's interceptors and `callContext()`.
+   *
+   * @default {only the client's `metadata`}
+   */
   metadata?: Readonly<Record<string, string>>;
 }
 

@@ -16,11 +16,20 @@ import { fromWebSocket } from "./transports.ts";
  * @category Clients
  */
 export interface DialOptions {
-  /** Certificates to trust besides the system's, as PEM text, for `tls:`, `https:` and `wss:`. */
+  /**
+   * Certificates to trust besides the system's, as PEM text, for `tls:`, `https:` and `wss:`.
+   *
+   * @default {none}
+   */
   caCerts?: string[];
   /** The name that the server's certificate must have, for `tls:` and `https:`. @default {the host of the address} */
   serverName?: string;
-  /** Headers of the HTTP request that opens the connection, such as `authorization`, for `http:`, `https:`, `ws:` and `wss:`. */
+  /**
+   * Headers of the HTTP request that opens the connection, such as `authorization`, for `http:`,
+   * `https:`, `ws:` and `wss:`.
+   *
+   * @default {none}
+   */
   headers?: HeadersInit;
 }
 

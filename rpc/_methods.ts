@@ -33,6 +33,8 @@ export interface RegisterOptions {
    * ArkType's schemas always need the list. A schema of the wrong type, such as `z.string()` for a
    * `Date`, does not compile; a wider one, such as `z.unknown()`, does. The check stops at the
    * first argument that fails.
+   *
+   * @default {arguments are not checked}
    */
   schemas?: Readonly<Record<string, ArgumentsSchema | StandardSchema | readonly StandardSchema[]>>;
 }

@@ -59,15 +59,15 @@ export interface BalancedClientOptions extends RpcClientOptions {
   idempotent?: readonly string[];
   /** Tries after the first one. @default {2} */
   retries?: number;
-  /** Keeps retries to a part of the calls. */
+  /** Keeps retries to a part of the calls. @default {on, with its own defaults} */
   retryBudget?: RetryBudgetOptions;
-  /** How long to wait between tries. */
+  /** How long to wait between tries. @default {on, with its own defaults} */
   backoff?: BackoffOptions;
   /** Sends a second call when the first is late. @default {off} */
   hedging?: HedgingOptions;
-  /** Rests endpoints that can't be reached. */
+  /** Rests endpoints that can't be reached. @default {on, with its own defaults} */
   circuitBreaker?: CircuitBreakerOptions;
-  /** Leaves out endpoints that fail more than the others. */
+  /** Leaves out endpoints that fail more than the others. @default {on, with its own defaults} */
   outlierEjection?: OutlierEjectionOptions;
   /** How often a resolver that can't watch is asked, in milliseconds. @default {30000} */
   refreshMs?: number;
@@ -79,7 +79,7 @@ export interface BalancedClientOptions extends RpcClientOptions {
  * @category Balancing and discovery
  */
 export interface BalancedCallOptions extends CallOptions {
-  /** For policies that send the same key to the same endpoint. */
+  /** For policies that send the same key to the same endpoint. @default {none} */
   key?: string;
 }
 

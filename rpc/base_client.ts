@@ -25,15 +25,15 @@ export interface BaseRpcClientOptions {
   connectTimeoutMs?: number;
   /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
   timeoutMs?: number;
-  /** Goes along with every call. */
+  /** Goes along with every call. @default {none} */
   metadata?: Readonly<Record<string, string>>;
-  /** Run around every call, the first one outermost. */
+  /** Run around every call, the first one outermost. @default {none} */
   interceptors?: readonly RpcClientInterceptor[];
   /** The longest message that is taken, in bytes. @default {16777216} */
   maxMessageBytes?: number;
   /** Silence after which the server is asked whether it is there, in milliseconds; after as much again the connection ends. @default {60000} */
   keepAliveMs?: number;
-  /** Gives up connecting, and closes the client, when it aborts. */
+  /** Gives up connecting, and closes the client, when it aborts. @default {none} */
   signal?: AbortSignal;
 }
 

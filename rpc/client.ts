@@ -17,21 +17,26 @@ export type { BaseRpcClient, BaseRpcClientOptions, CallOptions, DialOptions, Rpc
  * @category Clients
  */
 export interface RpcClientOptions extends BaseRpcClientOptions, DialOptions {
-  /** Codecs to choose from, the preferred one first. */
+  /** Codecs to choose from, the preferred one first. @default {MessagePack, JSON, CBOR} */
   codecs?: NonNullable<BaseRpcClientOptions["codecs"]>;
-  /** Time for connecting, the handshake included, in milliseconds. */
+  /** Time for connecting, the handshake included, in milliseconds. @default {10000} */
   connectTimeoutMs?: NonNullable<BaseRpcClientOptions["connectTimeoutMs"]>;
-  /** Time for each call unless it is told otherwise, in milliseconds. */
+  /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
   timeoutMs?: NonNullable<BaseRpcClientOptions["timeoutMs"]>;
-  /** Goes along with every call. */
+  /** Goes along with every call. @default {none} */
   metadata?: NonNullable<BaseRpcClientOptions["metadata"]>;
-  /** Run around every call, the first one outermost. */
+  /** Run around every call, the first one outermost. @default {none} */
   interceptors?: NonNullable<BaseRpcClientOptions["interceptors"]>;
-  /** The longest message that is taken, in bytes. */
+  /** The longest message that is taken, in bytes. @default {16777216} */
   maxMessageBytes?: NonNullable<BaseRpcClientOptions["maxMessageBytes"]>;
-  /** Silence after which the server is asked whether it is there, in milliseconds; after as much again the connection ends. */
+  /**
+   * Silence after which the server is asked whether it is there, in milliseconds; after as much
+   * again the connection ends.
+   *
+   * @default {60000}
+   */
   keepAliveMs?: NonNullable<BaseRpcClientOptions["keepAliveMs"]>;
-  /** Gives up connecting, and closes the client, when it aborts. */
+  /** Gives up connecting, and closes the client, when it aborts. @default {none} */
   signal?: NonNullable<BaseRpcClientOptions["signal"]>;
 }
 

@@ -18,8 +18,12 @@ export class CodecError extends Error {
   /** `CodecError`. */
   override readonly name = "CodecError";
   /**
-   * `truncated`: the input ends too early. `invalid`: it is not in the format. `too_deep`: values nest deeper than the limit.
-   * `unsupported`: the format has no form for a value.
+   * The kind of failure:
+   *
+   * - `truncated`: the input ends too early;
+   * - `invalid`: the input is malformed;
+   * - `too_deep`: values are nested deeper than the limit;
+   * - `unsupported`: the format cannot represent a value.
    */
   readonly code: "truncated" | "invalid" | "too_deep" | "unsupported";
   /** Where in the input, in bytes. */
@@ -29,7 +33,10 @@ export class CodecError extends Error {
   constructor(
     code: CodecError["code"],
     message: string,
-    options: ErrorOptions & { offset?: number } = {},
+    options: ErrorOptions & {
+      /** The position of the error in the input. @default {none} */
+      offset?: number;
+    } = {},
   ) {
     super(message, options);
     this.code = code;

@@ -48,7 +48,7 @@ export class MessagePackExtension {
  * @category Codecs
  */
 export interface MessagePackDecodeOptions extends PreserveOptions {
-  /** Turns extensions into values; without it they are `MessagePackExtension`. */
+  /** Converts an extension to a value. @default {each becomes a `MessagePackExtension`} */
   extension?: (type: number, data: Uint8Array) => unknown;
   /**
    * Whether integers in 64-bit form are always `bigint`; otherwise only those that a `number` can't hold exactly. To get

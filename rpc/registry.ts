@@ -55,19 +55,27 @@ export interface RpcRegistryOptions {
   hostname?: string;
   /** What clients have to present as a bearer token. It can't be empty. @default {anybody who reaches the port may read and register} */
   password?: string;
-  /** The same as `password`. */
+  /** The same as `password`. @default {none} */
   token?: string;
-  /** Bounds; those not given are {@linkcode DEFAULT_RPC_REGISTRY_LIMITS}. */
+  /**
+   * Bounds; those not given are {@linkcode DEFAULT_RPC_REGISTRY_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<RpcRegistryLimits>;
-  /** Closes the registry when it aborts. */
+  /** Closes the registry when it aborts. @default {none} */
   signal?: AbortSignal;
-  /** Serves HTTPS. */
+  /** Serves HTTPS. @default {no TLS} */
   tls?: NonNullable<ServeOptions["tls"]>;
   /** Takes an entry for each endpoint that is added or removed, and the server's errors. @default {errors go to standard error} */
   log?: Log;
   /** The time for leases, waits and the log. @default {the system's clock} */
   clock?: Clock;
-  /** Records a span for each request. A caller's trace is continued without one too. */
+  /**
+   * Records a span for each request. A caller's trace is continued without one too.
+   *
+   * @default {none}
+   */
   tracer?: Tracer;
 }
 

@@ -14,7 +14,7 @@ import { RpcError } from "./rpc_error.ts";
  * @category Balancing and discovery
  */
 export interface RegistryClientOptions {
-  /** The registry's token, if it has one. */
+  /** The registry's token, if it has one. @default {none} */
   token?: string;
 }
 

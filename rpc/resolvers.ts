@@ -54,7 +54,10 @@ export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resol
  *
  * @category Balancing and discovery
  */
-export function fileResolver(path: string | URL, options: { pollMs?: number } = {}): Resolver {
+export function fileResolver(path: string | URL, options: {
+  /** The time between reads of the file. @default {1000} */
+  pollMs?: number;
+} = {}): Resolver {
   const { pollMs = 1_000 } = checkOptions("fileResolver()", options, { pollMs: NON_NEGATIVE });
   const resolve = async (): Promise<readonly Endpoint[]> => {
     const text = await readText(path);
@@ -86,7 +89,11 @@ export function fileResolver(path: string | URL, options: { pollMs?: number } = 
  * @category Balancing and discovery
  */
 export interface DnsResolverOptions {
-  /** The port of A and AAAA records; SRV records bring their own. */
+  /**
+   * The port of A and AAAA records; SRV records bring their own.
+   *
+   * @default {required unless `type` is `"SRV"`}
+   */
   port?: number;
   /** `SRV` for `_service._tcp.name`. @default {"A"} */
   type?: "A" | "AAAA" | "SRV";

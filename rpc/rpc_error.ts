@@ -1,28 +1,29 @@
 import { CodedError } from "../_internal/coded_error.ts";
 
 /**
- * Why a call failed without its method's doing.
+ * The reason for a failure that the method itself did not cause:
+ *
+ * - `canceled`: the caller gave up, or the connection's owner closed it;
+ * - `timeout`: the time for connecting, handling or the whole call has passed;
+ * - `not_found`: there is no such service, method or extension;
+ * - `invalid_argument`: the arguments were refused;
+ * - `unavailable`: the connection was lost, or could not be made;
+ * - `overloaded`: there are too many calls, connections or streams;
+ * - `too_large`: a message is larger than the limit;
+ * - `protocol`: the other end does not follow the protocol;
+ * - `unsupported`: the codec or version is not supported, or the call needs a connection.
  *
  * @category Errors
  */
 export type RpcErrorCode =
-  /** The caller gave up, or the connection's owner closed it. */
   | "canceled"
-  /** The time for connecting, handling or the whole call is over. */
   | "timeout"
-  /** There is no such service, method or extension. */
   | "not_found"
-  /** The arguments were refused. */
   | "invalid_argument"
-  /** The connection is gone, or none could be made. */
   | "unavailable"
-  /** Too many calls, connections or streams. */
   | "overloaded"
-  /** A message is larger than the limit. */
   | "too_large"
-  /** The other end does not follow the protocol. */
   | "protocol"
-  /** The codec or version is not supported, or the call needs a connection. */
   | "unsupported";
 
 /**
@@ -78,8 +79,11 @@ export class RpcError extends CodedError {
     code: RpcErrorCode,
     message: string,
     options: ErrorOptions & {
+      /** Whether the method certainly did not run. @default {false} */
       notStarted?: boolean;
+      /** The HTTP status of the response. @default {none} */
       status?: number;
+      /** The issues that a schema found in the arguments. @default {none} */
       issues?: readonly RpcIssue[];
     } = {},
   ) {

@@ -54,7 +54,7 @@ export interface RpcListenOptions {
   port?: number;
   /** The address to listen on. @default {"127.0.0.1"} */
   hostname?: string;
-  /** The path of a Unix socket, instead of a port. */
+  /** The path of a Unix socket, instead of a port. @default {none} */
   path?: string;
   /**
    * Encrypts the connections; with `authorities`, only clients with a certificate from one of them
@@ -62,9 +62,11 @@ export interface RpcListenOptions {
    *
    * `RpcClient.connect()` sends no certificate, so open such a connection yourself and pass it to
    * `RpcClient.over()`.
+   *
+   * @default {no TLS}
    */
   tls?: ServerTls;
-  /** Closes the server when it aborts. */
+  /** Closes the server when it aborts. @default {none} */
   signal?: AbortSignal;
 }
 
@@ -180,7 +182,14 @@ export class RpcServer implements AsyncDisposable {
   register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
     name: string,
     service: Service & NoInfer<Fitting<Service, Schemas>>,
-    options: Omit<RegisterOptions, "schemas"> & { schemas?: Schemas } = {},
+    options: Omit<RegisterOptions, "schemas"> & {
+      /**
+       * The schemas of each method's arguments; see {@linkcode RegisterOptions}.
+       *
+       * @default {arguments are not checked}
+       */
+      schemas?: Schemas;
+    } = {},
   ): this {
     this.#host.register(name, service, options);
     for (const connection of this.#connections) connection.rebind();
@@ -386,8 +395,6 @@ export class RpcServer implements AsyncDisposable {
   /**
    * Refuses new calls, waits for the running ones, and closes all connections.
    *
-   * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
-   *
    * @example
    * ```ts
    * import { RpcServer } from "@groundwork/std/rpc";
@@ -397,7 +404,10 @@ export class RpcServer implements AsyncDisposable {
    * await server.finished;
    * ```
    */
-  async close(options: { timeoutMs?: number } = {}): Promise<void> {
+  async close(options: {
+    /** The longest wait for running calls. @default {the limit `shutdownTimeoutMs`} */
+    timeoutMs?: number;
+  } = {}): Promise<void> {
     const { timeoutMs } = checkOptions("close()", options, CLOSE_RULES);
     await (this.#closing ??= this.#close(timeoutMs ?? this.#host.limits.shutdownTimeoutMs));
   }

@@ -70,7 +70,12 @@ export interface LiteralForm {
 export class RoutePatternError extends Error {
   /** The stable name of the class. */
   override name = "RoutePatternError";
-  /** The stable code of the failure. */
+  /**
+   * The kind of failure:
+   *
+   * - `ERR_INVALID_PATTERN`: the pattern is malformed;
+   * - `ERR_ROUTE_CONFLICT`: an earlier pattern matches exactly the same requests.
+   */
   readonly code: "ERR_INVALID_PATTERN" | "ERR_ROUTE_CONFLICT";
   /** The pattern that was refused. */
   readonly pattern: string;

@@ -59,9 +59,17 @@ const POLICY = {
  * @category Application
  */
 export interface AppOptions extends CoreAppOptions, RouterOptions {
-  /** Takes each error that became a 500 or broke a stream, in place of `log`. */
+  /**
+   * Takes each error that became a 500 or broke a stream, in place of `log`.
+   *
+   * @default {errors go to `log`}
+   */
   logError?: (error: unknown, context: Context) => void;
-  /** Takes the same errors as entries with fields; see {@linkcode consoleLog}. */
+  /**
+   * Takes the same errors as entries with fields; see {@linkcode consoleLog}.
+   *
+   * @default {standard error}
+   */
   log?: Log;
   /**
    * The largest size of a request's body that came compressed (gzip, deflate or brotli), in bytes, once
@@ -71,13 +79,17 @@ export interface AppOptions extends CoreAppOptions, RouterOptions {
    */
   maxInflatedBytes?: number;
   /**
-   * Keys for signed cookies, of 16 characters at least. The first signs, all of them verify: put a new
-   * one in front, and take the old one away when its cookies have ended.
+   * Keys for signed cookies, of 16 characters at least. The first signs, all of them verify: put a
+   * new one in front, and take the old one away when its cookies have ended.
+   *
+   * @default {none: cookies cannot be signed}
    */
   cookieKeys?: readonly string[];
   /**
-   * Addresses of the proxies in front, for servers that know no such option: what they say of the client
-   * is then in `c.info` and `c.url`. See the option of `serve()`.
+   * Addresses of the proxies in front, for servers that know no such option: what they say of the
+   * client is then in `c.info` and `c.url`. See the option of `serve()`.
+   *
+   * @default {no proxy is trusted}
    */
   trustedProxies?: readonly string[];
 }

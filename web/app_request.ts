@@ -6,9 +6,13 @@
  * @category Application
  */
 export interface ParseBodyOptions {
-  /** Gives an array for a field that occurs several times, instead of its last value. */
+  /**
+   * Gives an array for a field that occurs several times, instead of its last value.
+   *
+   * @default {false}
+   */
   all?: boolean;
-  /** Makes nested objects of names with dots, such as `address.city`. */
+  /** Makes nested objects of names with dots, such as `address.city`. @default {false} */
   dot?: boolean;
 }
 

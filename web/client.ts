@@ -255,7 +255,7 @@ export interface Client<Routes, Shared = never> {
  * @category Clients
  */
 export interface ClientOptions {
-  /** Headers of every request, or a function that is asked for them before each. */
+  /** Headers of every request, or a function that is asked for them before each. @default {none} */
   headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
   /** Whether a browser sends its cookies; `"include"` for another origin. @default {"same-origin"} */
   credentials?: "omit" | "same-origin" | "include";

@@ -33,7 +33,10 @@ export type HeaderRecord = Readonly<Record<string, string>>;
  */
 export type StatusOrInit<Status extends number = number> =
   | Status
-  | (Omit<ResponseInit, "status"> & { readonly status?: Status });
+  | (Omit<ResponseInit, "status"> & {
+    /** The status code. @default {200, or the status that `c.status()` has set} */
+    readonly status?: Status;
+  });
 
 /**
  * Headers of a response, where an array gives a header several times.

@@ -13,9 +13,13 @@ import { trimBlanks } from "./_headers.ts";
  * @category Cookies and logins
  */
 export interface CookieOptions {
-  /** How long the browser keeps it, in seconds; without it until the browser ends. */
+  /**
+   * How long the browser keeps the cookie, in seconds.
+   *
+   * @default {until `expires`, or else until the browser closes}
+   */
   maxAgeSeconds?: number;
-  /** When it ends; `maxAgeSeconds` wins over it. */
+  /** When it ends; `maxAgeSeconds` wins over it. @default {none} */
   expires?: Date;
   /**
    * The path below which it is sent.
@@ -23,7 +27,7 @@ export interface CookieOptions {
    * @default {"/"}
    */
   path?: string;
-  /** A domain whose subdomains get it too; without it this host only. */
+  /** The domain that gets the cookie, along with its subdomains. @default {this host only} */
   domain?: string;
   /**
    * Whether scripts in the page are kept from it.
@@ -43,16 +47,20 @@ export interface CookieOptions {
    * @default {"lax"}
    */
   sameSite?: "strict" | "lax" | "none";
-  /** Whether it is kept apart for each site that embeds this one. */
+  /** Whether it is kept apart for each site that embeds this one. @default {false} */
   partitioned?: boolean;
   /**
-   * Puts `__Host-` (this host, whole site, HTTPS) or `__Secure-` (HTTPS) before the name: browsers then
-   * refuse a cookie that was set any other way. Give it for reading and deleting as well.
+   * Puts `__Host-` (this host, whole site, HTTPS) or `__Secure-` (HTTPS) before the name: browsers
+   * then refuse a cookie that was set any other way. Give it for reading and deleting as well.
+   *
+   * @default {none}
    */
   prefix?: "host" | "secure";
   /**
-   * Whether the value is signed with the application's `cookieKeys`, so that a client cannot change it.
-   * It can still read it. Give it for reading as well.
+   * Whether the value is signed with the application's `cookieKeys`, so that a client cannot change
+   * it. It can still read it. Give it for reading as well.
+   *
+   * @default {false}
    */
   signed?: boolean;
 }

@@ -12,7 +12,7 @@ const INIT_RULES: OptionRules<HttpErrorInit> = { ...RULES, message: "string", re
  * @category Application
  */
 export interface HttpErrorOptions extends ErrorOptions {
-  /** Headers of the response, e.g. `Retry-After`. */
+  /** Headers of the response, e.g. `Retry-After`. @default {none} */
   headers?: HeadersInit;
   /**
    * Whether the client sees the message.
@@ -28,9 +28,13 @@ export interface HttpErrorOptions extends ErrorOptions {
  * @category Application
  */
 export interface HttpErrorInit extends HttpErrorOptions {
-  /** The message. Unless `expose` says otherwise, the client sees it with any status. */
+  /**
+   * The message. Unless `expose` says otherwise, the client sees it with any status.
+   *
+   * @default {the status's reason phrase}
+   */
   message?: string;
-  /** A response whose body and headers are sent, with the error's status. */
+  /** A response whose body and headers are sent, with the error's status. @default {none} */
   res?: Response;
 }
 

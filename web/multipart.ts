@@ -26,7 +26,11 @@ const SAVE_RULES = { overwrite: truthy } as const;
 export interface MultipartLimits {
   /** The number of parts; 413 beyond. @default {1000} */
   parts: number;
-  /** The most fields of a URL-encoded form, which {@linkcode readForm} reads too. */
+  /**
+   * The most fields of a URL-encoded form, which {@linkcode readForm} reads too.
+   *
+   * @default {100000}
+   */
   urlencodedFields: number;
   /** The headers of one part in bytes; 431 beyond. @default {16384} */
   headerBytes: number;
@@ -315,7 +319,10 @@ export class MultipartPart {
    * await Deno.remove(folder, { recursive: true });
    * ```
    */
-  async save(path: string | URL, options: { overwrite?: boolean } = {}): Promise<number> {
+  async save(path: string | URL, options: {
+    /** Replaces an existing file. @default {false} */
+    overwrite?: boolean;
+  } = {}): Promise<number> {
     options = checkOptions("save()", options, SAVE_RULES);
     if (typeof Deno === "undefined") {
       throw new TypeError("Cannot save a part: this runtime has no files");

@@ -26,7 +26,10 @@ const RULES = { log: "log" } as const;
  */
 export function drainOnUnhandled(
   server: { shutdown(): Promise<void> },
-  options: { log?: Log } = {},
+  options: {
+    /** Receives each unhandled error. @default {standard error} */
+    log?: Log;
+  } = {},
 ): Disposable {
   options = checkOptions("drainOnUnhandled()", options, RULES);
   let isEnding = false;

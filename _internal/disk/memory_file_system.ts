@@ -98,7 +98,10 @@ export class MemoryFileSystem implements FileSystem {
   readonly #records: boolean;
 
   /** With `record: false` it keeps only the files as they are, and cannot {@linkcode crash}. */
-  constructor(options: { record?: boolean } = {}) {
+  constructor(options: {
+    /** Records each change, so that a power cut can be simulated. @default {true} */
+    record?: boolean;
+  } = {}) {
     this.#records = options.record ?? true;
   }
 

@@ -24,7 +24,13 @@ function codeOf(cause: unknown): ListenError["code"] {
 export class ListenError extends CodedError {
   /** `ListenError`. */
   override readonly name = "ListenError";
-  /** `in_use` where another program has it, `denied` where the system forbids it, else `failed`. */
+  /**
+   * The kind of failure:
+   *
+   * - `in_use`: another program is using the address;
+   * - `denied`: the operating system forbids listening there;
+   * - `failed`: any other cause.
+   */
   readonly code: "in_use" | "denied" | "failed";
 
   /** Makes an error from the system's; a socket's path stands for the hostname. */

@@ -89,7 +89,13 @@ export type ListenerTls = ServerTls & TlsVersions;
 export class CertificateError extends Error {
   /** Always `CertificateError`. */
   override readonly name = "CertificateError";
-  /** `not_readable`, `invalid`, or `key_mismatch` where the key belongs to another certificate. */
+  /**
+   * The kind of failure:
+   *
+   * - `not_readable`: a file cannot be read;
+   * - `invalid`: the certificate or the key is malformed;
+   * - `key_mismatch`: the key belongs to another certificate.
+   */
   readonly code: "not_readable" | "invalid" | "key_mismatch";
 
   /** Makes an error. */

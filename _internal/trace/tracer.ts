@@ -18,6 +18,8 @@ export interface TracerOptions {
   /**
    * Takes sampled spans. Without one, they go to OpenTelemetry's tracer provider if the program has
    * registered one, and ids are propagated and logged in any case.
+   *
+   * @default {OpenTelemetry's provider, if one is registered}
    */
   exporter?: SpanExporter;
   /**
@@ -37,9 +39,9 @@ export interface TracerOptions {
 export interface SpanOptions {
   /** Its role; `"internal"` by default. */
   kind?: SpanKind;
-  /** Its first attributes. */
+  /** Its first attributes. @default {none} */
   attributes?: Attributes;
-  /** Its parent, by default the active span; `null` starts a new trace. */
+  /** The parent span; `null` starts a new trace. @default {the active span} */
   parent?: TraceContext | null;
 }
 

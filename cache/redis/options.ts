@@ -4,13 +4,28 @@ import type { RedisLogEntry } from "./_log.ts";
 
 /** The limits of a {@linkcode RedisServer}. Each is a parameter of redis.conf, which `CONFIG SET` can change. */
 export interface RedisLimits {
-  /** Open connections; more are refused. The parameter `maxclients`. */
+  /** Open connections; more are refused. The parameter `maxclients`. @default {10000} */
   maxConnections: number;
-  /** The bytes of one argument or string; a longer argument ends its connection. The parameter `proto-max-bulk-len`. */
+  /**
+   * The bytes of one argument or string; a longer argument ends its connection. The parameter
+   * `proto-max-bulk-len`.
+   *
+   * @default {536870912}
+   */
   maxBulkBytes: number;
-  /** The bytes of a connection's requests that have not run; more end it. The parameter `client-query-buffer-limit`. */
+  /**
+   * The bytes of a connection's requests that have not run; more end it. The parameter
+   * `client-query-buffer-limit`.
+   *
+   * @default {1073741824}
+   */
   maxRequestBytes: number;
-  /** The estimated bytes of all data, beyond which keys are evicted or writes refused. The parameter `maxmemory`. */
+  /**
+   * The estimated bytes of all data, beyond which keys are evicted or writes refused. The parameter
+   * `maxmemory`.
+   *
+   * @default {Infinity}
+   */
   maxMemoryBytes: number;
 }
 

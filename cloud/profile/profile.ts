@@ -58,13 +58,17 @@ export interface Profile {
 
 /** Bounds on a profile that is read. */
 export interface ProfileLimits {
-  /** The size of a profile, after decompression. */
+  /** The size of a profile, after decompression. @default {268435456} */
   maxBytes: number;
-  /** The factor by which a compressed profile may grow, once it is larger than 32 MiB. */
+  /**
+   * The factor by which a compressed profile may grow, once it is larger than 32 MiB.
+   *
+   * @default {100}
+   */
   maxCompressionRatio: number;
-  /** The number of its frames, of its stacks and of its samples. */
+  /** The number of its frames, of its stacks and of its samples. @default {5000000} */
   maxEntries: number;
-  /** The frames of one stack. */
+  /** The frames of one stack. @default {10000} */
   maxDepth: number;
 }
 

@@ -19,15 +19,19 @@ import { withoutIgnoredSpace } from "./line_diff.ts";
 export interface ApplyOptions {
   /** Fewest lines of context that must match (`-C`). Default all. */
   context?: number;
-  /** White space does not count in context. */
+  /** White space does not count in context. @default {false} */
   ignoreSpace?: boolean;
-  /** Hunks without context may sit anywhere (`--unidiff-zero`). */
+  /** Hunks without context may sit anywhere (`--unidiff-zero`). @default {false} */
   unidiffZero?: boolean;
   /** A hunk from the start or end of a file applies only there, like `git apply`. Default false. */
   anchored?: boolean;
-  /** Leave out hunks that do not apply, and name them here (`--reject`). */
+  /**
+   * Leave out hunks that do not apply, and name them here (`--reject`).
+   *
+   * @default {such a hunk throws a `PatchConflict`}
+   */
   rejected?: PatchHunk[];
-  /** Called where a hunk was found off its place. */
+  /** Called where a hunk was found off its place. @default {none} */
   offset?: (hunk: PatchHunk, found: number, by: number) => void;
 }
 

@@ -47,63 +47,63 @@ import { halvesOf } from "./break_rewrites.ts";
 export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   /** Shortens an id for `index` lines. */
   abbrev: (id: ObjectId) => string;
-  /** Whole ids in `index` lines. */
+  /** Whole ids in `index` lines. @default {false} */
   fullIndex?: boolean;
   /** Quotes a path; `prefix` is part of what is quoted. */
   quote: (path: ByteString) => ByteString;
-  /** Prefixes. Defaults `a/` and `b/`. */
+  /** The prefix of old paths. @default {"a/"} */
   oldPrefix?: ByteString;
   /** Prefix of new paths. Default `b/`. */
   newPrefix?: ByteString;
-  /** Show binary files as patches. */
+  /** Show binary files as patches. @default {false} */
   binary?: boolean;
-  /** Treat all files as text. */
+  /** Treat all files as text. @default {false} */
   text?: boolean;
-  /** Exchange the sides. */
+  /** Exchange the sides. @default {false} */
   reverse?: boolean;
-  /** No lines of deleted files. */
+  /** No lines of deleted files. @default {false} */
   irreversibleDelete?: boolean;
-  /** Width of statistics. */
+  /** Width of statistics. @default {80} */
   statWidth?: number;
-  /** Most columns of names in statistics. */
+  /** Most columns of names in statistics. @default {as many as fit} */
   statNameWidth?: number;
-  /** Most columns of bars in statistics. */
+  /** Most columns of bars in statistics. @default {as many as fit} */
   statGraphWidth?: number;
-  /** Most files in statistics. */
+  /** Most files in statistics. @default {no limit} */
   statCount?: number;
-  /** Paths are shown from here. */
+  /** Paths are shown from here. @default {the repository's root} */
   relative?: ByteString;
-  /** Ends records. */
+  /** Ends records with a NUL byte instead of a line feed. @default {false} */
   nul?: boolean;
-  /** Looks up the diff settings of a path. */
+  /** Looks up the diff settings of a path. @default {none} */
   driver?: ((path: ByteString) => DiffDriver | undefined) | undefined;
-  /** Characters in front of lines: new, old, context. */
+  /** Characters in front of lines: new, old, context. @default {["+", "-", " "]} */
   indicators?: [string, string, string];
-  /** Names of new, deleted and mode-changed files in statistics say so. */
+  /** Names of new, deleted and mode-changed files in statistics say so. @default {false} */
   compactSummary?: boolean;
-  /** Changes whose lines all match one of these are left out. */
+  /** Changes whose lines all match one of these are left out. @default {none} */
   ignoreLines?: readonly ((line: ByteString) => boolean)[];
-  /** Colours; none for plain output. */
+  /** Colours; none for plain output. @default {none} */
   colors?: DiffColors | undefined;
-  /** Which whitespace is shown as an error in coloured output. */
+  /** Which whitespace is shown as an error in coloured output. @default {none} */
   whitespace?: ((path: ByteString) => WhitespaceRule) | undefined;
   /** In which lines whitespace errors are shown. Default: new ones. */
   highlight?: WhitespaceHighlight | undefined;
-  /** Lines that moved. */
+  /** Lines that moved. @default {none} */
   moved?: MovedOptions | undefined;
-  /** Show words rather than lines. */
+  /** Show words rather than lines. @default {none} */
   wordDiff?: WordDiffStyle | undefined;
   /** The extended regular expression for a word. Default: by driver, else no whitespace. */
   wordRegex?: ByteString | undefined;
-  /** The pattern of a word when neither an option nor a driver gives one. */
+  /** The pattern of a word when neither an option nor a driver gives one. @default {none} */
   defaultWordRegex?: ByteString | undefined;
-  /** Unchanged empty lines have no space in front. */
+  /** Unchanged empty lines have no space in front. @default {false} */
   suppressBlankEmpty?: boolean;
   /** Level of compression of binary patches. Default 1. */
   compression?: number;
-  /** Runs `textconv` of drivers. */
+  /** Runs `textconv` of drivers. @default {false} */
   textconv?: boolean;
-  /** Describes submodule changes; without text they are shown as a patch. */
+  /** Describes submodule changes; without text they are shown as a patch. @default {none} */
   submodule?: ((pair: DiffPair) => ByteString | undefined) | undefined;
 }
 

@@ -17,9 +17,13 @@ export interface HunkOptions {
   context?: number;
   /** Show what lies between hunks that are this close. Default 0. */
   interHunk?: number;
-  /** Extend to whole functions. */
+  /** Extend to whole functions. @default {false} */
   functionContext?: boolean;
-  /** Finds the heading that a line gives, or `undefined`. */
+  /**
+   * Finds the heading that a line gives, or `undefined`.
+   *
+   * @default {a line that starts with a letter, `_` or `$`}
+   */
   heading?: ((line: ByteString) => ByteString | undefined) | undefined;
 }
 

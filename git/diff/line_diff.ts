@@ -18,28 +18,34 @@ import { bytesOfLines, equalLines, Lines, linesWithin, wordsOf } from "./lines.t
  * @category Diffs and merges
  */
 export interface LineDiffOptions {
-  /** `-w` */
+  /** Ignores all white space, like `-w`. @default {false} */
   ignoreAllSpace?: boolean;
-  /** `-b` */
+  /** Ignores changes in the amount of white space, like `-b`. @default {false} */
   ignoreSpaceChange?: boolean;
-  /** `--ignore-space-at-eol` */
+  /** Ignores white space at the end of a line. @default {false} */
   ignoreSpaceAtEol?: boolean;
-  /** `--ignore-cr-at-eol` */
+  /** Ignores a carriage return at the end of a line. @default {false} */
   ignoreCrAtEol?: boolean;
-  /** `--ignore-blank-lines` */
+  /** Ignores changes whose lines are all blank. @default {false} */
   ignoreBlankLines?: boolean;
-  /** Spend any amount of time on the smallest script. */
+  /** Spend any amount of time on the smallest script. @default {false} */
   minimal?: boolean;
   /** Place a block that could sit at several lines by its indentation. Default true. */
   indentHeuristic?: boolean;
-  /** Has no effect: the equal ends of the texts are always skipped. */
+  /** Has no effect: the equal ends of the texts are always skipped. @default {false} */
   trimTail?: boolean;
   /**
    * `myers`, the default, looks for the fewest changed lines. `patience` first pairs the lines that
    * each text has once, and `histogram` also those that both have equally seldom.
+   *
+   * @default {`"myers"`, or `"patience"` with `anchors`}
    */
   algorithm?: "myers" | "patience" | "histogram";
-  /** A line that starts with one of these, and that each text has once, is kept unchanged. */
+  /**
+   * A line that starts with one of these, and that each text has once, is kept unchanged.
+   *
+   * @default {none}
+   */
   anchors?: readonly ByteString[];
 }
 

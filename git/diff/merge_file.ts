@@ -19,19 +19,21 @@ import { bytesOfLines, Lines } from "./lines.ts";
  * @category Diffs and merges
  */
 export interface MergeFileOptions extends LineDiffOptions {
-  /** Labels behind the markers: ours, base, theirs. */
+  /** Labels behind the markers: ours, base, theirs. @default {none} */
   labels?: { ours?: ByteString; base?: ByteString; theirs?: ByteString };
   /** Markers. Default `merge`. */
   style?: "merge" | "diff3" | "zdiff3";
-  /** Resolve conflicts by taking one side or both. */
+  /** Resolve conflicts by taking one side or both. @default {conflicts are marked} */
   favor?: "ours" | "theirs" | "union" | undefined;
   /** Marker length. Default 7. */
   markerSize?: number;
   /**
-   * The agreement between the sides that is kept out of conflicts. With `none`, even the same change
-   * on both sides conflicts; with `changes` it does not. `lines`, the default, also takes shared
-   * lines out of a conflict, if they are at its ends or more than three in a row. `text` leaves such
-   * a row in if it has no letter or digit.
+   * The agreement between the sides that is kept out of conflicts. With `none`, even the same
+   * change on both sides conflicts; with `changes` it does not. `lines`, the default, also takes
+   * shared lines out of a conflict, if they are at its ends or more than three in a row. `text`
+   * leaves such a row in if it has no letter or digit.
+   *
+   * @default {"lines"}
    */
   agreement?: "none" | "changes" | "lines" | "text";
   /**

@@ -105,13 +105,17 @@ export interface MergeTreesOptions {
   ours?: ByteString;
   /** Label of their side. Default `theirs`. */
   theirs?: ByteString;
-  /** Label of the base. */
+  /**
+   * Label of the base.
+   *
+   * @default {the base's short id, or a description if there is not exactly one}
+   */
   base?: ByteString;
-  /** Kind of markers. */
+  /** Kind of markers. @default {"merge"} */
   style?: "merge" | "diff3" | "zdiff3";
-  /** Resolve content conflicts by a side. */
+  /** Resolve content conflicts by a side. @default {conflicts are marked} */
   favor?: "ours" | "theirs" | "union" | undefined;
-  /** The rules for comparing lines. */
+  /** The rules for comparing lines. @default {white space counts} */
   whitespace?: LineDiffOptions;
   /** Look for renames. Default true. */
   renames?: boolean;
@@ -122,15 +126,25 @@ export interface MergeTreesOptions {
   /**
    * A file that the other side added in a renamed directory moves along (true), moves along but
    * conflicts ("conflict", the default), or stays (false).
+   *
+   * @default {"conflict"}
    */
   directoryRenames?: boolean | "conflict";
-  /** Their tree is a part of ours: in this directory, or "" to find out where. */
+  /** Their tree is a part of ours: in this directory, or "" to find out where. @default {none} */
   subtree?: ByteString;
-  /** How contents of a path are merged; `virtual` for those of a base of several bases. */
+  /**
+   * How contents of a path are merged; `virtual` for those of a base of several bases.
+   *
+   * @default {none}
+   */
   attributes?: (path: ByteString, virtual: boolean) => MergeAttributes | undefined;
-  /** Brings a file's content into the form that is compared (end of line, filters). */
+  /**
+   * Brings a file's content into the form that is compared (end of line, filters).
+   *
+   * @default {none}
+   */
   renormalize?: (path: ByteString, data: Uint8Array) => Uint8Array;
-  /** Submodules that are checked out. */
+  /** Submodules that are checked out. @default {none} */
   submodule?: (path: ByteString) => SubmoduleRepository | undefined;
   /** A short name of a commit. Default its first 7 digits. */
   abbreviate?: (id: ObjectId) => ByteString;

@@ -27,15 +27,20 @@ import {
 export interface RenameOptions {
   /** Least similarity, 0 to 60000. Default half. */
   minimumScore?: number;
-  /** Also find copies: from changed files, or from all (`harder`). */
+  /** Also find copies: from changed files, or from all (`harder`). @default {false} */
   copies?: boolean | "harder";
-  /** Give up on inexact matches beyond this many squared. Default 1000; 0 for no limit. */
+  /**
+   * Skips inexact matches if there are more candidate pairs than the square of this number; 0 for
+   * no limit.
+   *
+   * @default {1000}
+   */
   limit?: number;
   /** Pair empty files. Default true. */
   empty?: boolean;
-  /** Unchanged files that copies may come from. */
+  /** Unchanged files that copies may come from. @default {none} */
   sources?: DiffPair[];
-  /** Receives the limit that would have been needed. */
+  /** Receives the limit that would have been needed. @default {none} */
   onLimit?: (needed: number) => void;
 }
 

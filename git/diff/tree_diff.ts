@@ -74,11 +74,11 @@ export const FULL_SCORE = 60000;
 export interface TreeDiffOptions {
   /** Compare inside directories. Default true. */
   recursive?: boolean;
-  /** Also report the directories themselves. */
+  /** Also report the directories themselves. @default {false} */
   showTrees?: boolean;
-  /** Only these paths. */
+  /** Only these paths. @default {all paths} */
   pathspec?: Pathspec | undefined;
-  /** Also pair files that do not differ (for copies). */
+  /** Also pair files that do not differ (for copies). @default {false} */
   unchanged?: boolean;
 }
 

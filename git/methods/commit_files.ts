@@ -32,7 +32,11 @@ export interface CommitFilesOptions {
    * Default: the current branch.
    */
   branch?: string;
-  /** The revision that the edit began with. If one of the files has changed since, the call fails. */
+  /**
+   * The revision that the edit began with. If one of the files has changed since, the call fails.
+   *
+   * @default {the later version of a file wins}
+   */
   base?: string;
   /** The author, as `Name <mail>`. Default: the user. */
   author?: string;

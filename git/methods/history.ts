@@ -47,13 +47,13 @@ export interface LoggedCommit extends CommitSummary {
  * @category The class Git
  */
 export interface GitLogOptions {
-  /** The largest number of commits. */
+  /** The largest number of commits. @default {no limit} */
   limit?: number;
-  /** Lists only the commits that change these files and folders. */
+  /** Lists only the commits that change these files and folders. @default {all paths} */
   paths?: readonly string[];
-  /** The earliest commit date. */
+  /** The earliest commit date. @default {no bound} */
   since?: Date;
-  /** Whether to follow the one file of `paths` through its renames. */
+  /** Whether to follow the one file of `paths` through its renames. @default {false} */
   follow?: boolean;
 }
 

@@ -20,9 +20,13 @@ export interface GitDiffOptions {
   from?: string;
   /** The revision on the new side. Default: the working tree. */
   to?: string;
-  /** The commit whose own changes are shown: against its first parent, or nothing if it has none. */
+  /**
+   * The commit whose own changes are shown: against its first parent, or nothing if it has none.
+   *
+   * @default {none}
+   */
   commit?: string;
-  /** Whether the index is the new side. */
+  /** Whether the index is the new side. @default {false} */
   staged?: boolean;
   /** The files and folders to compare. Default: all. */
   paths?: readonly string[];

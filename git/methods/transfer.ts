@@ -18,11 +18,15 @@ import { nameOf } from "./names.ts";
  * @category The class Git
  */
 export interface GitTransferOptions {
-  /** Cancels the transfer. The method then rejects with the signal's reason. */
+  /** Cancels the transfer. The method then rejects with the signal's reason. @default {none} */
   signal?: AbortSignal | undefined;
-  /** Called with the number of objects that have been indexed or sent. */
+  /** Called with the number of objects that have been indexed or sent. @default {none} */
   onProgress?: ((done: number, total: number) => void) | undefined;
-  /** Called, in place of credential helpers, when an HTTP remote asks for credentials. */
+  /**
+   * Called, in place of credential helpers, when an HTTP remote asks for credentials.
+   *
+   * @default {the URL's credentials, or Git's credential helpers}
+   */
   onAuth?: ((url: URL) => Credential | undefined | Promise<Credential | undefined>) | undefined;
 }
 

@@ -163,9 +163,9 @@ export interface FileObjectStoreOptions {
   compression?: number;
   /** `core.bigFileThreshold` (bytes): larger blobs are not made into deltas. Default 512 MiB. */
   bigFileThreshold?: number | undefined;
-  /** More object directories to read from. */
+  /** More object directories to read from. @default {none} */
   alternates?: readonly ByteString[];
-  /** Called with the id of an object that is nowhere; true means "look again". */
+  /** Called with the id of an object that is nowhere; true means "look again". @default {none} */
   onMissing?: (id: ObjectId) => boolean;
 }
 
@@ -435,7 +435,10 @@ export class FileObjectStore implements ObjectStore {
   /** Reads one loose object with its type word unchecked; `undefined` when it is not loose. */
   readLoose(
     id: ObjectId,
-    options: { anyType?: boolean } = {},
+    options: {
+      /** Accepts an object of an unknown type. @default {false} */
+      anyType?: boolean;
+    } = {},
   ): { type: ByteString; data: Uint8Array } | undefined {
     const packed = this.#readLooseFile(id);
     return packed === undefined ? undefined : decodeLoose(packed, id, options.anyType);

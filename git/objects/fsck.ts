@@ -79,11 +79,11 @@ export type FsckSeverity = "error" | "warn" | "info" | "ignore";
  * @category Objects and packs
  */
 export interface ObjectCheckerOptions {
-  /** Warnings are errors. */
+  /** Warnings are errors. @default {false} */
   strict?: boolean;
-  /** Severities by the lower-case name of a problem (`fsck.<name>`). */
+  /** Severities by the lower-case name of a problem (`fsck.<name>`). @default {none} */
   severities?: ReadonlyMap<string, FsckSeverity>;
-  /** Objects that nothing is said about (`fsck.skipList`). */
+  /** Objects that nothing is said about (`fsck.skipList`). @default {none} */
   skip?: ReadonlySet<ObjectId>;
 }
 

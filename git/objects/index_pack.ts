@@ -38,19 +38,23 @@ import { formatPackIndexColumns, type PackIndexEntry } from "./pack_index.ts";
  * @category Objects and packs
  */
 export interface IndexPackOptions {
-  /** Where bases of a thin pack are. */
+  /** Where bases of a thin pack are. @default {none} */
   store?: ObjectStore;
-  /** Refuse objects that `fsck` would report as errors. */
+  /** Refuse objects that `fsck` would report as errors. @default {false} */
   strict?: boolean;
-  /** What `strict` lets pass, or refuses beyond its defaults. */
+  /** What `strict` lets pass, or refuses beyond its defaults. @default {none} */
   checks?: ObjectCheckerOptions | undefined;
-  /** Called with every object as soon as it is known, and its number in the pack. */
+  /**
+   * Called with every object as soon as it is known, and its number in the pack.
+   *
+   * @default {none}
+   */
   inspect?: (id: ObjectId, type: ObjectType, data: Uint8Array, number: number) => void;
   /** Look for SHA-1 collisions, which takes three times as long. Default true. */
   detectCollisions?: boolean;
-  /** Called now and then with how many objects are done. */
+  /** Called now and then with how many objects are done. @default {none} */
   progress?: (done: number, total: number) => void;
-  /** Stops the work. */
+  /** Stops the work. @default {none} */
   signal?: AbortSignal;
   /** Largest object (bytes); a larger one is an error of code "limit". Default about 2 GiB, but none for a blob that is not a delta. */
   maxObjectSize?: number;

@@ -76,16 +76,27 @@ export interface PackWriterOptions {
   reuseDeltas?: boolean;
   /** Copy the compressed bytes of whole objects that are in packs already. Default true. */
   reuseObjects?: boolean;
-  /** Makes a thin pack: a stored delta is copied also if the receiver has its base. */
+  /**
+   * Makes a thin pack: a stored delta is copied also if the receiver has its base.
+   *
+   * @default {none}
+   */
   receiverHas?: (id: ObjectId) => boolean;
   /**
-   * Makes a thin pack: commits that the receiver has. What their trees have at the paths of the objects serves as
-   * bases; as many commits as the window has places are looked at.
+   * Makes a thin pack: commits that the receiver has. What their trees have at the paths of the
+   * objects serves as bases; as many commits as the window has places are looked at.
+   *
+   * @default {none}
    */
   boundary?: Iterable<ObjectId>;
-  /** Stops the work. */
+  /** Stops the work. @default {none} */
   signal?: AbortSignal;
-  /** Called now and then with how many objects are done in a phase: deltas are looked for, the pack is written. */
+  /**
+   * Called now and then with how many objects are done in a phase: deltas are looked for, the pack
+   * is written.
+   *
+   * @default {none}
+   */
   progress?: (done: number, total: number, phase: "compress" | "write") => void;
 }
 

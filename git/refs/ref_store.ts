@@ -103,17 +103,29 @@ export interface RefUpdate {
  * @category Repositories
  */
 export interface RefStoreOptions {
-  /** When reflogs are written by default: never, for branches and such, for all. */
+  /**
+   * When reflogs are written by default: never, for branches and such, for all.
+   *
+   * @default {"true"}
+   */
   logAllRefUpdates?: "false" | "true" | "always";
-  /** The line `Name <mail> seconds zone` for reflogs. */
+  /** The line `Name <mail> seconds zone` for reflogs. @default {"unknown <unknown> 0 +0000"} */
   who?: () => ByteString;
-  /** Whether an object exists; when given, ids are checked before they are written. */
+  /**
+   * Whether an object exists; when given, ids are checked before they are written.
+   *
+   * @default {not checked}
+   */
   hasObject?: (id: ObjectId) => boolean;
-  /** Whether an object is a commit; branches accept nothing else. */
+  /** Whether an object is a commit; branches accept nothing else. @default {not checked} */
   isCommit?: (id: ObjectId) => boolean;
-  /** Called with ("prepared" | "committed" | "aborted", lines); throwing in "prepared" aborts. */
+  /**
+   * Called with ("prepared" | "committed" | "aborted", lines); throwing in "prepared" aborts.
+   *
+   * @default {none}
+   */
   hook?: (state: "prepared" | "committed" | "aborted", lines: ByteString) => void;
-  /** Follow a tag to what it names, for `packed-refs`. */
+  /** Follow a tag to what it names, for `packed-refs`. @default {none} */
   peel?: (id: ObjectId) => ObjectId | undefined;
   /** Flush to disk. Default true. */
   fsync?: boolean;
@@ -399,7 +411,11 @@ export class FileRefStore {
 
   /** Replaces the entries of a reflog. */
   writeLog(name: ByteString, entries: readonly ReflogEntry[], options: {
-    /** Puts a tab before an empty message too, as Git does when it expires entries. */
+    /**
+     * Puts a tab before an empty message too, as Git does when it expires entries.
+     *
+     * @default {false}
+     */
     alwaysTab?: boolean;
   } = {}): void {
     this.createLog(name);
@@ -489,7 +505,10 @@ export class FileRefStore {
     from: ByteString,
     to: ByteString,
     message: ByteString,
-    options: { copy?: boolean } = {},
+    options: {
+      /** Keeps the old ref. @default {false} */
+      copy?: boolean;
+    } = {},
   ): void {
     transferRef(this, { from, to, message, vacated: options.copy ? [] : [from, to] });
   }
@@ -523,7 +542,12 @@ export class FileRefStore {
   }
 
   /** Moves loose refs into `packed-refs`: those already packed and tags, or all. */
-  pack(options: { all?: boolean; prune?: boolean } = {}): void {
+  pack(options: {
+    /** Packs all refs, and not only tags and those that were packed before. @default {false} */
+    all?: boolean;
+    /** Deletes the loose files of the packed refs. @default {true} */
+    prune?: boolean;
+  } = {}): void {
     const { hasObject = () => true, peel } = this.options;
     let moved: RefEntry[] = [];
     this.rewritePacked((packed) => {

@@ -113,7 +113,7 @@ export interface FetchResult {
 export interface SessionOptions {
   /** Protocol version to ask for. Default 2. */
   version?: number;
-  /** Options for the server (version 2). */
+  /** Options for the server (version 2). @default {none} */
   serverOptions?: readonly ByteString[];
   /** Most refs that the other side may show. Default 5,000,000. */
   maxRefs?: number;

@@ -45,20 +45,20 @@ export interface CredentialSource {
  * @category Remotes
  */
 export interface HttpTransportOptions {
-  /** Configuration, for `http.*`. */
+  /** Configuration, for `http.*`. @default {none} */
   config?: Config;
-  /** Environment variables, for `GIT_SSL_*`. */
+  /** Environment variables, for `GIT_SSL_*`. @default {none} */
   environment?: Environment;
-  /** Credentials. */
+  /** Credentials. @default {none} */
   credentials?: CredentialSource | undefined;
-  /** Called for lines to show. */
+  /** Called for lines to show. @default {none} */
   warn?: (text: ByteString) => void;
   /**
    * Give up on a server that sends fewer bytes a second for so many seconds. Default the settings
    * `http.lowSpeedLimit` and `http.lowSpeedTime`, else never.
    */
   lowSpeed?: { readonly bytesPerSecond: number; readonly seconds: number };
-  /** Stops requests. */
+  /** Stops requests. @default {none} */
   signal?: AbortSignal;
 }
 

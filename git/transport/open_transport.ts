@@ -14,11 +14,11 @@ import { DaemonTransport, LocalTransport, ProcessTransport, type Transport } fro
  * @category Remotes
  */
 export interface TransportOptions {
-  /** Credentials for HTTP. */
+  /** Credentials for HTTP. @default {none} */
   credentials?: CredentialSource | undefined;
   /** The program for `ssh://` and `host:path`. Default `ssh`. */
   ssh?: string;
-  /** Stops requests. */
+  /** Stops requests. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -39,21 +39,21 @@ export interface PushUpdate {
  * @category Remotes
  */
 export interface PushOptions {
-  /** All updates or none. */
+  /** All updates or none. @default {false} */
   atomic?: boolean;
-  /** Options for the hooks of the other side. */
+  /** Options for the hooks of the other side. @default {none} */
   pushOptions?: readonly ByteString[];
   /** Leave out delta bases that the other side has. Default true. */
   thin?: boolean;
-  /** Commits that the other side is known to have beside what its refs name. */
+  /** Commits that the other side is known to have beside what its refs name. @default {none} */
   common?: readonly ObjectId[];
-  /** Ask the other side to be quiet. */
+  /** Ask the other side to be quiet. @default {false} */
   quiet?: boolean;
-  /** Called with what the other side says to the user. */
+  /** Called with what the other side says to the user. @default {none} */
   remoteMessage?: (text: ByteString) => void;
-  /** Called with how many objects are written. */
+  /** Called with how many objects are written. @default {none} */
   progress?: (done: number, total: number) => void;
-  /** Stops the work. */
+  /** Stops the work. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -1,24 +1,28 @@
 /** Bounds on KV Connect requests. */
 export interface KvConnectLimits {
-  /** The size of an encoded key. */
+  /** The size of an encoded key. @default {2048} */
   keyBytes: number;
-  /** The size of an encoded value. */
+  /** The size of an encoded value. @default {65536} */
   valueBytes: number;
-  /** The ranges of one read. */
+  /** The ranges of one read. @default {10} */
   ranges: number;
-  /** The entries that one read asks for. */
+  /** The entries that one read asks for. @default {1000} */
   entries: number;
-  /** The checks of one atomic write. */
+  /** The checks of one atomic write. @default {100} */
   checks: number;
-  /** The mutations of one atomic write. */
+  /** The mutations of one atomic write. @default {1000} */
   mutations: number;
-  /** The total size of the keys and values of one atomic write. */
+  /** The total size of the keys and values of one atomic write. @default {819200} */
   writeBytes: number;
-  /** The keys of one watch. */
+  /** The keys of one watch. @default {10} */
   watchedKeys: number;
-  /** The watches that are open at once. */
+  /** The watches that are open at once. @default {10000} */
   watches: number;
-  /** What the responses to large reads may hold together. Further ones wait for their turn. */
+  /**
+   * What the responses to large reads may hold together. Further ones wait for their turn.
+   *
+   * @default {134217728}
+   */
   responseBytes: number;
 }
 

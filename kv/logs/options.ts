@@ -5,37 +5,61 @@ import type { Clock } from "../../_internal/time.ts";
 
 /** The limits of a log store. */
 export interface LogStoreLimits {
-  /** The text of one line in UTF-8. A longer line is refused. */
+  /** The text of one line in UTF-8. A longer line is refused. @default {4194304} */
   maxLineBytes: number;
-  /** The labels of one stream. */
+  /** The labels of one stream. @default {30} */
   maxLabels: number;
-  /** The name or the value of one label. */
+  /** The name or the value of one label. @default {2048} */
   maxLabelBytes: number;
-  /** The structured metadata of one line. */
+  /** The structured metadata of one line. @default {65536} */
   maxMetadataBytes: number;
-  /** The streams that have lines. */
+  /** The streams that have lines. @default {100000} */
   maxStreams: number;
-  /** The streams to which one source has written since the last flush, at most an hour ago. */
+  /**
+   * The streams to which one source has written since the last flush, at most an hour ago.
+   *
+   * @default {5000}
+   */
   maxStreamsPerSource: number;
-  /** The bytes that one source may send per second, with bursts of four seconds' worth. */
+  /**
+   * The bytes that one source may send per second, with bursts of four seconds' worth.
+   *
+   * @default {33554432}
+   */
   maxSourceBytesPerSecond: number;
-  /** The time by which a line may be ahead. Beyond, it is stored under its time of arrival. */
+  /**
+   * The time by which a line may be ahead. Beyond, it is stored under its time of arrival.
+   *
+   * @default {600000}
+   */
   maxFutureMs: number;
-  /** The same for a line that is behind, as one from a clock that was reset to 1970. */
+  /**
+   * The same for a line that is behind, as one from a clock that was reset to 1970.
+   *
+   * @default {630720000000}
+   */
   maxPastMs: number;
-  /** The memory of recent lines, at which they are compressed. Twice as much is in use meanwhile. */
+  /**
+   * The memory of recent lines, at which they are compressed. Twice as much is in use meanwhile.
+   *
+   * @default {25165824}
+   */
   maxHeadBytes: number;
-  /** The text of a query or a pattern. */
+  /** The text of a query or a pattern. @default {16384} */
   maxQueryBytes: number;
-  /** The series of a metric query, at any stage. */
+  /** The series of a metric query, at any stage. @default {10000} */
   maxSeries: number;
-  /** The values that a metric query holds at once. */
+  /** The values that a metric query holds at once. @default {10000000} */
   maxSamples: number;
-  /** The time that a metric query may take. Searches have no limit. */
+  /** The time that a metric query may take. Searches have no limit. @default {60000} */
   queryTimeoutMs: number;
-  /** The tails that are open at once. */
+  /** The tails that are open at once. @default {1000} */
   maxTails: number;
-  /** The lines that wait for the reader of one tail. Beyond, it is told how many it missed. */
+  /**
+   * The lines that wait for the reader of one tail. Beyond, it is told how many it missed.
+   *
+   * @default {4194304}
+   */
   maxTailBufferBytes: number;
 }
 

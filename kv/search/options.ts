@@ -6,33 +6,37 @@ import type { Field, Schema } from "./schema.ts";
 
 /** The bounds of an index. Those that Elasticsearch has too have its defaults. */
 export interface SearchLimits {
-  /** The number of fields, objects and variants. */
+  /** The number of fields, objects and variants. @default {1000} */
   maxFields: number;
-  /** The depth of objects in a document. */
+  /** The depth of objects in a document. @default {20} */
   maxDepth: number;
-  /** The number of nested objects in a document. */
+  /** The number of nested objects in a document. @default {10000} */
   maxNestedObjects: number;
-  /** The size of a document's JSON. */
+  /** The size of a document's JSON. @default {104857600} */
   maxDocumentBytes: number;
-  /** The number of clauses in a query, after expansion. */
+  /** The number of clauses in a query, after expansion. @default {1024} */
   maxClauses: number;
-  /** The depth of queries in queries, and of facets in facets. */
+  /** The depth of queries in queries, and of facets in facets. @default {30} */
   maxQueryDepth: number;
-  /** The number of values in a `terms` query. */
+  /** The number of values in a `terms` query. @default {65536} */
   maxTerms: number;
-  /** The length of a regular expression or a wildcard pattern. */
+  /** The length of a regular expression or a wildcard pattern. @default {1000} */
   maxPatternLength: number;
-  /** The most that `offset` and `limit` may add up to. */
+  /** The most that `offset` and `limit` may add up to. @default {10000} */
   maxResultWindow: number;
-  /** The number of buckets in the facets of a search. */
+  /** The number of buckets in the facets of a search. @default {65536} */
   maxBuckets: number;
-  /** The time after which a search returns what it has found. */
+  /** The time after which a search returns what it has found. @default {30000} */
   searchTimeoutMs: number;
-  /** The size of the cache for what is read from segments. */
+  /** The size of the cache for what is read from segments. @default {67108864} */
   cacheBytes: number;
-  /** The size of the documents that are collected before they become a segment. */
+  /**
+   * The size of the documents that are collected before they become a segment.
+   *
+   * @default {8388608}
+   */
   bufferBytes: number;
-  /** The size of an index that has no folder. */
+  /** The size of an index that has no folder. @default {536870912} */
   maxMemoryBytes: number;
 }
 

@@ -10,15 +10,19 @@ import {
 
 /** The limits of a time-series database. */
 export interface TimeSeriesLimits extends QueryLimits {
-  /** The series with recent samples. Further ones are refused, and the existing ones go on. */
+  /**
+   * The series with recent samples. Further ones are refused, and the existing ones go on.
+   *
+   * @default {1000000}
+   */
   maxSeries: number;
-  /** The same for one metric name. */
+  /** The same for one metric name. @default {200000} */
   maxSeriesPerMetric: number;
-  /** The labels of one series. */
+  /** The labels of one series. @default {128} */
   maxLabels: number;
-  /** The characters in all names and values of one series' labels. */
+  /** The characters in all names and values of one series' labels. @default {16384} */
   maxLabelsLength: number;
-  /** The memory for recent samples; without a folder, for all samples. */
+  /** The memory for recent samples; without a folder, for all samples. @default {2147483648} */
   maxHeadBytes: number;
 }
 

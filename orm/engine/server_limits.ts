@@ -1,14 +1,27 @@
 /** The limits of an {@linkcode EngineServer}. Those of memory are options of its engine. */
 export interface EngineServerLimits {
-  /** The most clients that are logged in at once. Others are refused with 53300. */
+  /** The most clients that are logged in at once. Others are refused with 53300. @default {100} */
   maxConnections: number;
-  /** The most clients that have not logged in yet. Beyond it, the oldest is dropped. */
+  /**
+   * The most clients that have not logged in yet. Beyond it, the oldest is dropped.
+   *
+   * @default {256}
+   */
   maxPendingLogins: number;
-  /** The time that a client has to log in, in milliseconds. */
+  /** The time that a client has to log in, in milliseconds. @default {10000} */
   loginTimeoutMs: number;
-  /** The longest message of a client, in bytes. A longer one ends its connection with 08P01. */
+  /**
+   * The longest message of a client, in bytes. A longer one ends its connection with 08P01.
+   *
+   * @default {67108864}
+   */
   maxMessageBytes: number;
-  /** The most unread notifications of a client, in bytes. One that falls further behind is disconnected. */
+  /**
+   * The most unread notifications of a client, in bytes. One that falls further behind is
+   * disconnected.
+   *
+   * @default {16777216}
+   */
   maxBacklogBytes: number;
 }
 

@@ -42,11 +42,19 @@ export interface WindowFrame {
  * @category Expressions
  */
 export interface WindowOptions {
-  /** What makes the groups. */
+  /**
+   * The expressions that divide the rows into partitions.
+   *
+   * @default {all rows form one partition}
+   */
   partitionBy?: readonly Sql[];
-  /** The order within a group. */
+  /** The order within a group. @default {no particular order} */
   orderBy?: readonly (Sql | Order)[];
-  /** The rows that count; those up to the current one where it is left out. */
+  /**
+   * The rows that the function sees.
+   *
+   * @default {up to the current row and its ties; without `orderBy`, the whole partition}
+   */
   frame?: WindowFrame;
 }
 

@@ -240,7 +240,10 @@ export async function mergeMigrations(
   title: string,
   renames: Renames = {},
   db?: Database,
-  options: TrialOptions & { replace?: readonly string[] } = {},
+  options: TrialOptions & {
+    /** The migrations to leave out, whose changes the merge then makes itself. @default {none} */
+    replace?: readonly string[];
+  } = {},
 ): Promise<Migration | undefined> {
   const { replace = [], ...trial } = checkOptions(
     "mergeMigrations()",

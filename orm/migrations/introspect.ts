@@ -28,7 +28,7 @@ export interface IntrospectOptions {
    * binds nobody there. `false` by default.
    */
   values?: boolean;
-  /** Schemas of PostgreSQL to describe besides the connection's own. */
+  /** Schemas of PostgreSQL to describe besides the connection's own. @default {none} */
   schemas?: readonly string[];
 }
 

@@ -93,7 +93,12 @@ export interface MigrationStatus {
  * @category Migrations
  */
 export interface TrialOptions {
-  /** An empty PostgreSQL database to replay them in instead. Everything in it is rolled back. */
+  /**
+   * An empty PostgreSQL database in which to replay the migrations. Everything in it is rolled
+   * back.
+   *
+   * @default {a replay in memory, or else in a transaction that is rolled back}
+   */
   shadowDatabase?: Database | undefined;
 }
 
@@ -109,6 +114,8 @@ export interface MigrateOptions extends TrialOptions {
    *
    * On PostgreSQL, an index or constraint that was added outside the migrations and covers a
    * dropped column and another one is a further loss.
+   *
+   * @default {false}
    */
   allowLoss?: boolean | readonly string[];
   /**
@@ -116,6 +123,8 @@ export interface MigrateOptions extends TrialOptions {
    *
    * The migrations run in one transaction, without their own `COMMIT`. PostgreSQL does not roll
    * back sequences.
+   *
+   * @default {false}
    */
   dryRun?: boolean;
   /** How many migrations; all for up, one for down, by default. */
@@ -126,9 +135,15 @@ export interface MigrateOptions extends TrialOptions {
    * It repeats the file's `SET` and `SELECT set_config()` statements, and drops the invalid index that a
    * failed `CREATE INDEX CONCURRENTLY` has left. Temporary tables are gone. Outside a transaction, a `DO`
    * block or a procedure that failed after committing some batches starts again from its beginning.
+   *
+   * @default {false}
    */
   resume?: boolean;
-  /** Gets the name of each migration as soon as it has run, even if a later one fails. */
+  /**
+   * Gets the name of each migration as soon as it has run, even if a later one fails.
+   *
+   * @default {none}
+   */
   onMigration?: (name: string) => void;
 }
 
@@ -138,7 +153,11 @@ export interface MigrateOptions extends TrialOptions {
  * @category Migrations
  */
 export interface MigrateDownOptions extends MigrateOptions {
-  /** The one migration to revert, instead of the last by name. No applied migration may need it. */
+  /**
+   * The one migration to revert, instead of the last by name. No applied migration may need it.
+   *
+   * @default {the last applied migration}
+   */
   name?: string;
 }
 
@@ -707,6 +726,8 @@ export interface AdoptOptions extends Pick<IntrospectOptions, "schemas">, TrialO
   /**
    * The last migration whose changes the database has. Later ones stay pending. If the database is
    * under migrations already, this must be its next pending migration.
+   *
+   * @default {the last migration}
    */
   through?: string;
 }

@@ -106,7 +106,10 @@ export function noMigrations(folder: string, entries: MigrationFolder["entries"]
  */
 export async function readMigrations(
   folder: string,
-  options: { required?: boolean } = {},
+  options: {
+    /** Fails if the folder has no migrations. @default {false} */
+    required?: boolean;
+  } = {},
 ): Promise<Migration[]> {
   const { required } = checkOptions(
     "readMigrations()",

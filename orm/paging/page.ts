@@ -20,9 +20,9 @@ import { after, type PagedShape, reversed, type SortKey, sortKeysOf, termOf } fr
 export interface PageOptions extends DeadlineOptions {
   /** The most rows. */
   limit: number;
-  /** The `next` of an earlier page. */
+  /** The `next` of an earlier page. @default {the first page} */
   after?: string | null | undefined;
-  /** The `previous` of an earlier page. */
+  /** The `previous` of an earlier page. @default {none} */
   before?: string | null | undefined;
   /** Expressions in which any two rows differ. @default {the primary keys of the query's tables, or what it is grouped by} */
   key?: readonly Sql[] | undefined;

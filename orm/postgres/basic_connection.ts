@@ -55,24 +55,29 @@ export interface QueryOptions {
   /** How 64-bit integers are read; as the connection's options say by default. */
   integers?: IntegerMode;
   /**
-   * The format of values: by default each type's faster one, which both come to the same; a type
-   * that has only one is sent in that. `raw` gives the bytes of the text form.
+   * The wire format of values. `auto` chooses the faster one for each type, with the same result. A
+   * type that has only one format always uses it. `raw` returns the bytes of the text form.
+   *
+   * @default {"auto"}
    */
   format?: "auto" | "text" | "binary" | "raw";
-  /**
-   * The parameters' types, by object identifier; 0 leaves one to the server. It finds all of them by
-   * default.
-   */
+  /** The OID of each parameter's type; 0 lets the server infer it. @default {all are inferred} */
   parameterTypes?: readonly number[];
   /** Whether the statement is kept prepared; as the connection's options say by default. */
   prepare?: boolean;
   /**
    * Ends the query: one that waits is dropped, one that runs is cancelled on the server. Nothing is
-   * sent behind a query with a signal until it has ended, so that no other is hit. If the server does
-   * not respond within `cancelTimeoutMs` after that, the connection counts as lost.
+   * sent behind a query with a signal until it has ended, so that no other is hit. If the server
+   * does not respond within `cancelTimeoutMs` after that, the connection counts as lost.
+   *
+   * @default {none}
    */
   signal?: AbortSignal | undefined;
-  /** Ends the query as `signal` does, after this many milliseconds; 0 for no limit. */
+  /**
+   * Ends the query as `signal` does, after this many milliseconds; 0 for no limit.
+   *
+   * @default {the connection's `queryTimeoutMs`}
+   */
   timeoutMs?: number | undefined;
 }
 
@@ -135,7 +140,7 @@ export const QUERY_RULES = {
 export interface CursorOptions extends QueryOptions {
   /** The most rows in a batch. @default {100} */
   batchRows?: number;
-  /** Gets the names of the columns before the first batch. */
+  /** Gets the names of the columns before the first batch. @default {none} */
   onColumns?: (names: readonly string[]) => void;
 }
 

@@ -78,7 +78,10 @@ export class PostgresConnection extends BasicConnection {
    */
   static async connect(
     target: string | URL | ConnectionOptions,
-    options: { signal?: AbortSignal } = {},
+    options: {
+      /** Cancels the operation. @default {none} */
+      signal?: AbortSignal;
+    } = {},
   ): Promise<PostgresConnection> {
     const { signal } = checkOptions("connect()", options, { signal: "signal" }, BAD_QUERY);
     const connect = async (server: ConnectionOptions) =>

@@ -53,11 +53,18 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
    * When a connection is cleaned of settings, temporary tables, advisory locks and LISTENs: after a
    * command or an unknown function that may have left any (`auto`, the default), after each caller
    * (`always`, which turns pipelining off), or `never`. An open transaction is always rolled back.
+   *
+   * @default {"auto"}
    */
   reset?: "auto" | "always" | "never";
-  /** Sets a session up before its first use, and again after each reset. If it throws, the connection is closed. */
+  /**
+   * Sets a session up before its first use, and again after each reset. If it throws, the
+   * connection is closed.
+   *
+   * @default {none}
+   */
   onConnect?: (connection: Connection) => unknown;
-  /** Called when a connection has left the pool; its `lost` says why. */
+  /** Called when a connection has left the pool; its `lost` says why. @default {none} */
   onClose?: (connection: Connection) => void;
 }
 

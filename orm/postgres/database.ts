@@ -29,11 +29,16 @@ export type { Database };
 export interface PostgresOptions extends DatabaseOptions {
   /** The most connections to a server at a time; 10 by default. */
   maxConnections?: number;
-  /** Whether statements are kept prepared on the server; `false` behind PgBouncer in transaction mode. */
+  /**
+   * Whether statements are kept prepared on the server; `false` behind PgBouncer in transaction
+   * mode.
+   *
+   * @default {`true`, unless the login reveals a pooler}
+   */
   prepare?: boolean;
-  /** Whether transactions are read-only by default. */
+  /** Whether transactions are read-only by default. @default {false} */
   readOnly?: boolean;
-  /** Further options of the pool: TLS, timeouts, settings, `onConnect`. */
+  /** Further options of the pool: TLS, timeouts, settings, `onConnect`. @default {none} */
   postgres?: PoolOptions<BasicConnection>;
 }
 

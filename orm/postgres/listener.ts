@@ -124,7 +124,12 @@ export class PostgresListener implements AsyncDisposable {
    */
   listen(
     channel: string,
-    options: { signal?: AbortSignal; maxQueued?: number } = {},
+    options: {
+      /** Cancels the operation. @default {none} */
+      signal?: AbortSignal;
+      /** The maximum number of unread notifications. @default {10000} */
+      maxQueued?: number;
+    } = {},
   ): Subscription {
     if (this.#closed) throw new DatabaseError("closed", "The listener is closed");
     const { signal, maxQueued = MAX_QUEUED } = checkOptions(

@@ -49,9 +49,13 @@ export type SslMode = "disable" | "allow" | "prefer" | "require" | "verify-ca" |
  * @category Drivers
  */
 export interface HostOptions {
-  /** Its name, address or socket folder, as {@linkcode ConnectionOptions.host}. */
+  /**
+   * Its name, address or socket folder, as {@linkcode ConnectionOptions.host}.
+   *
+   * @default {"127.0.0.1"}
+   */
   readonly host?: string;
-  /** 5432 by default. */
+  /** The server's port. @default {5432} */
   readonly port?: number;
 }
 
@@ -106,14 +110,20 @@ export type AuthenticationMethod = "scram-sha-256" | "md5" | "password" | "none"
 export interface ConnectionOptions {
   /** A name, an address, or the folder of a Unix socket (starts with `/`); `127.0.0.1` by default. */
   host?: string;
-  /** The address to connect to, so that `host` is not looked up; `host` remains what is verified. */
+  /**
+   * The address to connect to, so that `host` is not looked up; `host` remains what is verified.
+   *
+   * @default {`host` is looked up}
+   */
   hostAddress?: string;
-  /** 5432 by default. */
+  /** The server's port. @default {5432} */
   port?: number;
   /**
    * Several servers, in place of `host` and `port`: they are tried in this order, and the next one
    * where one cannot be reached, is starting up or shutting down, or is not as
    * `targetSessionAttributes` says. One that refuses the login ends the search, as in libpq.
+   *
+   * @default {`host` and `port`}
    */
   hosts?: readonly HostOptions[];
   /** Whether each connection tries `hosts` in a random order; `false` by default. */
@@ -121,13 +131,19 @@ export interface ConnectionOptions {
   /** Which servers will do; `any` by default. */
   targetSessionAttributes?: TargetSessionAttributes;
   /**
-   * Opens the stream to the server in place of `host` and `port`, through a tunnel for example. It is
-   * used as it is, without TLS: an `sslMode` that demands TLS refuses it.
+   * Opens the stream to the server in place of `host` and `port`, through a tunnel for example. It
+   * is used as it is, without TLS: an `sslMode` that demands TLS refuses it.
+   *
+   * @default {a connection to `host` and `port`}
    */
   socket?: () => ServerSocket | Promise<ServerSocket>;
   /** The role; `postgres` by default. */
   user?: string;
-  /** The password, or what gives it for each connection. */
+  /**
+   * The password, or a function that returns it for each connection.
+   *
+   * @default {`PGPASSWORD`, or else the entry in `passwordFile`}
+   */
   password?: string | (() => string | Promise<string>);
   /**
    * The file in which the password is looked up where the server asks for one and none is given, in
@@ -139,21 +155,25 @@ export interface ConnectionOptions {
   database?: string;
   /** What TLS is for; `prefer` by default. A Unix socket never uses TLS. */
   sslMode?: SslMode;
-  /** `direct` saves a round trip. It needs PostgreSQL 17, and `sslMode` `require` or stricter. */
+  /**
+   * `direct` saves a round trip. It needs PostgreSQL 17, and `sslMode` `require` or stricter.
+   *
+   * @default {"postgres"}
+   */
   sslNegotiation?: "postgres" | "direct";
   /** Authorities to trust, as PEM; the system's by default. */
   caCertificates?: string[];
-  /** Our own certificate, as PEM, where the server asks for one. */
+  /** Our own certificate, as PEM, where the server asks for one. @default {none} */
   certificate?: string;
-  /** Its private key, as PEM. */
+  /** Its private key, as PEM. @default {none} */
   privateKey?: string;
-  /** What the private key is encrypted with. */
+  /** What the private key is encrypted with. @default {none} */
   privateKeyPassword?: string;
   /** The oldest version of TLS that will do; `TLSv1.2` by default. */
   minTlsVersion?: TlsVersion;
   /** The newest version of TLS that will do; no limit by default. */
   maxTlsVersion?: TlsVersion;
-  /** The ways to log in that will do; all that are supported by default. */
+  /** The authentication methods to accept. @default {all supported methods} */
   requireAuthentication?: readonly AuthenticationMethod[];
   /** Whether SCRAM is bound to the TLS channel; `prefer` by default. */
   channelBinding?: "disable" | "prefer" | "require";
@@ -163,8 +183,10 @@ export interface ConnectionOptions {
    */
   allowCleartextPassword?: boolean;
   /**
-   * Settings of the session, `application_name` for example. `client_encoding` and `DateStyle` are the
-   * driver's own.
+   * Settings of the session, `application_name` for example. `client_encoding` and `DateStyle` are
+   * the driver's own.
+   *
+   * @default {none}
    */
   settings?: Record<string, string>;
   /** How long connecting to one server may take, in milliseconds; 10,000 by default, 0 for no limit. */
@@ -197,7 +219,7 @@ export interface ConnectionOptions {
   types?: TypeRegistry;
   /** Called with each notice; none by default. */
   onNotice?: (notice: ServerFields) => void;
-  /** Called when the server reports a setting, those at the login too. */
+  /** Called when the server reports a setting, those at the login too. @default {none} */
   onParameter?: (name: string, value: string) => void;
 }
 

@@ -279,7 +279,12 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   /** Listens on a channel, over a connection that all listening shares; see {@linkcode PostgresListener}. */
   listen(
     channel: string,
-    options?: { signal?: AbortSignal; maxQueued?: number },
+    options?: {
+      /** Cancels the operation. @default {none} */
+      signal?: AbortSignal;
+      /** The maximum number of unread notifications. @default {10000} */
+      maxQueued?: number;
+    },
   ): ReturnType<PostgresListener["listen"]> {
     this.#refuseClosed();
     this.#listener ??= new PostgresListener(this.#pool.connectionOptions);
@@ -333,7 +338,10 @@ export class PostgresPool implements Queryable, AsyncDisposable {
    * Refuses further callers, waits for those who use or wait for a connection (up to `timeoutMs`; no
    * limit by default), and closes. A second call waits for the first.
    */
-  async close(options: { timeoutMs?: number } = {}): Promise<void> {
+  async close(options: {
+    /** The longest wait for connections that are in use. @default {Infinity} */
+    timeoutMs?: number;
+  } = {}): Promise<void> {
     const { timeoutMs = Infinity } = checkOptions(
       "close()",
       options,

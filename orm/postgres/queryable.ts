@@ -20,6 +20,9 @@ export interface Queryable {
   cursor<Row = Record<string, unknown>>(
     text: string,
     parameters?: readonly unknown[],
-    options?: QueryOptions & { batchRows?: number },
+    options?: QueryOptions & {
+      /** The maximum number of rows in a batch. @default {100} */
+      batchRows?: number;
+    },
   ): AsyncGenerator<Row[], void, void>;
 }

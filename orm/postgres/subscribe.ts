@@ -32,8 +32,10 @@ export interface SubscribeOptions {
    */
   slot?: string;
   /**
-   * Called after a reconnect. A temporary slot misses the changes in between, so it reconnects only if
-   * this is given; otherwise the iteration throws.
+   * Called after a reconnect. A temporary slot misses the changes in between, so it reconnects only
+   * if this is given; otherwise the iteration throws.
+   *
+   * @default {none}
    */
   onRestored?: () => void;
   /**
@@ -41,7 +43,7 @@ export interface SubscribeOptions {
    * without a message the connection counts as lost.
    */
   heartbeatMs?: number;
-  /** Closes the stream. */
+  /** Closes the stream. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -17,13 +17,25 @@ import type { Queryable } from "./queryable.ts";
 export interface TransactionOptions {
   /** The isolation level; the server's default by default. */
   isolation?: "read uncommitted" | "read committed" | "repeatable read" | "serializable";
-  /** Whether it only reads. */
+  /** Whether the transaction only reads. @default {the session's setting} */
   readOnly?: boolean;
-  /** Whether a serializable one that only reads waits until nothing can make it fail. */
+  /**
+   * Whether a serializable, read-only transaction waits for a snapshot on which it cannot fail.
+   *
+   * @default {the session's setting}
+   */
   deferrable?: boolean;
-  /** Cancels the running statement and rolls back, without waiting for the function to return. */
+  /**
+   * Cancels the running statement and rolls back, without waiting for the function to return.
+   *
+   * @default {none}
+   */
   signal?: AbortSignal | undefined;
-  /** Does the same after this many milliseconds, the wait for a connection included. */
+  /**
+   * Aborts the transaction after this many milliseconds, including the wait for a connection.
+   *
+   * @default {no limit}
+   */
   timeoutMs?: number | undefined;
 }
 
@@ -188,7 +200,10 @@ export class PostgresTransaction implements Queryable {
   async *cursor<Row = Record<string, unknown>>(
     text: string,
     parameters?: readonly unknown[],
-    options?: QueryOptions & { batchRows?: number },
+    options?: QueryOptions & {
+      /** The maximum number of rows in a batch. @default {100} */
+      batchRows?: number;
+    },
   ): AsyncGenerator<Row[], void, void> {
     const session = await this.#turn();
     yield* streamWithDeadline(

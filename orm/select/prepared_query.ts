@@ -34,9 +34,13 @@ export interface Compiled {
 export interface StreamOptions {
   /** How many rows are read at a time; 256 by default. */
   batchRows?: number;
-  /** Ends the stream and frees its connection, even while nobody reads. */
+  /** Ends the stream and frees its connection, even while nobody reads. @default {none} */
   signal?: AbortSignal;
-  /** Does the same this many milliseconds after the first read; 0 for no limit. */
+  /**
+   * Ends the stream this many milliseconds after the first read; 0 for no limit.
+   *
+   * @default {the database's `timeoutMs`}
+   */
   timeoutMs?: number;
 }
 

@@ -43,7 +43,10 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
   name: N,
   base: Select<F, S, J>,
   step: (self: Subquery<N, ResultOf<F, S, J>>) => SqlSource,
-  options: { all?: boolean } = {},
+  options: {
+    /** Keeps duplicate rows, with `UNION ALL` in place of `UNION`. @default {false} */
+    all?: boolean;
+  } = {},
 ): Subquery<N, ResultOf<F, S, J>> {
   const info: TableInfo = base.as(name)[TABLE];
   const { source: _, ...rest } = info;

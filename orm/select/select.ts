@@ -26,11 +26,11 @@ import type { Nullable, ResultOf, RowOfSource, Scope, Subquery } from "./row_typ
  * @category Queries
  */
 export interface LockOptions {
-  /** The tables whose rows are locked; all of the query where it is left out. */
+  /** The tables whose rows are locked. @default {all tables of the query} */
   of?: readonly TableBase[];
-  /** Leaves out rows that another transaction has locked. */
+  /** Leaves out rows that another transaction has locked. @default {false} */
   skipLocked?: boolean;
-  /** Fails with code `busy` rather than to wait. */
+  /** Fails with the code `busy` instead of waiting for a lock. @default {false} */
   noWait?: boolean;
 }
 

@@ -54,7 +54,7 @@ export interface SqliteOptions {
    * `count(DISTINCT …)` and infinite bounds to SQLite, and a boolean needs `reads("boolean")`.
    */
   exact?: boolean;
-  /** SQL functions by their names. They cannot be passed to `workers`. */
+  /** SQL functions by their names. They cannot be passed to `workers`. @default {none} */
   functions?: Readonly<
     Record<string, (...values: never[]) => string | number | bigint | Uint8Array | null>
   >;

@@ -15,8 +15,11 @@ export class JsonPathError extends Error {
   /** Always `"JsonPathError"`. */
   override readonly name = "JsonPathError";
   /**
-   * `syntax`: not a query of RFC 9535, or not well-typed; `too-large`: the query is too long, or selects more nodes than
-   * `maxNodes`; `not-streamable`: a filter of a stream looks at the whole document.
+   * The kind of failure:
+   *
+   * - `syntax`: the text is not a well-typed query of RFC 9535;
+   * - `too-large`: the query is too long, or selects more nodes than `maxNodes`;
+   * - `not-streamable`: a filter of a stream refers to the whole document.
    */
   readonly code: "syntax" | "too-large" | "not-streamable";
   /** The position of the error in the query, in UTF-16 units from 0; 0 if it has none. */

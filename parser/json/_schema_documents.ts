@@ -27,8 +27,12 @@ export class JsonSchemaError extends Error {
   /** Always `"JsonSchemaError"`. */
   override readonly name = "JsonSchemaError";
   /**
-   * `not-found`: a reference leads nowhere; `dialect`: it is written for another draft; `invalid`: it breaks the rules for
-   * schemas; `too-deep`: it applies more than 1,000 schemas inside one another.
+   * The kind of failure:
+   *
+   * - `not-found`: a reference cannot be resolved;
+   * - `dialect`: the schema is written for a draft other than 2020-12 or 07;
+   * - `invalid`: the schema is malformed;
+   * - `too-deep`: it applies more than 1,000 nested schemas.
    */
   readonly code: "not-found" | "dialect" | "invalid" | "too-deep";
 

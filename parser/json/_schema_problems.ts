@@ -13,7 +13,10 @@ import { JsonPointer } from "./pointer.ts";
 export interface SchemaIssue {
   /** A JSON Pointer to the part of the value. */
   readonly path: string;
-  /** The keyword that it breaks. */
+  /**
+   * The keyword that it breaks. It is `"false"` where the schema `false` applies, as for a property
+   * that `additionalProperties: false` forbids.
+   */
   readonly keyword: string;
   /** The description of the problem: `must be an integer, not "80"`. */
   readonly message: string;

@@ -17,11 +17,17 @@ export interface EditOptions {
   /** The grammar of the text. `jsonc` by default, which JSON is part of. */
   dialect?: JsonDialect;
   /**
-   * Spaces or the text that indents one level of new values. By default what the text itself uses;
-   * text on one line gets new values on that line.
+   * The number of spaces, or the text, that indents one level of new values. Without it, a text on
+   * one line gets its new values on that line.
+   *
+   * @default {the text's own indentation}
    */
   indent?: number | string;
-  /** If the path leads to an item of an array, insert the value before it instead of replacing it. */
+  /**
+   * If the path leads to an item of an array, insert the value before it instead of replacing it.
+   *
+   * @default {false}
+   */
   insert?: boolean;
 }
 

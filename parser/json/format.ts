@@ -11,9 +11,13 @@ import { type JsonToken, tokenize } from "./tokenize.ts";
  * @category JSON
  */
 export interface FormatOptions extends Pick<ParseOptions, "dialect" | "bom"> {
-  /** Spaces per level (at most 100), or the text that indents one level. Default 2; 0 for one line. */
+  /**
+   * Spaces per level (at most 100), or the text that indents one level; 0 for one line.
+   *
+   * @default {2}
+   */
   indent?: number | string;
-  /** Order of members, as for `stringify()`. */
+  /** Order of members, as for `stringify()`. @default {"insertion"} */
   keyOrder?: StringifyOptions["keyOrder"];
 }
 

@@ -23,7 +23,12 @@ import {
 export class IRegexpError extends Error {
   /** Always `"IRegexpError"`. */
   override readonly name = "IRegexpError";
-  /** `syntax`: not an I-Regexp; `too-large`: more than 20,000 states. */
+  /**
+   * The kind of failure:
+   *
+   * - `syntax`: the pattern is not an I-Regexp;
+   * - `too-large`: the pattern needs more than 20,000 states.
+   */
   readonly code: "syntax" | "too-large";
   /** The position of the error, in UTF-16 units from 0. */
   readonly offset: number;

@@ -16,7 +16,12 @@ import { stringify, type StringifyOptions } from "./stringify.ts";
 export interface JsonLinesParseOptions extends Omit<ParseOptions, "dialect"> {
   /** Longest line in bytes; 67,108,864 by default. */
   maxLineBytes?: number;
-  /** Receives the error of a line that is not JSON, which is then left out. Without it the first such line ends the stream. */
+  /**
+   * Receives the error of a line that is not JSON, which is then left out. Without it the first
+   * such line ends the stream.
+   *
+   * @default {a bad line fails the stream}
+   */
   onError?: (error: JsonSyntaxError) => void;
 }
 

@@ -25,30 +25,47 @@ export interface ParseOptions {
   /** The grammar. `json` by default. */
   dialect?: JsonDialect;
   /**
-   * The handling of a repeated key: the `last` (default) or the `first` value stays, it is an `error`, or
-   * `all` values are kept in a `RepeatedMembers`.
+   * The handling of a repeated key: the `last` (default) or the `first` value stays, it is an
+   * `error`, or `all` values are kept in a `RepeatedMembers`.
+   *
+   * @default {"last"}
    */
   duplicateKeys?: "last" | "first" | "error" | "all";
   /**
-   * The type of parsed numbers: a `number` (default; the nearest double, so `1e400` is Infinity and `-0` stays -0), a
-   * `bigint` for an integer that no double holds exactly and a number otherwise, or its `source` text in a `JsonNumber`.
+   * The type of parsed numbers: a `number` (default; the nearest double, so `1e400` is Infinity and
+   * `-0` stays -0), a `bigint` for an integer that no double holds exactly and a number otherwise,
+   * or its `source` text in a `JsonNumber`.
+   *
+   * @default {"number"}
    */
   numbers?: "number" | "bigint" | "source";
   /**
-   * The handling of an escaped lone surrogate: `allow` (default) keeps it as RFC 8259 permits, `error`
-   * refuses it as I-JSON (RFC 7493) does, `replace` makes it U+FFFD.
+   * The handling of an escaped lone surrogate: `allow` (default) keeps it as RFC 8259 permits,
+   * `error` refuses it as I-JSON (RFC 7493) does, `replace` makes it U+FFFD.
+   *
+   * @default {"allow"}
    */
   loneSurrogates?: "allow" | "error" | "replace";
-  /** The handling of a byte order mark at the start: `error` (default) or `skip`. JSON5 always skips it. */
+  /**
+   * The handling of a byte order mark at the start: `error` (default) or `skip`. JSON5 always skips
+   * it.
+   *
+   * @default {"error"}
+   */
   bom?: "error" | "skip";
   /**
-   * The maximum nesting depth. No limit by default: nothing here recurses, so a million levels
-   * cost memory only. Set it where the value goes on to code that does recurse.
+   * The maximum nesting depth. The parser does not recurse, so deep nesting costs only memory. Set
+   * a limit if you pass the value to code that does recurse.
+   *
+   * @default {Infinity}
    */
   maxDepth?: number;
   /**
-   * Called for every value from the inside out, with its key or index as text and the object or array that holds it as `this`; what it
-   * returns takes the value's place, undefined removes it. Streams and documents ignore it.
+   * Called for every value from the inside out, with its key or index as text and the object or
+   * array that holds it as `this`; what it returns takes the value's place, undefined removes it.
+   * Streams and documents ignore it.
+   *
+   * @default {none}
    */
   reviver?: (this: unknown, key: string, value: unknown) => unknown;
 }

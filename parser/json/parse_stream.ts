@@ -30,8 +30,10 @@ import { JsonPointer } from "./pointer.ts";
  */
 export interface JsonParseStreamOptions extends ParseOptions {
   /**
-   * The values to take out of the document: a JSON Pointer (`/items/3`, one value), or a JSONPath (`$.items[*]`, its values
-   * in document order). Without it the values are whole documents.
+   * The values to take out of the document: a JSON Pointer (`/items/3`, one value), or a JSONPath
+   * (`$.items[*]`, its values in document order). Without it the values are whole documents.
+   *
+   * @default {none}
    */
   select?: string | JsonPointer | JsonPath;
   /** Accept any number of documents, one after the other. One by default. */

@@ -42,7 +42,14 @@ export interface PatchOptions {
 export class JsonPatchError extends Error {
   /** Always `"JsonPatchError"`. */
   override readonly name = "JsonPatchError";
-  /** The cause: a malformed operation, a path that leads nowhere, a `test` that failed, or `maxCopiedNodes`. */
+  /**
+   * The kind of failure:
+   *
+   * - `invalid`: an operation is malformed;
+   * - `not_found`: a path does not exist;
+   * - `test_failed`: a `test` operation found another value;
+   * - `too_large`: the patch copies more than `maxCopiedNodes`.
+   */
   readonly code: "invalid" | "not_found" | "test_failed" | "too_large";
   /** The index of the operation in the patch. */
   readonly index: number;

@@ -16,7 +16,12 @@ import { setMember } from "../../_internal/records.ts";
 export class JsonPointerError extends Error {
   /** Always `"JsonPointerError"`. */
   override readonly name = "JsonPointerError";
-  /** `syntax`: not a JSON Pointer; `not-found`: a part of the path does not exist. */
+  /**
+   * The kind of failure:
+   *
+   * - `syntax`: the text is not a JSON Pointer;
+   * - `not-found`: a part of the path does not exist.
+   */
   readonly code: "syntax" | "not-found";
   /** The pointer's text. */
   readonly pointer: string;

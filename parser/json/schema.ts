@@ -40,13 +40,18 @@ export type { SchemaIssue } from "./_schema_problems.ts";
  * @category JSON Schema
  */
 export interface JsonSchemaOptions {
-  /** Other schemas that references lead to, by URI. Nothing is fetched. */
+  /** Other schemas that references lead to, by URI. Nothing is fetched. @default {none} */
   documents?: Readonly<Record<string, unknown>>;
-  /** The base URI of relative references. The schema's own `$id` takes precedence. */
+  /**
+   * The base URI of relative references. The schema's own `$id` takes precedence.
+   *
+   * @default {"schema:/document"}
+   */
   uri?: string;
   /**
-   * The draft of a schema without `$schema`. By default that is `"2020-12"`, and the `documents`
-   * have the draft of the schema.
+   * The draft of a schema without `$schema`.
+   *
+   * @default {`"2020-12"`; `documents` follow the main schema}
    */
   draft?: "2020-12" | "07";
   /**

@@ -10,16 +10,24 @@ import { JSON_NUMBER, JsonNumber, RepeatedMembers } from "./value.ts";
  * @category JSON
  */
 export interface StringifyOptions {
-  /** Spaces per level (at most 100), or the text that indents one level. None by default: one line. */
+  /**
+   * Spaces per level (at most 100), or the text that indents one level.
+   *
+   * @default {none: one line}
+   */
   indent?: number | string;
   /**
-   * Order of members: `insertion` (default), `sorted` by UTF-16 code units as RFC 8785 sorts, or a comparison of two
-   * keys.
+   * Order of members: `insertion` (default), `sorted` by UTF-16 code units as RFC 8785 sorts, or a
+   * comparison of two keys.
+   *
+   * @default {"insertion"}
    */
   keyOrder?: "insertion" | "sorted" | ((a: string, b: string) => number);
   /**
-   * The output for NaN and the infinities: `null` (default, as `JSON.stringify` does), an `error`, or the `literal` that JSON5 has for
-   * them.
+   * The output for NaN and the infinities: `null` (default, as `JSON.stringify` does), an `error`,
+   * or the `literal` that JSON5 has for them.
+   *
+   * @default {"null"}
    */
   nonFinite?: "null" | "error" | "literal";
 }
@@ -42,7 +50,13 @@ export interface StringifyOptions {
 export class JsonValueError extends TypeError {
   /** Always `"JsonValueError"`. */
   override readonly name = "JsonValueError";
-  /** `cycle`: the value contains itself; `not-json`: no JSON form; `non-finite`: NaN or infinite. */
+  /**
+   * The kind of failure:
+   *
+   * - `cycle`: the value contains itself;
+   * - `not-json`: the value has no JSON form;
+   * - `non-finite`: a number is NaN or infinite.
+   */
   readonly code: "cycle" | "not-json" | "non-finite";
 
   /** Made by `stringify()`. */

@@ -72,9 +72,13 @@ export interface JsonToken {
 export interface TokenizeOptions {
   /** The grammar. `json` by default. */
   dialect?: JsonDialect;
-  /** Yield comments too; they are left out by default. */
+  /** Also yields comments. @default {false} */
   comments?: boolean;
-  /** The handling of a byte order mark at the start: `error` (default) or `skip`. */
+  /**
+   * The handling of a byte order mark at the start: `error` (default) or `skip`.
+   *
+   * @default {"error"}
+   */
   bom?: "error" | "skip";
   /** The maximum nesting depth; no limit by default, 1,000,000 in a stream. */
   maxDepth?: number;

@@ -18,13 +18,17 @@ import {
 
 /** The limits of a member. */
 export interface EtcdLimits {
-  /** Bytes in one request. */
+  /** Bytes in one request. @default {1572864} */
   maxRequestBytes: number;
-  /** Conditions, and operations on each branch, of one transaction. */
+  /** Conditions, and operations on each branch, of one transaction. @default {128} */
   maxTxnOperations: number;
-  /** Bytes of keys and values before writes are refused, until the alarm is disarmed. */
+  /**
+   * Bytes of keys and values before writes are refused, until the alarm is disarmed.
+   *
+   * @default {2147483648}
+   */
   quotaBytes: number;
-  /** Watches on one stream. */
+  /** Watches on one stream. @default {100000} */
   maxWatchesPerStream: number;
 }
 

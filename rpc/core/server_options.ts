@@ -31,7 +31,7 @@ export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId
  * @category Server
  */
 export interface RpcServerOptions {
-  /** Services by name, as {@linkcode RpcServer.register} takes them. */
+  /** Services by name, as {@linkcode RpcServer.register} takes them. @default {none} */
   services?: Readonly<Record<string, object>>;
   /**
    * The password that each call must have in its metadata, as `authorization: "Bearer …"`. A call without it fails with the code
@@ -40,22 +40,38 @@ export interface RpcServerOptions {
   password?: string;
   /** Codecs that clients may choose from. @default {MessagePack, JSON, CBOR} */
   codecs?: readonly RpcCodec[];
-  /** Run around every call, the first one outermost. For a stream they return before its first item: see `mapError`. */
+  /**
+   * Run around every call, the first one outermost. For a stream they return before its first item:
+   * see `mapError`.
+   *
+   * @default {none}
+   */
   interceptors?: readonly RpcServerInterceptor[];
   /**
-   * Returns the error that the client gets in place of one that a method, its stream, a schema or an interceptor threw. Use it to hide
-   * internal errors: unlike an interceptor, it also sees errors in the middle of a stream.
+   * Returns the error that the client gets in place of one that a method, its stream, a schema or
+   * an interceptor threw. Use it to hide internal errors: unlike an interceptor, it also sees
+   * errors in the middle of a stream.
+   *
+   * @default {errors are not replaced}
    */
   mapError?: (error: unknown, context: RpcContext) => unknown;
   /** The properties of a thrown error that are sent beside its name, message, `code` and causes, such as `status`; `true` for all its own enumerable ones. @default {none} */
   errorFields?: readonly string[] | true;
-  /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}. */
+  /**
+   * Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<RpcServerLimits>;
   /** Takes what happens to connections, and each error that a method throws. @default {nothing is logged} */
   log?: (entry: RpcLogEntry) => void;
   /** The time for deadlines, timeouts, latencies and the log. @default {the system's clock} */
   clock?: Clock;
-  /** Records a span for each call. A caller's trace is continued without one too. */
+  /**
+   * Records a span for each call. A caller's trace is continued without one too.
+   *
+   * @default {none}
+   */
   tracer?: Tracer;
 }
 

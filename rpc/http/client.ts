@@ -38,15 +38,20 @@ import {
  * @category Clients
  */
 export interface HttpRpcClientOptions {
-  /** The headers of each request. A function is called for each request, so that it can renew a token. */
+  /**
+   * The headers of each request. A function is called for each request, so that it can renew a
+   * token.
+   *
+   * @default {none}
+   */
   headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
   /** Whether a browser's requests carry cookies. Another origin needs `include`. @default {"same-origin"} */
   credentials?: "omit" | "same-origin" | "include";
   /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
   timeoutMs?: number;
-  /** Goes along with every call. */
+  /** Goes along with every call. @default {none} */
   metadata?: Readonly<Record<string, string>>;
-  /** Run around every call, the first one outermost. */
+  /** Run around every call, the first one outermost. @default {none} */
   interceptors?: readonly RpcClientInterceptor[];
   /** How often a call is sent again after a server that is closing or overloaded has refused to start it. @default {5} */
   retries?: number;
@@ -56,7 +61,7 @@ export interface HttpRpcClientOptions {
   maxMessageBytes?: number;
   /** Sends a request. In a test, pass `app.fetch` or `server.post`. @default {the global fetch} */
   fetch?: (request: Request) => Response | Promise<Response>;
-  /** Closes the client when it aborts. */
+  /** Closes the client when it aborts. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -67,7 +67,14 @@ export class RpcHandler implements AsyncDisposable {
   register<Service extends object, Schemas extends MethodSchemas = MethodSchemas>(
     name: string,
     service: Service & NoInfer<Fitting<Service, Schemas>>,
-    options: Omit<RegisterOptions, "schemas"> & { schemas?: Schemas } = {},
+    options: Omit<RegisterOptions, "schemas"> & {
+      /**
+       * The schemas of each method's arguments; see {@linkcode RegisterOptions}.
+       *
+       * @default {arguments are not checked}
+       */
+      schemas?: Schemas;
+    } = {},
   ): this {
     this.#host.register(name, service, options);
     return this;
@@ -91,8 +98,6 @@ export class RpcHandler implements AsyncDisposable {
   /**
    * Refuses new calls, and waits for the running ones.
    *
-   * @param options.timeoutMs The longest wait, in milliseconds; by default the limit `shutdownTimeoutMs`.
-   *
    * @example
    * ```ts
    * import { RpcHandler } from "@groundwork/std/rpc/http";
@@ -104,7 +109,10 @@ export class RpcHandler implements AsyncDisposable {
    * assertEquals(handler.stats().active, 0);
    * ```
    */
-  async close(options: { timeoutMs?: number } = {}): Promise<void> {
+  async close(options: {
+    /** The longest wait for running calls. @default {the limit `shutdownTimeoutMs`} */
+    timeoutMs?: number;
+  } = {}): Promise<void> {
     const { clock, deadlines, limits } = this.#host;
     const { timeoutMs = limits.shutdownTimeoutMs } = checkOptions("close()", options, CLOSE_RULES);
     await deadline(this.#requests.drain(), timeoutMs, () => {}, clock);

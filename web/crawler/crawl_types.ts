@@ -2,17 +2,17 @@ import type { DialOptions } from "../http_client/internal.ts";
 
 /** The bounds of a crawl. */
 export interface CrawlLimits {
-  /** The most URLs that are visited, redirects and errors included. */
+  /** The most URLs that are visited, redirects and errors included. @default {100000} */
   urls: number;
-  /** The approximate size of all results, which are held in memory. */
+  /** The approximate size of all results, which are held in memory. @default {268435456} */
   resultBytes: number;
-  /** The largest page, after decompression. */
+  /** The largest page, after decompression. @default {10485760} */
   bodyBytes: number;
-  /** The most distinct links kept of one page; fragments do not count. */
+  /** The most distinct links kept of one page; fragments do not count. @default {10000} */
   links: number;
-  /** The most redirects in a row. */
+  /** The most redirects in a row. @default {10} */
   redirects: number;
-  /** The time for one attempt, from connecting to the body's end. */
+  /** The time for one attempt, from connecting to the body's end. @default {30000} */
   timeoutMs: number;
 }
 

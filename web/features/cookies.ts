@@ -41,7 +41,11 @@ export function withCookies(c: Context): Context {
  * @category Middleware
  */
 export interface CookiesOptions {
-  /** Keys for signed cookies, of at least 16 characters. The first signs, and all of them verify. */
+  /**
+   * Keys for signed cookies, of at least 16 characters. The first signs, and all of them verify.
+   *
+   * @default {none: cookies cannot be signed}
+   */
   keys?: readonly string[];
 }
 

@@ -23,11 +23,11 @@ export type Resolver = (hostname: string) => readonly string[] | Promise<readonl
  * @category Clients
  */
 export interface ClientTlsOptions {
-  /** Authorities to trust beside those of the system. */
+  /** Authorities to trust beside those of the system. @default {none} */
   caCerts?: string[];
-  /** The client's own certificate chain. */
+  /** The client's own certificate chain. @default {none} */
   cert?: string;
-  /** The key of {@linkcode cert}. */
+  /** The key of {@linkcode cert}. @default {none} */
   key?: string;
 }
 
@@ -65,15 +65,17 @@ export interface DialOptions {
   /** Called for each new connection to a name. @default {the system's resolver} */
   resolve?: Resolver;
   /**
-   * Called with each resolved address, and with an address in a URL, before any is dialed. Only those
-   * for which it returns `true` are, and the name is not resolved again in between.
+   * Called with each resolved address, and with an address in a URL, before any is dialed. Only
+   * those for which it returns `true` are, and the name is not resolved again in between.
+   *
+   * @default {every address is allowed}
    */
   checkAddress?: (address: string, hostname: string, port: number) => boolean | Promise<boolean>;
   /** Opens the connections. @default {sockets of the system} */
   dial?: Dialer;
-  /** Certificates. */
+  /** Certificates. @default {the system's authorities, and no client certificate} */
   tls?: ClientTlsOptions;
-  /** A Unix socket to connect to, whatever the URL's host. */
+  /** A Unix socket to connect to, whatever the URL's host. @default {none} */
   socketPath?: string;
 }
 

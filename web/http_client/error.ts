@@ -1,6 +1,19 @@
 /**
- * The reason for an {@linkcode HttpClientError}. The timeouts are named after their limits in
- * {@linkcode HttpClientLimits}.
+ * The reason for an {@linkcode HttpClientError}. {@linkcode HttpClientLimits} has the limits.
+ *
+ * - `name_not_resolved`: the DNS lookup failed;
+ * - `address_refused`: `checkAddress` allowed none of the host's addresses;
+ * - `connect_failed`: the connection or its TLS handshake failed;
+ * - `connect_timeout`: connecting took longer than `connectTimeoutMs`;
+ * - `queue_full`: `queuedRequests` requests are already waiting for this origin;
+ * - `queue_timeout`: no connection became free within `queueTimeoutMs`;
+ * - `write_timeout`: the server read nothing for `writeTimeoutMs`;
+ * - `head_timeout`: the response's headers did not arrive within `headTimeoutMs`;
+ * - `body_timeout`: the response's body stalled for `bodyTimeoutMs`;
+ * - `connection_lost`: the connection ended before the response did;
+ * - `invalid_response`: the response is not valid HTTP;
+ * - `body_too_large`: the body exceeds `bodyBytes`;
+ * - `closed`: the client is closed.
  *
  * @category Clients
  */
@@ -46,7 +59,10 @@ export class HttpClientError extends Error {
   constructor(
     code: HttpClientErrorCode,
     message: string,
-    options: ErrorOptions & { unprocessed?: boolean } = {},
+    options: ErrorOptions & {
+      /** Whether the server certainly did not process the request. @default {false} */
+      unprocessed?: boolean;
+    } = {},
   ) {
     super(message, options);
     this.code = code;

@@ -30,7 +30,11 @@ export type { HttpClientResponse } from "./response.ts";
  * @category Clients
  */
 export interface HttpClientOptions extends DialOptions {
-  /** Sizes and timeouts; those not given are {@linkcode DEFAULT_HTTP_CLIENT_LIMITS}. */
+  /**
+   * Sizes and timeouts; those not given are {@linkcode DEFAULT_HTTP_CLIENT_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<HttpClientLimits>;
   /** Speaks HTTP/2 only: by ALPN with TLS, with prior knowledge without. @default {false} */
   http2?: boolean;
@@ -53,16 +57,19 @@ export interface HttpClientRequestInit {
   method?: string;
   /**
    * The header fields. `Host` replaces the URL's, `Upgrade` asks for another protocol, and
-   * `Content-Length` is checked against a stream. `Connection` and `Transfer-Encoding` are left out.
+   * `Content-Length` is checked against a stream. `Connection` and `Transfer-Encoding` are left
+   * out.
+   *
+   * @default {none}
    */
   headers?: HeadersInit;
-  /** The body. A stream is sent in chunks unless `Content-Length` is given. */
+  /** The body. A stream is sent in chunks unless `Content-Length` is given. @default {none} */
   body?: string | Uint8Array | ReadableStream<Uint8Array> | null;
-  /** Called for the fields behind a body that is sent in chunks, at its end. */
+  /** Called for the fields behind a body that is sent in chunks, at its end. @default {none} */
   trailers?: () => HeadersInit | Promise<HeadersInit>;
-  /** Cancels the request and the reading of its response. */
+  /** Cancels the request and the reading of its response. @default {none} */
   signal?: AbortSignal | undefined;
-  /** Called with interim responses, such as 103 Early Hints. */
+  /** Called with interim responses, such as 103 Early Hints. @default {none} */
   onInterim?: (status: number, headers: Headers) => void;
 }
 

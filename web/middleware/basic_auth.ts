@@ -30,11 +30,13 @@ const POLICY = {
  * @category Cookies and logins
  */
 export interface BasicAuthOptions {
-  /** Passwords by user name. */
+  /** Passwords by user name. @default {required without `verify`} */
   users?: Readonly<Record<string, string>>;
   /**
-   * Decides itself: only `true` lets in. It must take care that its time does not tell what was
-   * right.
+   * Checks the credentials, and returns `true` to admit the request. Compare secrets in constant
+   * time.
+   *
+   * @default {a comparison with `users`}
    */
   verify?: (username: string, password: string, context: Context) => boolean | Promise<boolean>;
   /**

@@ -34,11 +34,12 @@ const POLICY = {
  * @category Cookies and logins
  */
 export interface BearerAuthOptions {
-  /** The token, or a list of valid ones. */
+  /** The token, or a list of valid ones. @default {required without `verify`} */
   token?: string | readonly string[];
   /**
-   * Decides itself: only `true` lets in. It must take care that its time does not tell how much was
-   * right.
+   * Checks the token, and returns `true` to admit the request. Compare secrets in constant time.
+   *
+   * @default {a comparison with `token`}
    */
   verify?: (token: string, context: Context) => boolean | Promise<boolean>;
   /**

@@ -49,9 +49,17 @@ export interface CorsOptions {
   methods?: readonly string[];
   /** The headers a preflight allows; by default those that it asks for. */
   allowHeaders?: readonly string[];
-  /** The headers of the response that scripts may read, beyond the ones they always may. */
+  /**
+   * The headers of the response that scripts may read, beyond the ones they always may.
+   *
+   * @default {none}
+   */
   exposeHeaders?: readonly string[];
-  /** How long a browser may keep the answer to a preflight, in seconds. */
+  /**
+   * How long a browser may keep the answer to a preflight, in seconds.
+   *
+   * @default {not sent, so the browser decides}
+   */
   maxAgeSeconds?: number;
   /**
    * Whether requests may carry cookies and credentials. Not together with the origin `"*"`.

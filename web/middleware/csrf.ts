@@ -20,7 +20,11 @@ const POLICY = {
  * @category Middleware
  */
 export interface CsrfOptions {
-  /** Other origins whose pages may send requests that change something, scheme and port included. */
+  /**
+   * Other origins whose pages may send requests that change something, scheme and port included.
+   *
+   * @default {none}
+   */
   trustedOrigins?: readonly string[];
 }
 

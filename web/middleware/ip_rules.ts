@@ -21,7 +21,7 @@ const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyL
 export interface IpRulesOptions {
   /** The addresses that are admitted; all by default. */
   allow?: readonly string[];
-  /** The addresses that are refused, even if `allow` includes them. */
+  /** The addresses that are refused, even if `allow` includes them. @default {none} */
   deny?: readonly string[];
 }
 

@@ -69,7 +69,17 @@ export interface JwtClaims {
 type RegisteredClaims = Pick<JwtClaims, "iss" | "sub" | "aud" | "exp" | "nbf" | "iat" | "jti">;
 
 /**
- * Why a token was refused.
+ * The reason for refusing a token:
+ *
+ * - `malformed`: it cannot be decoded, or has a `crit` header;
+ * - `wrong_algorithm`: its `alg` is not an allowed algorithm;
+ * - `unknown_key`: the key set has no key for it;
+ * - `bad_signature`: its signature does not match;
+ * - `expired`: its `exp` has passed, even allowing for `clockSkewSeconds`;
+ * - `not_yet_valid`: its `nbf` is in the future, even allowing for `clockSkewSeconds`;
+ * - `wrong_issuer`: its `iss` does not match `issuer`;
+ * - `wrong_audience`: its `aud` does not match `audience`;
+ * - `missing_claim`: it lacks one of `requiredClaims`.
  *
  * @category Cookies and logins
  */
@@ -132,9 +142,13 @@ export interface VerifyJwtOptions {
   algorithm: JwtAlgorithm | readonly JwtAlgorithm[];
   /** The key that the signature has to fit, or a set of them. */
   key: JwtKey | JwtKeySet;
-  /** The required issuer, or a list of accepted ones. */
+  /** The required issuer, or a list of accepted ones. @default {not checked} */
   issuer?: string | readonly string[];
-  /** The required audience, or a list of which the token must name at least one. */
+  /**
+   * The required audience, or a list of which the token must name at least one.
+   *
+   * @default {not checked}
+   */
   audience?: string | readonly string[];
   /**
    * How far the clocks of issuer and verifier may be apart, in seconds.
@@ -208,7 +222,12 @@ function encodeJson(value: unknown): string {
  */
 export async function signJwt(
   claims: JwtClaims,
-  options: { algorithm: JwtAlgorithm; key: JwtKey; keyId?: string },
+  options: {
+    algorithm: JwtAlgorithm;
+    key: JwtKey;
+    /** The `kid` in the token's header. @default {none} */
+    keyId?: string;
+  },
 ): Promise<string> {
   refuseBareSecret("signJwt", "claims", options);
   const { algorithm, key, keyId } = checkOptions("signJwt()", options, SIGN_RULES, SIGN_POLICY);
@@ -441,7 +460,7 @@ function checkKey({ algorithm, key }: VerifyJwtOptions): void {
  * @category Cookies and logins
  */
 export interface JwtAuthOptions extends VerifyJwtOptions {
-  /** Takes the token from elsewhere than `Authorization: Bearer`. */
+  /** Reads the token from a request. @default {the header `Authorization: Bearer`} */
   token?: (context: Context) => string | undefined;
 }
 

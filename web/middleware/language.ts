@@ -21,9 +21,9 @@ const POLICY = {
 export interface LanguageOptions {
   /** The languages that there are, such as `en` or `de-CH`, the default first. */
   supported: readonly string[];
-  /** A query parameter that chooses before all else. */
+  /** A query parameter that chooses before all else. @default {none} */
   query?: string;
-  /** A cookie that chooses before the browser's setting. */
+  /** A cookie that chooses before the browser's setting. @default {none} */
   cookie?: string;
 }
 

@@ -23,7 +23,11 @@ export interface LoggerOptions {
    * @default {standard output, without ever waiting for its reader}
    */
   write?: (line: string) => void;
-  /** Takes an entry with fields instead of a line; see {@linkcode consoleLog}. */
+  /**
+   * Takes an entry with fields instead of a line; see {@linkcode consoleLog}.
+   *
+   * @default {lines go to `write`}
+   */
   log?: Log;
 }
 

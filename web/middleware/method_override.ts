@@ -24,7 +24,7 @@ export interface MethodOverrideOptions {
    * @default {"_method"}
    */
   field?: string | false;
-  /** A header that names the method, such as `x-http-method-override`. */
+  /** A header that names the method, such as `x-http-method-override`. @default {none} */
   header?: string;
 }
 

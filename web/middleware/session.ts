@@ -47,8 +47,10 @@ export interface SessionStore {
  */
 export interface SessionOptions {
   /**
-   * Keeps sessions in a cookie that is signed with the first of these keys, and read with all: nothing
-   * is stored on the server. The client can read it, and it holds some 3 KB.
+   * Keeps sessions in a cookie that is signed with the first of these keys, and read with all:
+   * nothing is stored on the server. The client can read it, and it holds some 3 KB.
+   *
+   * @default {sessions are kept in `store`}
    */
   keys?: readonly string[];
   /**
@@ -73,7 +75,7 @@ export interface SessionOptions {
    * @default {"session"}
    */
   name?: string;
-  /** How the cookie is set, apart from its age. */
+  /** How the cookie is set, apart from its age. @default {the defaults of `CookieOptions`} */
   cookie?: Omit<CookieOptions, "maxAgeSeconds" | "expires" | "signed">;
 }
 

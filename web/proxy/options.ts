@@ -130,7 +130,7 @@ export interface ProxyCacheRules {
  * @category Reverse proxy
  */
 export interface ForwardOptions {
-  /** The servers. */
+  /** The servers. @default {none} */
   upstreams?: readonly (string | UpstreamOptions)[];
   /** How one of them is chosen. @default {"round-robin"} */
   balance?: BalanceStrategy;
@@ -140,7 +140,7 @@ export interface ForwardOptions {
   stickyCookie?: string;
   /** Active health checks. @default {none} */
   healthCheck?: HealthCheckOptions;
-  /** Passive health checks. */
+  /** Passive health checks. @default {on, with its own defaults} */
   circuitBreaker?: CircuitBreakerOptions;
   /** Statuses that count as failures, for retries and the circuit breaker. @default {none} */
   failureStatuses?: readonly number[];
@@ -158,17 +158,23 @@ export interface ForwardOptions {
    */
   preservePath?: boolean;
   /**
-   * Fields to set on requests, `Host` included, or to remove where the value is `null`. A route's own
-   * replace those that the top level sets, but the top level's removals still apply. Values may hold
-   * `$remote_addr`, `$remote_user`, `$scheme`, `$host`, `$http_host`, `$request_method` and
+   * Fields to set on requests, `Host` included, or to remove where the value is `null`. A route's
+   * own replace those that the top level sets, but the top level's removals still apply. Values may
+   * hold `$remote_addr`, `$remote_user`, `$scheme`, `$host`, `$http_host`, `$request_method` and
    * `$request_uri`, as in nginx.
+   *
+   * @default {none}
    */
   requestHeaders?: Readonly<Record<string, string | null>>;
-  /** The same for responses, the proxy's own included. */
+  /** The same for responses, the proxy's own included. @default {none} */
   responseHeaders?: Readonly<Record<string, string | null>>;
-  /** Timeouts and connections, for each upstream. */
+  /** Timeouts and connections, for each upstream. @default {each limit's own default} */
   limits?: Partial<HttpClientLimits>;
-  /** Certificates for upstreams with TLS. */
+  /**
+   * Certificates for upstreams with TLS.
+   *
+   * @default {the system's authorities, and no client certificate}
+   */
   tls?: ClientTlsOptions;
   /** Compresses responses, as `compress()` does. @default {false} */
   compress?: boolean | CompressOptions;
@@ -230,15 +236,24 @@ export interface ProxyCacheOptions {
  * @category Reverse proxy
  */
 export interface ReverseProxyOptions extends ForwardOptions {
-  /** Routes, which inherit the {@linkcode ForwardOptions} that they leave out. */
+  /** Routes, which inherit the {@linkcode ForwardOptions} that they leave out. @default {none} */
   routes?: readonly ProxyRoute[];
-  /** Proxies in front whose `Forwarded` and `X-Forwarded-*` are trusted, as for `serve()`. */
+  /**
+   * Proxies in front whose `Forwarded` and `X-Forwarded-*` are trusted, as for `serve()`.
+   *
+   * @default {no proxy is trusted}
+   */
   trustedProxies?: readonly string[];
   /** Caches responses. @default {false} */
   cache?: boolean | ProxyCacheOptions;
   /** Takes failed requests and changes of health. @default {none} */
   log?: Log;
-  /** Takes the durations of requests by route, and the counts of upstreams and cache. A reload keeps it. */
+  /**
+   * Takes the durations of requests by route, and the counts of upstreams and cache. A reload keeps
+   * it.
+   *
+   * @default {none}
+   */
   metrics?: Metrics;
   /** Times the cache, health checks and circuit breakers. A reload keeps it. @default {the real time} */
   clock?: Clock;
@@ -247,8 +262,11 @@ export interface ReverseProxyOptions extends ForwardOptions {
   /** Opens connections. @default {sockets of the system} */
   dial?: Dialer;
   /**
-   * Called with an upstream's URL and 1 when a request is sent there, and with -1 when its response or tunnel
-   * has ended, also after a reload has removed the upstream: a server can be stopped once its sum is 0.
+   * Called with an upstream's URL and 1 when a request is sent there, and with -1 when its response
+   * or tunnel has ended, also after a reload has removed the upstream: a server can be stopped once
+   * its sum is 0.
+   *
+   * @default {none}
    */
   onActive?: (upstream: string, change: 1 | -1) => void;
 }

@@ -25,7 +25,11 @@ export interface ProxyOptions {
    * @default {those of the request}
    */
   path?: string;
-  /** Headers to set on the request, or to leave out where the value is `undefined`. */
+  /**
+   * Headers to set on the request, or to leave out where the value is `undefined`.
+   *
+   * @default {none}
+   */
   headers?: Readonly<Record<string, string | undefined>>;
   /**
    * How long the upstream may take until its response begins, in milliseconds; 504 beyond.
@@ -33,7 +37,11 @@ export interface ProxyOptions {
    * @default {60000}
    */
   timeoutMs?: number;
-  /** Where the request came from; {@linkcode Context} knows it. */
+  /**
+   * Where the request came from; {@linkcode Context} knows it.
+   *
+   * @default {the context's, if you pass a `Context`}
+   */
   info?: Pick<ConnectionInfo, "remoteAddr" | "secure">;
   /**
    * Sends the request.

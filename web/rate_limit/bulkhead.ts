@@ -72,7 +72,10 @@ export class Bulkhead {
    */
   async run<Result>(
     task: () => Result | Promise<Result>,
-    options: { signal?: AbortSignal } = {},
+    options: {
+      /** Cancels the operation. @default {none} */
+      signal?: AbortSignal;
+    } = {},
   ): Promise<Result> {
     const { signal } = checkOptions("Bulkhead.run()", options, RUN_RULES);
     signal?.throwIfAborted();

@@ -1,5 +1,8 @@
 /**
- * The reason for an {@linkcode OverloadError}.
+ * The reason for an {@linkcode OverloadError}:
+ *
+ * - `queue_full`: too many callers are already waiting;
+ * - `queue_timeout`: the caller has waited too long.
  *
  * @category Rate limits
  */

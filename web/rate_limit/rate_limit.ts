@@ -77,7 +77,13 @@ export class TokenBucket extends MemoryRateLimiter {
  */
 export class LeakyBucket extends MemoryRateLimiter {
   /** Makes buckets that hold `capacity` units and leak `rate` units a second. */
-  constructor(options: SteadyRateOptions & { rate: number; capacity?: number });
+  constructor(
+    options: SteadyRateOptions & {
+      rate: number;
+      /** The number of units that a bucket holds. @default {1} */
+      capacity?: number;
+    },
+  );
   /** Takes `rate` and `capacity` by position. */
   constructor(rate: number, capacity?: number, options?: SteadyRateOptions);
   constructor(...given: unknown[]) {

@@ -25,15 +25,21 @@ const POLICY = { guards: ["key"] };
  */
 export interface RateLimitOptions {
   /**
-   * Returns the key whose quota a request uses. Without it, or where it returns nothing, that is the client's
-   * address (for IPv6 its /64 network). Behind a proxy, set `trustedProxies`.
+   * Returns the key whose quota a request uses. Without it, or where it returns nothing, that is
+   * the client's address (for IPv6 its /64 network). Behind a proxy, set `trustedProxies`.
+   *
+   * @default {the client's address}
    */
   key?: (context: Context) => string | null | undefined | Promise<string | null | undefined>;
   /** Returns the units that a request takes, from 1 to the limit; 1 by default. */
   cost?: (context: Context) => number;
   /** The policy's name in the response, where several limits apply; `"default"` by default. */
   name?: string;
-  /** Called if a shared limiter fails. `true` lets the request pass; otherwise it is a 500. */
+  /**
+   * Called if a shared limiter fails. `true` lets the request pass; otherwise it is a 500.
+   *
+   * @default {a failure is a 500}
+   */
   allowOnError?: (error: unknown, context: Context) => boolean;
   /**
    * How long a request waits for a shared limiter before `allowOnError` is called with a

@@ -30,7 +30,7 @@ export interface RateLimitDecision extends RateLimitStatus {
  * @category Rate limits
  */
 export interface RateLimitWaitOptions {
-  /** Ends the wait with the signal's reason. */
+  /** Ends the wait with the signal's reason. @default {none} */
   signal?: AbortSignal | undefined;
   /** The units to take; 1 by default. */
   cost?: number;

@@ -38,7 +38,12 @@ export class SharedMemoryRateLimitStore implements RateLimitStore {
    * Makes the buffer to send to each thread, for `maxKeys` (65,536) states of `stateLength` (4)
    * numbers. Only a {@linkcode SlidingLog} needs longer ones: `2 * limit + 2`.
    */
-  static allocate(options: { maxKeys?: number; stateLength?: number } = {}): SharedArrayBuffer {
+  static allocate(options: {
+    /** The number of keys that the buffer has room for. @default {65536} */
+    maxKeys?: number;
+    /** The count of numbers in each key's state. @default {4} */
+    stateLength?: number;
+  } = {}): SharedArrayBuffer {
     options = checkOptions(OWNER, options, RULES);
     const sets = Math.ceil((options.maxKeys ?? 65_536) / SLOTS);
     const stateLength = options.stateLength ?? 4;

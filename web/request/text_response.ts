@@ -32,7 +32,7 @@ export class TextResponse {
     this.#contentType = contentType;
   }
 
-  /** Returns `undefined` for a status that cannot have a body: the constructor has words for that. */
+  /** Returns `undefined` if the status forbids a body, so that `new Response()` can throw. */
   static of(text: string, status: number, contentType: string): Response | undefined {
     if (!mayHaveBody(status)) return undefined;
     // A subclass that has replaced the global one may do anything, and inherits members that we would miss.

@@ -35,9 +35,13 @@ export interface TlsOptions {
  * @category Server
  */
 export interface ServeOptions {
-  /** Starts the shutdown when it aborts. */
+  /** Starts the shutdown when it aborts. @default {none} */
   signal?: AbortSignal;
-  /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_HTTP1_LIMITS}. */
+  /**
+   * Bounds on what clients may do; those not given are {@linkcode DEFAULT_HTTP1_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<Http1Limits>;
   /**
    * How long a shutdown waits for running requests and their `waitUntil()`, in milliseconds.
@@ -59,12 +63,17 @@ export interface ServeOptions {
   /**
    * Runs each request in a server span that continues the caller's `traceparent`. For an `App`, the
    * middleware `trace()` does the same and names spans by their route: use one of the two.
+   *
+   * @default {none}
    */
   tracer?: Tracer;
   /**
    * Addresses of the proxies in front of the server, as `10.0.0.7`, `10.0.0.0/8`, `loopback` or
-   * `private`. What they say of the client (`X-Forwarded-For`, `-Proto` and `-Host`, or `Forwarded`)
-   * is then in `info.remoteAddr`, `info.secure` and `request.url`. From anybody else it is ignored.
+   * `private`. What they say of the client (`X-Forwarded-For`, `-Proto` and `-Host`, or
+   * `Forwarded`) is then in `info.remoteAddr`, `info.secure` and `request.url`. From anybody else
+   * it is ignored.
+   *
+   * @default {no proxy is trusted}
    */
   trustedProxies?: readonly string[];
   /**
@@ -76,8 +85,10 @@ export interface ServeOptions {
    */
   lazyRequests?: boolean;
   /**
-   * Serves HTTP/2: connections whose TLS handshake chose `h2`, and those that begin with its preface.
-   * See `@groundwork/std/web/http2`.
+   * Serves HTTP/2: connections whose TLS handshake chose `h2`, and those that begin with its
+   * preface. See `@groundwork/std/web/http2`.
+   *
+   * @default {off}
    */
   http2?: ProtocolHandler;
   /**
@@ -104,11 +115,17 @@ export interface ServeOptions {
    * Deno's own TLS, which is faster for small responses. It cannot turn off Nagle's algorithm, so a
    * response of over 16 KiB may wait 40 ms for an acknowledgement. Files use `node:tls`, which has
    * no such wait.
+   *
+   * @default {no TLS}
    */
   tls?: TlsOptions | TlsFiles;
-  /** Also serves HTTP/3, on the UDP port with the same number. See `@groundwork/std/web/http3`. */
+  /**
+   * Also serves HTTP/3, on the UDP port with the same number. See `@groundwork/std/web/http3`.
+   *
+   * @default {off}
+   */
   http3?: QuicProtocol;
-  /** Called once the port is bound. */
+  /** Called once the port is bound. @default {none} */
   onListen?: (address: Deno.NetAddr) => void;
   /**
    * Shuts down in order on `SIGINT` and `SIGTERM` (Ctrl-C and Ctrl-Break on Windows), listening for
@@ -148,7 +165,7 @@ export type ServeConnectionOptions = Pick<
 export interface ServeUnixOptions extends ServeConnectionOptions, Pick<ServeOptions, "signals"> {
   /** The path of the socket. A stale socket is replaced, and it is removed at the end. */
   path: string;
-  /** Called once the socket is there. */
+  /** Called once the socket is there. @default {none} */
   onListen?: (address: Deno.UnixAddr) => void;
 }
 

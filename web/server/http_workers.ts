@@ -51,9 +51,14 @@ export interface ServeWorkersOptions extends
    * @default {the number of processor cores}
    */
   workers?: number;
-  /** Serves HTTPS instead of HTTP. */
+  /** Serves HTTPS instead of HTTP. @default {no TLS} */
   tls?: TlsOptions;
-  /** Cloned for each thread, which reads it by {@linkcode workerData}; a `SharedArrayBuffer` is shared. */
+  /**
+   * Cloned for each thread, which reads it by {@linkcode workerData}; a `SharedArrayBuffer` is
+   * shared.
+   *
+   * @default {none}
+   */
   workerData?: unknown;
 }
 

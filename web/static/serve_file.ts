@@ -34,9 +34,17 @@ export interface ServeFileOptions {
    * @default {false}
    */
   precompressed?: boolean;
-  /** Content types by extension (`".ts"`), before those of the media type registry. */
+  /**
+   * Content types by extension (`".ts"`), before those of the media type registry.
+   *
+   * @default {none}
+   */
   contentTypes?: Readonly<Record<string, string>>;
-  /** Headers added to every 200, 206 and 304 answer; they win over the computed ones. */
+  /**
+   * Headers added to every 200, 206 and 304 answer; they win over the computed ones.
+   *
+   * @default {none}
+   */
   headers?: Readonly<Record<string, string>>;
   /**
    * A request for more ranges than this gets the whole file.

@@ -59,8 +59,10 @@ export interface StaticFilesOptions extends ServeFileOptions {
   /** The folder that is served. Nothing outside its real path is, through symbolic links either. */
   root: string | URL;
   /**
-   * Path the folder is mounted at, such as `/assets`; a request outside it is a 404. Not needed in an
-   * `App` behind a pattern such as `/assets/*`.
+   * Path the folder is mounted at, such as `/assets`; a request outside it is a 404. Not needed in
+   * an `App` behind a pattern such as `/assets/*`.
+   *
+   * @default {none}
    */
   prefix?: string;
   /**
@@ -87,6 +89,8 @@ export interface StaticFilesOptions extends ServeFileOptions {
    * In an `App`, the file for pages that neither a file nor a route answers: `index.html` for an
    * application that does its own routing in the browser. Only for `GET` and `HEAD` by navigation,
    * so that a script that asks for what is missing gets the 404.
+   *
+   * @default {none}
    */
   fallback?: string;
   /**

@@ -30,7 +30,16 @@ const RULES = { buckets: "array", maxSeries: whole(1) } as const;
  */
 export function httpMetrics(
   metrics: Metrics,
-  options: { buckets?: readonly number[]; maxSeries?: number } = {},
+  options: {
+    /**
+     * The upper bounds of the buckets.
+     *
+     * @default {[0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]}
+     */
+    buckets?: readonly number[];
+    /** The maximum number of label combinations. @default {2000} */
+    maxSeries?: number;
+  } = {},
 ): Middleware {
   options = checkOptions("httpMetrics()", options, RULES);
   const active = metrics.gauge("http_server_active_requests", { help: "Requests being handled." });

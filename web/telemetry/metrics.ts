@@ -23,7 +23,7 @@ const RULES: OptionRules<MetricOptions<string>> = {
 export interface MetricOptions<Label extends string> {
   /** The description that is exported with it. */
   help: string;
-  /** The names of its labels. */
+  /** The names of its labels. @default {none} */
   labels?: readonly Label[];
   /**
    * The most combinations of label values; see {@linkcode MetricFamily.labels}.
@@ -77,7 +77,10 @@ export class Metrics {
   readonly #log: Log;
 
   /** Makes an empty registry. `log` takes the failures of collectors; standard output by default. */
-  constructor(options: { log?: Log } = {}) {
+  constructor(options: {
+    /** Receives the failures of collectors. @default {standard output} */
+    log?: Log;
+  } = {}) {
     options = checkOptions("Metrics", options, { log: "log" });
     this.#log = options.log ?? consoleLog();
     ownHandler(this.fetch);
@@ -102,7 +105,14 @@ export class Metrics {
   /** Registers a histogram. `buckets` are inclusive upper bounds, by default from 0.005 to 10. */
   histogram<Label extends string = never>(
     name: string,
-    options: MetricOptions<Label> & { buckets?: readonly number[] },
+    options: MetricOptions<Label> & {
+      /**
+       * The upper bounds of the buckets.
+       *
+       * @default {[0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]}
+       */
+      buckets?: readonly number[];
+    },
   ): Metric<Histogram, Label> {
     const { buckets = DEFAULT_BUCKETS, ...rest } = options;
     checkValue(`metric "${name}"`, "buckets", buckets, "array");
@@ -112,7 +122,10 @@ export class Metrics {
   /** Registers an exponential histogram. OTLP carries its buckets, the text formats only count and sum. */
   exponentialHistogram<Label extends string = never>(
     name: string,
-    options: MetricOptions<Label> & { maxBuckets?: number },
+    options: MetricOptions<Label> & {
+      /** The maximum number of buckets; at least 4. @default {160} */
+      maxBuckets?: number;
+    },
   ): Metric<ExponentialHistogram, Label> {
     const { maxBuckets, ...rest } = options;
     return this.#add(

@@ -39,11 +39,11 @@ export interface OtlpExporterOptions {
   url: string | URL;
   /** The resource attribute `service.name`. */
   serviceName: string;
-  /** Further resource attributes. */
+  /** Further resource attributes. @default {none} */
   resource?: Attributes;
-  /** Headers of each request, for authentication. */
+  /** Headers of each request, for authentication. @default {none} */
   headers?: HeadersInit;
-  /** A registry to push at each interval. */
+  /** A registry to push at each interval. @default {none} */
   metrics?: Metrics;
   /** The time between exports; 5,000 by default. A full batch of spans goes out at once. */
   intervalMs?: number;

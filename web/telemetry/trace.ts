@@ -25,7 +25,10 @@ const RULES = { acceptIncoming: truthy } as const;
  */
 export function trace(
   tracer: Tracer,
-  options: { acceptIncoming?: boolean } = {},
+  options: {
+    /** Continues the trace that a request's `traceparent` names. @default {true} */
+    acceptIncoming?: boolean;
+  } = {},
 ): MiddlewareWith<{ span: Span }> {
   options = checkOptions("trace()", options, RULES);
   return (c, next) => {

@@ -1,7 +1,13 @@
 /** The error of the template engine, apart from it so that every part of the engine can throw it. */
 
 /**
- * Which step refused: reading the source, escaping it, running it, or a limit.
+ * The reason for a {@linkcode TemplateError}:
+ *
+ * - `ERR_TEMPLATE_SYNTAX`: the source cannot be parsed;
+ * - `ERR_TEMPLATE_CONTEXT`: the template cannot be escaped safely;
+ * - `ERR_TEMPLATE_EXECUTION`: rendering failed;
+ * - `ERR_TEMPLATE_LIMIT`: a limit was exceeded;
+ * - `ERR_TEMPLATE_NOT_FOUND`: no template has this name.
  *
  * @category Templates
  */

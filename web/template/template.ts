@@ -48,7 +48,11 @@ export type { SafeKind, TemplateErrorCode, TemplateFunction };
  * @category Templates
  */
 export interface TemplateOptions {
-  /** Functions that templates can call, besides the built-in ones, which they may replace. */
+  /**
+   * Functions that templates can call, besides the built-in ones, which they may replace.
+   *
+   * @default {none}
+   */
   functions?: Readonly<Record<string, TemplateFunction>>;
   /**
    * `"html"` escapes every action for where it stands; `"text"` escapes nothing.

@@ -39,15 +39,21 @@ const RULES: OptionRules<WebSocketServerOptions> = {
  */
 export interface WebSocketServerOptions {
   /**
-   * The origins of pages that may connect beside the server's own: a list, a test, or `"*"` for all.
-   * Others get 403. Clients that are not browsers send no `Origin`, and are let in.
+   * The origins of pages that may connect beside the server's own: a list, a test, or `"*"` for
+   * all. Others get 403. Clients that are not browsers send no `Origin`, and are let in.
+   *
+   * @default {only the server's own origin}
    */
   origins?: "*" | readonly string[] | ((origin: string) => boolean);
-  /** The subprotocols that the server speaks, the preferred one first. */
+  /** The subprotocols that the server speaks, the preferred one first. @default {none} */
   protocols?: readonly string[];
   /** Takes permessage-deflate where it is offered, at some 300 KB a connection. @default {false} */
   compression?: boolean | WebSocketCompression;
-  /** Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}. */
+  /**
+   * Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<WebSocketLimits>;
   /** Takes what the handler or its listener throws. @default {the App's log, else standard error} */
   onError?: (error: unknown) => void;

@@ -72,7 +72,13 @@ export class Violation extends Error {
 export class WebSocketError extends Error {
   /** `WebSocketError`. */
   override readonly name = "WebSocketError";
-  /** `refused` where the server sent another status than 101. */
+  /**
+   * The kind of failure:
+   *
+   * - `refused`: the server sent a status other than 101;
+   * - `invalid_handshake`: the server's handshake breaks the protocol;
+   * - `closed`: the connection has ended.
+   */
   readonly code: "refused" | "invalid_handshake" | "closed";
   /** The status of a refusal. */
   readonly status: number | undefined;

@@ -22,17 +22,21 @@ import { acceptValue, WebSocketError } from "./protocol.ts";
  * @category WebSockets
  */
 export interface WebSocketClientOptions extends DialOptions {
-  /** The subprotocols to offer. The server has to choose one. */
+  /** The subprotocols to offer. The server has to choose one. @default {none} */
   protocols?: readonly string[];
-  /** Further fields of the handshake, such as `Authorization`. */
+  /** Further fields of the handshake, such as `Authorization`. @default {none} */
   headers?: HeadersInit;
   /** Offers permessage-deflate. @default {true} */
   compression?: boolean | WebSocketCompression;
   /** Connects over HTTP/2 (RFC 8441), which the server must speak. @default {false} */
   http2?: boolean;
-  /** Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}. */
+  /**
+   * Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}.
+   *
+   * @default {each limit's own default}
+   */
   limits?: Partial<WebSocketLimits>;
-  /** Gives up the handshake when it aborts. */
+  /** Gives up the handshake when it aborts. @default {none} */
   signal?: AbortSignal;
   /** Takes what a listener throws. @default {standard error} */
   onError?: (error: unknown) => void;

@@ -28,11 +28,15 @@ const RULES = {
  * @category WebSockets
  */
 export interface ReconnectingWebSocketOptions extends WebSocketClientOptions {
-  /** Called with each new connection, before waiting messages are sent: the place to subscribe. */
+  /**
+   * Called with each new connection, before waiting messages are sent: the place to subscribe.
+   *
+   * @default {none}
+   */
   onOpen?: (socket: WebSocketConnection) => unknown;
-  /** Called with the messages of all connections. */
+  /** Called with the messages of all connections. @default {none} */
   onMessage?: (message: WebSocketMessage) => unknown;
-  /** Called before each wait, with the failure that led to it. */
+  /** Called before each wait, with the failure that led to it. @default {none} */
   onRetry?: (error: Error, delayMs: number) => void;
   /** Whether to connect again after a connection has ended. @default {unless its code was 1000} */
   shouldReconnect?: (closed: WebSocketClosed) => boolean;

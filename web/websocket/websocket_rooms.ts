@@ -98,7 +98,10 @@ export class WebSocketRooms {
   broadcast(
     room: string,
     message: WebSocketMessage,
-    options: { except?: WebSocketConnection } = {},
+    options: {
+      /** A connection that does not get the message, such as its sender. @default {none} */
+      except?: WebSocketConnection;
+    } = {},
   ): number {
     options = checkOptions("broadcast()", options, BROADCAST_RULES);
     let count = 0;

@@ -19,7 +19,7 @@ export const PIPES_VARIABLE = "GROUNDWORK_PIPES";
 /** The file beside the detours that has the variables of the run. */
 export const VARIABLES_FILE = "variables.json";
 
-/** Returns `NODE_OPTIONS` with the preload first, so that other preloads' connections are led too. */
+/** Puts the preload first in `NODE_OPTIONS`, so that it redirects other preloads' connections. */
 export function withPreload(nodeOptions: string | undefined, nodeOption: string): string {
   if (nodeOptions?.includes(nodeOption)) return nodeOptions;
   return `${nodeOption} ${nodeOptions ?? ""}`.trimEnd();

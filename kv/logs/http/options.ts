@@ -7,15 +7,19 @@ import type { LogStoreLimits, LogStoreOptions } from "../options.ts";
 
 /** The limits of the HTTP API. */
 export interface LogHttpLimits {
-  /** The body of a request, before and after decompression; 413 beyond. */
+  /** The body of a request, before and after decompression; 413 beyond. @default {16777216} */
   maxBodyBytes: number;
-  /** The lines of a request; 413 beyond. */
+  /** The lines of a request; 413 beyond. @default {500000} */
   maxBatchLines: number;
-  /** The bodies of all requests that are being handled; 503 beyond. */
+  /** The bodies of all requests that are being handled; 503 beyond. @default {134217728} */
   maxPendingBytes: number;
-  /** The searches and exports that are being sent at once; 503 beyond. */
+  /** The searches and exports that are being sent at once; 503 beyond. @default {64} */
   maxLongResponses: number;
-  /** The `limit` of a log query in Loki's API, whose response is one JSON document. */
+  /**
+   * The `limit` of a log query in Loki's API, whose response is one JSON document.
+   *
+   * @default {100000}
+   */
   maxLokiLines: number;
 }
 

@@ -1,28 +1,49 @@
 /** The bounds of the broker's AMQP side. */
 export interface AmqpLimits {
-  /** The body of one message. A larger one closes its channel with 406. */
+  /** The body of one message. A larger one closes its channel with 406. @default {16777216} */
   maxMessageBytes: number;
-  /** The channels of one connection, at most 65,535. */
+  /** The channels of one connection, at most 65,535. @default {2047} */
   maxChannels: number;
-  /** The consumers of one connection. */
+  /** The consumers of one connection. @default {10000} */
   maxConsumers: number;
-  /** The unacknowledged deliveries of one connection. At the limit it gets no more. */
+  /**
+   * The unacknowledged deliveries of one connection. At the limit it gets no more.
+   *
+   * @default {100000}
+   */
   maxUnacknowledged: number;
-  /** The messages that one connection has half sent or not committed. */
+  /** The messages that one connection has half sent or not committed. @default {67108864} */
   maxUncommittedBytes: number;
-  /** The queues, in all virtual hosts. */
+  /** The queues, in all virtual hosts. @default {10000} */
   maxQueues: number;
-  /** The exchanges and bindings, counted together. */
+  /** The exchanges and bindings, counted together. @default {100000} */
   maxBindings: number;
-  /** The delayed messages of one queue, and those of all exchanges together. More are refused with `basic.nack`. */
+  /**
+   * The delayed messages of one queue, and those of all exchanges together. More are refused with
+   * `basic.nack`.
+   *
+   * @default {1000000}
+   */
   maxDelayedMessages: number;
-  /** The heap that all transient queues share. Further messages go to the log. */
+  /**
+   * The heap that all transient queues share. Further messages go to the log.
+   *
+   * @default {16777216}
+   */
   maxTransientBytes: number;
-  /** How long a delivery may stay unacknowledged before its channel is closed with 406. */
+  /**
+   * How long a delivery may stay unacknowledged before its channel is closed with 406.
+   *
+   * @default {1800000}
+   */
   consumerTimeoutMs: number;
-  /** How long a client may take to log in. */
+  /** How long a client may take to log in. @default {10000} */
   handshakeTimeoutMs: number;
-  /** The interval of heartbeats that clients are offered, in whole seconds. They may choose another. */
+  /**
+   * The interval of heartbeats that clients are offered, in whole seconds. They may choose another.
+   *
+   * @default {60000}
+   */
   heartbeatMs: number;
 }
 

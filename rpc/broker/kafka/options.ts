@@ -25,7 +25,12 @@ export interface KafkaLimits {
   minSessionTimeoutMs: number;
   /** The session of a member with `group.protocol=consumer`. Default: 45 s. */
   consumerSessionTimeoutMs: number;
-  /** The interval of its heartbeats, at each of which a rebalance takes a step. Default: 500 ms; Kafka's is 5 s. */
+  /**
+   * The interval of its heartbeats, at each of which a rebalance takes a step. Default: 500 ms;
+   * Kafka's is 5 s.
+   *
+   * @default {500}
+   */
   consumerHeartbeatMs: number;
   /** The longest timeout that a transaction may ask for. Default: 15 minutes. */
   maxTransactionTimeoutMs: number;
