@@ -108,6 +108,13 @@ Deno.test("MonkeyDebugger stops at a breakpoint in every turn of a loop and sees
   assertEquals(session.state, { status: "done", value: 3 });
 });
 
+Deno.test("checkTypes() takes a program's text, and returns its syntax errors too", () => {
+  const [problem] = checkTypes('let twice = fn(n) { n * 2 }; twice("3")');
+  assertEquals(problem?.message, "expected a number, got a string");
+  assertEquals(checkTypes("price * 2", ["price"]), []);
+  assertEquals(checkTypes("let = 1")[0]?.span.start, 4);
+});
+
 Deno.test("checkTypes() finds what cannot go well and leaves alone what may", () => {
   const errors = (source: string) => checkTypes(parseMonkey(source).program).map((d) => d.message);
   const wrong: [string, string][] = [

@@ -1,6 +1,7 @@
 import type { Diagnostic } from "../mod.ts";
 import type { BlockNode, Expression, MonkeyNode, ProgramNode, Statement } from "./ast.ts";
 import { CORE_BUILTINS } from "./_builtins.ts";
+import { parseMonkey } from "./parser.ts";
 
 type Type =
   | { tag: "int" | "float" | "num" | "bool" | "string" | "null" | "any" }
@@ -37,7 +38,8 @@ const MAX_DEPTH = 100;
  * 1978): operands that cannot go together, calls of something that is not a function or with the wrong number or kind of arguments,
  * names that do not exist. What Monkey leaves open stays open: arrays of several kinds, values that may be null and
  * branches of different types are treated as any type, so a good program is seldom refused. `names` are those that the host
- * adds: its functions, and what it has set.
+ * adds: its functions, and what it has set. For a text that does not parse, it returns the syntax
+ * errors.
  *
  * @example
  * ```ts
@@ -50,8 +52,16 @@ const MAX_DEPTH = 100;
  * ]);
  * ```
  */
-export function checkTypes(program: ProgramNode, names: Iterable<string> = []): Diagnostic[] {
-  return new Checker(names).program(program);
+export function checkTypes(
+  program: ProgramNode | string,
+  names: Iterable<string> = [],
+): Diagnostic[] {
+  if (typeof program !== "string") return new Checker(names).program(program);
+
+  const parsed = parseMonkey(program);
+  return parsed.diagnostics.length > 0
+    ? [...parsed.diagnostics]
+    : checkTypes(parsed.program, names);
 }
 
 class Checker {
