@@ -15,7 +15,7 @@
 import { join } from "@std/path";
 import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
-import { redirectSourceLinks } from "./_source_links.ts";
+import { removeSourceLinks } from "./_source_links.ts";
 import { readPublished } from "./_browser_files.ts";
 import { bundle, type Chunk } from "./_bundle.ts";
 import { commonJsFiles, LOADER, redirectPrograms } from "./_common_js.ts";
@@ -260,7 +260,9 @@ async function makeTarball(std: string[]): Promise<string> {
       cpSync(join(ROOT, path), join(out, path), { recursive: true });
     }
     const manual = listFiles(join(ROOT, "docs")).filter((path) => path.endsWith(".md"));
-    for (const page of [...readmes, ...manual]) redirectSourceLinks(out, page);
+    for (const page of [...readmes, ...manual]) {
+      writeFile(join(out, page), removeSourceLinks(Deno.readTextFileSync(join(ROOT, page))));
+    }
 
     const command = [NPM, "pack", "--silent", "--pack-destination", ROOT];
     const printed = await step("Compressing", () => run(out, command));
