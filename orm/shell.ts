@@ -83,7 +83,7 @@ export class Shell implements AsyncDisposable {
 
   /**
    * Takes one or more lines; gives back what to print. `failed` counts the statements that did not
-   * succeed; `left` says that the user asked to leave. It throws nothing but what is no
+   * succeed; `left` says that the user asked to leave. It throws only errors other than
    * {@linkcode DatabaseError}.
    */
   async feed(text: string): Promise<{ output: string; failed: number; left: boolean }> {

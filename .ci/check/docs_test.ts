@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
+import { NAMES } from "../../cloud/_commands.ts";
 import { INTERNAL_MODULE } from "../build/jsr_packages.ts";
 import { listFiles, readConfig, ROOT } from "../_project.ts";
 
@@ -17,8 +18,14 @@ Deno.test("every `deno task` that the documentation names is one", () => {
   assertEquals(unknown, []);
 });
 
-Deno.test("ARCHITECTURE.md names files that exist", () => {
-  const text = Deno.readTextFileSync(join(ROOT, "ARCHITECTURE.md"));
+Deno.test("the list of programs has every command", () => {
+  const text = Deno.readTextFileSync(join(ROOT, "docs/tools/programs.md"));
+  assertEquals(NAMES.filter((name) => !text.includes(`\`${name}\``)), []);
+});
+
+Deno.test("ARCHITECTURE.md and its pages name files that exist", () => {
+  const text = PAGES.filter((page) => /^(?:ARCHITECTURE|docs\/architecture\/)/.test(page))
+    .map((page) => Deno.readTextFileSync(join(ROOT, page))).join("\n");
   const files = listFiles().map((path) => `/${path}`);
   const missing = [...text.matchAll(/`([\w./]+(?:\.ts|\/))`/g)].map(([, path]) => path!)
     .filter((path) => !path.includes("NAME") && !files.some((file) => file.includes(`/${path}`)));

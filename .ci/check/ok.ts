@@ -62,6 +62,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", checkDocs],
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],
+  ["reference", () => deno(["run", "-A", ...std, ".ci/reference/reference.ts", "--check", ...std])],
   ["guides", () => deno(["run", "-A", ...std, ".ci/check/guides.ts", "--no-types"])],
   ["exports", () => deno(["run", "-A", ...std, ".ci/build/pack.ts", "--check"])],
   ["shape", () => deno(["run", "-A", ...std, ".ci/check/shape.ts"])],

@@ -9,6 +9,8 @@ import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
 import { findPhrases } from "./_words.ts";
 
 const INDEX = "docs/README.md";
+/** The architecture, and each module's API reference, have indexes of their own. */
+const OTHER_INDEX = /^(?:ARCHITECTURE|docs\/api\/\w+)\.md$/;
 /** A block or span of code, in which brackets are not links. */
 const CODE = /^ *```.*?^ *```$|`[^`\n]*`/gms;
 const RELATIVE_LINK = /\]\((?![a-z]+:)([^)#\s]*)(?:#([^)]*))?\)/g;
@@ -24,11 +26,18 @@ export function findBrokenLinks(
 ): string[] {
   const problems: string[] = [];
   const indexed = new Set([INDEX]);
+  const known = new Set(files);
+  const anchors = new Map<string, string[]>();
+  const anchorsOf = (path: string): string[] => {
+    if (!anchors.has(path)) anchors.set(path, sectionsOf(read(path)).map(({ anchor }) => anchor));
+    return anchors.get(path)!;
+  };
+
   const check = (from: string, path: string, anchor: string | undefined): void => {
-    if (from === INDEX) indexed.add(path);
-    if (!files.some((file) => file === path || file.startsWith(path.replace(/\/?$/, "/")))) {
+    if (from === INDEX || OTHER_INDEX.test(from)) indexed.add(path);
+    if (!known.has(path) && !files.some((file) => file.startsWith(path.replace(/\/?$/, "/")))) {
       problems.push(`${from}: ${path} does not exist`);
-    } else if (anchor && !sectionsOf(read(path)).some((section) => section.anchor === anchor)) {
+    } else if (anchor && !anchorsOf(path).includes(anchor)) {
       problems.push(`${from}: ${path} has no heading #${anchor}`);
     }
   };

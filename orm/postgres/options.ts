@@ -142,7 +142,7 @@ export interface ConnectionOptions {
   /**
    * The password, or a function that returns it for each connection.
    *
-   * @default {`PGPASSWORD`, or else the entry in `passwordFile`}
+   * @default {the entry in `passwordFile`}
    */
   password?: string | (() => string | Promise<string>);
   /**

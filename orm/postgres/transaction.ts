@@ -13,7 +13,11 @@ import type {
 import { PostgresError } from "./errors.ts";
 import type { Queryable } from "./queryable.ts";
 
-/** Options of a transaction. */
+/**
+ * Options of a transaction.
+ *
+ * @category Drivers
+ */
 export interface TransactionOptions {
   /** The isolation level; the server's default by default. */
   isolation?: "read uncommitted" | "read committed" | "repeatable read" | "serializable";

@@ -4,8 +4,20 @@ import type { Middleware } from "../context.ts";
 const VALUE = either("string", "number", oneOf(false));
 
 /**
- * The headers that {@linkcode secureHeaders} sets if nothing is said, by their names in lower case.
- * There is no Content-Security-Policy among them: no one fits every application.
+ * The headers that {@linkcode secureHeaders} sets by default, by their names in lower case.
+ * There is no Content-Security-Policy among them: no policy fits every application.
+ *
+ * - `cross-origin-opener-policy: same-origin`
+ * - `cross-origin-resource-policy: same-origin`
+ * - `origin-agent-cluster: ?1`
+ * - `referrer-policy: no-referrer`
+ * - `strict-transport-security: max-age=15552000; includeSubDomains`
+ * - `x-content-type-options: nosniff`
+ * - `x-dns-prefetch-control: off`
+ * - `x-download-options: noopen`
+ * - `x-frame-options: SAMEORIGIN`
+ * - `x-permitted-cross-domain-policies: none`
+ * - `x-xss-protection: 0`
  *
  * @category Middleware
  */

@@ -52,8 +52,8 @@ const STABLE_MS = 5_000;
 const MESSAGE_OVERHEAD_BYTES = 16;
 
 /**
- * A WebSocket client that connects again, with exponential backoff and jitter. Messages wait while there
- * is no connection; those on their way when one breaks are lost.
+ * A WebSocket client that connects again, with exponential backoff and jitter. Messages are queued
+ * while it is disconnected. Those in transit when a connection breaks are lost.
  *
  * @example
  * ```ts

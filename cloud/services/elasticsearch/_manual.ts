@@ -67,8 +67,10 @@ export async function loadManual(): Promise<Manual> {
     meta: { searchFields: ["title^2", "text"] },
     fields: { title: TEXT, text: TEXT, topic: "keyword", page: "keyword" },
   });
+  // The generated API reference is longer than all other pages, and would crowd them out.
+  const names = [...pages.keys()].filter((name) => !name.startsWith("api/"));
   await index.putAll(
-    [...pages.keys()].sort().flatMap((name) => {
+    names.sort().flatMap((name) => {
       const sections = pages.get(name)!;
       const page = sections[0]!.heading;
       return sections.map(({ anchor, heading, markdown }) => ({

@@ -15,7 +15,7 @@ const BIG = "1234567890123456789";
 /** The search that the manual gives. */
 function searchOfManual(): string {
   const page = Deno.readTextFileSync(
-    new URL("../../../docs/guides/upgrading.md", import.meta.url),
+    new URL("../../../docs/guides/upgrading_from_0_1.md", import.meta.url),
   );
   return /## Rounded numbers in Elasticsearch[^]*?```json\n([^]*?)```/.exec(page)![1]!;
 }

@@ -11,15 +11,15 @@ import type { QueryResult } from "./result.ts";
 
 /** The limits on queries. */
 export interface QueryLimits {
-  /** The samples that one query may hold at once. */
+  /** The samples that one query may hold at once. @default {50000000} */
   maxSamples: number;
-  /** The steps of a range query after its first. */
+  /** The steps of a range query after its first. @default {11000} */
   maxPoints: number;
-  /** The time that a query may wait and run. */
+  /** The time that a query may wait and run. @default {120000} */
   queryTimeoutMs: number;
-  /** The queries that run at once; further ones wait. */
+  /** The queries that run at once; further ones wait. @default {20} */
   maxConcurrentQueries: number;
-  /** The length of a query's text. */
+  /** The length of a query's text. @default {1000000} */
   maxQueryLength: number;
 }
 

@@ -1,0 +1,85 @@
+/**
+ * Writes the API reference in `docs/api/` from the TSDoc of the modules' main entries. Fails if an
+ * option has no stated default, or an error code no meaning.
+ *
+ * Takes the argument that `.ci/std.ts` printed, if any. With `--check` it writes nothing, and fails
+ * if a page is stale.
+ */
+import { dirname, join, toFileUrl } from "@std/path";
+import { LIBRARIES } from "../build/jsr_packages.ts";
+import { listFiles, ROOT } from "../_project.ts";
+import type { Export } from "./_nodes.ts";
+import { chapterOf, writePages } from "./_pages.ts";
+
+const FOLDER = "docs/api/";
+const ROOT_URL = toFileUrl(join(ROOT, "/")).href;
+
+/** The files that declare limits outside the main entries, by the title of their page. */
+const LIMITS: Record<string, string[]> = {
+  "HTTP/2": ["web/http2/http2_limits.ts"],
+  "HTTP/3": ["web/http3/http3_limits.ts"],
+  "Crawler": ["web/crawler/crawl_types.ts"],
+  "gRPC": ["rpc/grpc/limits.ts"],
+  "Profiles": ["cloud/profile/profile.ts"],
+  "PostgreSQL": ["orm/engine/server_limits.ts"],
+  "Redis": ["cache/redis/options.ts"],
+  "Kafka": ["rpc/broker/kafka/options.ts"],
+  "RabbitMQ": ["rpc/broker/amqp/limits.ts"],
+  "Elasticsearch": ["kv/search/options.ts", "kv/search/http/limits.ts"],
+  "S3": ["kv/s3/options.ts"],
+  "Mail": ["kv/mail/limits.ts"],
+  "etcd": ["raft/etcd/member_options.ts"],
+  "Deno KV": ["kv/connect/limits.ts"],
+  "Prometheus": ["kv/tsdb/options.ts", "kv/tsdb/http/limits.ts", "kv/series/promql/engine.ts"],
+  "Loki": ["kv/logs/options.ts", "kv/logs/http/options.ts"],
+};
+
+/** Runs `deno doc` once, and returns a function that gives the exports of one of the files. */
+async function readExports(files: string[]): Promise<(file: string) => Export[]> {
+  const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
+  const { success, stdout } = await new Deno.Command(Deno.execPath(), {
+    args: ["doc", "--json", ...std, ...files],
+    cwd: ROOT,
+    stderr: "inherit",
+  }).output();
+  if (!success) throw new Error("Cannot write the reference: `deno doc` failed");
+
+  const { nodes } = JSON.parse(new TextDecoder().decode(stdout));
+  return (file) => nodes[ROOT_URL + file].symbols;
+}
+
+const entries = LIBRARIES.map((name) => `${name}/mod.ts`);
+const exportsOf = await readExports([...entries, ...Object.values(LIMITS).flat()]);
+const limits = Object.entries(LIMITS).map(([topic, files]): [string, Export[]] => [
+  topic,
+  files.flatMap(exportsOf).filter(({ name }) => /^[A-Z]\w*Limits$/.test(name)),
+]);
+const chapters = [
+  ...LIBRARIES.map((name) => chapterOf(name, exportsOf(`${name}/mod.ts`))),
+  { name: "limits", title: "Limits", topics: new Map(limits) },
+];
+
+const problems = new Set<string>();
+const pages = writePages(chapters, ({ location }, problem) => {
+  problems.add(`${location!.filename.slice(ROOT_URL.length)}:${location!.line + 1}: ${problem}`);
+});
+
+const existing = listFiles(join(ROOT, "docs")).filter((path) => path.startsWith(FOLDER))
+  .map((path) => path.slice(FOLDER.length));
+for (const page of new Set([...existing, ...pages.keys()])) {
+  const path = join(ROOT, FOLDER, page);
+  const text = pages.get(page);
+  if (existing.includes(page) && Deno.readTextFileSync(path) === text) continue;
+
+  if (Deno.args.includes("--check")) {
+    problems.add(`${FOLDER}${page} is stale: run \`deno task reference\``);
+  } else if (text === undefined) {
+    Deno.removeSync(path);
+  } else {
+    Deno.mkdirSync(dirname(path), { recursive: true });
+    Deno.writeTextFileSync(path, text);
+  }
+}
+
+for (const problem of problems) console.error(problem);
+Deno.exit(problems.size === 0 ? 0 : 1);
