@@ -127,7 +127,9 @@ export function readArguments<
       unknown: (argument: string, name?: string) => {
         if (name === undefined) return true;
         const option = argument.replace(/=.*$/s, "");
-        const meant = didYouMean(option, known.map(dashed));
+        const meant = /^-\.?\d/.test(option)
+          ? ' Write "--" before a negative number.'
+          : didYouMean(option, known.map(dashed));
         problem ??= new UsageError(`Unknown option "${option}".${meant}`);
         return false;
       },

@@ -1,5 +1,6 @@
 /** Builds values from tokens, with every option; no recursion. */
 import { setMember } from "../../_internal/records.ts";
+import { noteKey } from "./_member_order.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 import {
   BEGIN_ARRAY,
@@ -153,6 +154,7 @@ export class Builder implements TokenHandler {
       else setMember(object, key, new RepeatedMembers([before, value]));
       return;
     }
+    if (this.#numbers === "source") noteKey(object, key);
     setMember(object, key, value);
   }
 

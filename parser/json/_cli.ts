@@ -196,7 +196,7 @@ export const JSON_COMMANDS: Omit<Group<CommandIo>, "summary"> = {
 Files are UTF-8, or UTF-16 with its byte order mark, and stay what they are.
 
 Exit codes: 0 done, 1 the text is not valid or cannot be read, 2 usage.
-Permissions: --allow-read for FILE, --allow-write for what set and remove change; none for standard input.`,
+Permissions: --allow-read for FILE, --allow-write for its folder (set and remove); none for standard input.`,
 };
 
 async function printTree({ words: [word], flags, reading, input, io }: Call): Promise<void> {
@@ -228,14 +228,27 @@ function valueOf(text: string, isText: boolean): unknown {
 }
 
 /** Changes one value of a file and writes the rest back as it was, in its own encoding. */
-async function change({ words, input, io }: Call, value: unknown, insert: boolean): Promise<void> {
+async function change(
+  { words, input, io }: Call,
+  value: unknown,
+  insert: boolean,
+): Promise<number> {
   const [file, path] = words as [string, string];
   const pointer = pointerOf(path);
   const read = decodeText(await input.raw(file), input.name);
   const dialect = input.dialect === "json5" ? "json5" : "jsonc";
   const changed = edit(read.text, pointer, value, { dialect, insert });
   if (file === "-") io.write(changed);
-  else if (changed !== read.text) await io.replace(file, encodeText(changed, read));
+  if (file === "-" || changed === read.text) return 0;
+
+  try {
+    await io.replace(file, encodeText(changed, read));
+    return 0;
+  } catch (error) {
+    const { message } = error as Error;
+    io.writeError(`Cannot write ${file} through a new file in its folder: ${message}\n`);
+    return 1;
+  }
 }
 
 /** A pointer; what people of other tools write is told how it is written here. */

@@ -1,5 +1,6 @@
 /** Evaluates a compiled JSONPath: for `JsonPath` and for the streams. */
 import { countCodePoints } from "../../_internal/code_points.ts";
+import { keysOf } from "./_member_order.ts";
 import { decimalOf, isNumeric } from "./_decimal.ts";
 import { equal } from "./equal.ts";
 import { IRegexp, IRegexpError } from "./i_regexp.ts";
@@ -177,7 +178,7 @@ export class PathEvaluator {
             }
           }
         } else {
-          for (const key of Object.keys(value)) {
+          for (const key of keysOf(value)) {
             if (test === null || this.#test(test, value[key], root)) {
               this.#add(result, value[key], location, key);
             }

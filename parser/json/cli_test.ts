@@ -125,7 +125,7 @@ Deno.test("`json query` prints what a path or pointer selects, numbers as writte
 
 Deno.test("`json format` keeps numbers and repeated keys", async () => {
   const text = '{"b":1.0,"a":[1e2],"b":2}';
-  assertEquals((await run(["format", "--compact"], text)).out, '{"b":1.0,"b":2,"a":[1e2]}\n');
+  assertEquals((await run(["format", "--compact"], text)).out, `${text}\n`);
   assertEquals(
     (await run(["format", "--sort", "--indent", "1"], text)).out,
     '{\n "a": [\n  1e2\n ],\n "b": 1.0,\n "b": 2\n}\n',
@@ -276,4 +276,27 @@ Deno.test("`json schema --dialect` holds for the schema too", async () => {
     s: "{} // all",
   });
   assertEquals(out, "a: valid\n");
+});
+
+Deno.test("`json` keeps the order of members whose keys are numbers", async () => {
+  const text = '{"b":0,"08":1,"10":{"2":2,"1":1},"9":3}';
+  for (const args of [["format", "--compact"], ["lines"], ["query", "$"]]) {
+    assertEquals((await run(args, text)).out, `${text}\n`);
+  }
+  assertEquals((await run(["query", "$[-1].*"], '[{"2":2,"1":1}]')).out, "2\n1\n");
+  assertEquals((await run(["print"], '{"2":0,"1":0}')).out.match(/"\d"/g), ['"2"', '"1"']);
+});
+
+Deno.test("`json format` changes only white space", async () => {
+  const text = String.raw`{"a":1E+2,"\u00e9":"\/\u0041","a":[-0.0]}`;
+  assertEquals((await run(["format"], text)).out.replaceAll(/\s/g, ""), text);
+});
+
+Deno.test("`json set` explains a negative number and a denied write", async () => {
+  const files = { "a.json": "{}" };
+  assert((await run(["set", "a.json", "/n", "-5"], "", files)).err.includes('"--"'));
+
+  const replace = () => Promise.reject(new Deno.errors.PermissionDenied("denied"));
+  const { code, err } = await run(["set", "a.json", "/n", "--", "-5"], "", files, { replace });
+  assertEquals([code, err], [1, "Cannot write a.json through a new file in its folder: denied\n"]);
 });

@@ -21,11 +21,16 @@ export interface FormatOptions extends Pick<ParseOptions, "dialect" | "bom"> {
   keyOrder?: StringifyOptions["keyOrder"];
 }
 
+interface Key {
+  readonly name: string;
+  readonly text: string;
+}
+
 /** A member, an item, or the whole text, with the comments that belong to it. */
 interface Item {
   readonly before: string[];
   /** Null outside objects. */
-  readonly key: string | null;
+  readonly key: Key | null;
   /** A scalar's text, or an opening bracket. */
   text: string;
   readonly items: Item[];
@@ -36,7 +41,7 @@ interface Item {
 }
 
 /**
- * Reformats a JSON text: every number and repeated key as written, and every comment of JSONC and JSON5 kept. One that ends a line
+ * Reformats a JSON text: every number, string and member as written, and every comment of JSONC and JSON5 kept. One that ends a line
  * stays after its member, others come before what follows them; on one line `// …` becomes a block comment. Apart from comments the
  * result is plain JSON.
  *
@@ -56,29 +61,24 @@ interface Item {
 export function format(text: string, options: FormatOptions = {}): string {
   options = checkOptions("format()", options, FORMAT, POLICY);
   const { dialect = "json", bom = "error", indent = 2, keyOrder = "insertion" } = options;
-  if (dialect !== "json" && /\/[/*]/.test(text)) {
-    const root = readItems(text, tokenize(text, { dialect, comments: true, bom }));
-    if (root !== undefined) return print(root, indent, keyOrder);
-  }
-  const value = parse(text, { dialect, bom, numbers: "source", duplicateKeys: "all" });
-  return `${stringify(value, { indent, keyOrder })}\n`;
+  const tokens = tokenize(text, { dialect, comments: true, bom });
+  return print(readItems(text, tokens, dialect === "json5"), indent, keyOrder);
 }
 
 /** Nothing but comments is left of the line, or of the container. */
 const ENDS_LINE = /^(?:[^\S\r\n]|\/\*(?:[^*\r\n]|\*(?!\/))*\*\/)*(?:[\r\n\]}]|\/\/|$)/;
 
-function newItem(key: string | null, before: string[]): Item {
+function newItem(key: Key | null, before: string[]): Item {
   return { before, key, text: "", items: [], last: [], behind: [] };
 }
 
-/** Reads the tokens into a tree whose one item is the text's value; undefined where there are no comments in it. */
-function readItems(text: string, tokens: Iterable<JsonToken>): Item | undefined {
+/** Reads the tokens into a tree whose one item is the text's value. */
+function readItems(text: string, tokens: Iterable<JsonToken>, isJson5: boolean): Item {
   const file = newItem(null, []);
   const open: Item[] = [file];
-  let commented = false;
   /** The parts that wait for the next value. */
   let before: string[] = [];
-  let key: string | null = null;
+  let key: Key | null = null;
   /** The item that was completed last, and its position: a comment on its line is about it. */
   let done: Item | undefined;
   let doneAt = 0;
@@ -89,14 +89,13 @@ function readItems(text: string, tokens: Iterable<JsonToken>): Item | undefined 
   for (const { kind, lexeme, value, isKey, offset, end } of tokens) {
     const container = open.at(-1)!;
     if (kind === "COMMENT") {
-      commented = true;
       const between = text.slice(doneAt, offset);
       const isAlone = lexeme.startsWith("//") || ENDS_LINE.test(text.slice(end, end + 200));
       const about = done && !/[\r\n]/.test(between) && (isAlone || !between.includes(","));
       (about ? done!.behind : before).push(lexeme);
       if (about) doneAt = end;
     } else if (isKey) {
-      key = value as string;
+      key = { name: value as string, text: isJson5 ? stringify(value) : lexeme };
       done = undefined;
     } else if (kind === "RIGHT_BRACE" || kind === "RIGHT_BRACKET" || kind === "EOF") {
       container.last.push(...before);
@@ -112,12 +111,14 @@ function readItems(text: string, tokens: Iterable<JsonToken>): Item | undefined 
         open.push(item);
         done = undefined;
       } else {
-        item.text = stringify(parse(lexeme, { dialect: "json5", numbers: "source" }));
+        item.text = isJson5
+          ? stringify(parse(lexeme, { dialect: "json5", numbers: "source" }))
+          : lexeme;
         finish(item, end);
       }
     }
   }
-  return commented ? file : undefined;
+  return file;
 }
 
 function print(
@@ -132,7 +133,7 @@ function print(
     const compare = keyOrder === "sorted"
       ? (a: string, b: string) => a < b ? -1 : a > b ? 1 : 0
       : keyOrder;
-    return items.sort((a, b) => compare(a.key!, b.key!));
+    return items.sort((a, b) => compare(a.key!.name, b.key!.name));
   };
   const inline = (comment: string) =>
     comment.startsWith("//") ? `/*${comment.slice(2).replaceAll("*/", "* /")} */` : comment;
@@ -156,7 +157,7 @@ function print(
         out += `${i === 0 ? lead : newLine}${onLines ? comment : inline(comment)}`;
       }
       out += item.before.length > 0 ? newLine : lead;
-      if (item.key !== null) out += `${stringify(item.key)}${onLines ? ": " : ":"}`;
+      if (item.key !== null) out += `${item.key.text}${onLines ? ": " : ":"}`;
       out += item.text;
       if (item.text === "{" || item.text === "[") {
         open.push({ item, items: order(item.items), next: 0 });

@@ -1,5 +1,6 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { POLICY } from "../internal.ts";
+import { keysOf } from "./_member_order.ts";
 import { STRINGIFY } from "./_option_rules.ts";
 import { quote } from "./_quote.ts";
 import { JSON_NUMBER, JsonNumber, RepeatedMembers } from "./value.ts";
@@ -135,7 +136,7 @@ export function stringify(value: unknown, options: StringifyOptions = {}): strin
       const isArray = Array.isArray(container);
       let keys: string[] | null = null;
       if (!isArray) {
-        keys = Object.keys(container);
+        keys = keysOf(container);
         if (keys.length === 0 || ArrayBuffer.isView(container)) refuseOpaque(container);
         if (order === "sorted") keys.sort();
         else if (order !== "insertion") keys.sort(order);

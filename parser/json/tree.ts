@@ -1,4 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
+import { keysOf } from "./_member_order.ts";
 import { quote } from "./_quote.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 
@@ -92,7 +93,7 @@ export function* treeLines(value: unknown, options: TreeOptions = {}): Generator
     if (type === "Object" || type === "Array") {
       const container =
         (current instanceof RepeatedMembers ? current.values : current) as typeof containers[0];
-      const own = Array.isArray(container) ? null : Object.keys(container);
+      const own = Array.isArray(container) ? null : keysOf(container);
       const [begin, end] = own === null ? "[]" : "{}";
       if ((own ?? container as unknown[]).length === 0) {
         yield indent + label + paint("punctuation", begin! + end!);
