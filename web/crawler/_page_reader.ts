@@ -1,4 +1,5 @@
 import { systemClock } from "../../_internal/time.ts";
+import { cssUrls } from "./_css_urls.ts";
 import { OpenElements } from "./_open_elements.ts";
 import { encodeQuery } from "./_query_encoding.ts";
 import { extended, Selection, tidy } from "./_selection.ts";
@@ -45,6 +46,8 @@ export class PageReader implements HtmlHandler {
   #base: string | undefined;
   #title: string | undefined;
   #isInTitle = false;
+  /** The text of the open `<style>`, if resources are collected. */
+  #style: string | undefined;
   #foreignDepth = 0;
   #mayFollow = true;
 
@@ -99,6 +102,11 @@ export class PageReader implements HtmlHandler {
     const isEmpty = isSelfClosing && (isForeign || this.#options.isXml === true);
     this.#elements?.startTag(name, attributes, isEmpty);
     this.#isInTitle = name === "title" && !isForeign && !isEmpty && this.#title === undefined;
+    if (this.#options.resources) {
+      this.#readCss(attributes.get("style"));
+      if (name === "style" && !isEmpty) this.#style = "";
+    }
+
     if (name === "meta") {
       this.#readMeta(attributes);
     } else if (name === "base" && attributes.has("href")) {
@@ -113,12 +121,19 @@ export class PageReader implements HtmlHandler {
   endTag(name: string): void {
     if (this.#foreignDepth > 0 && (name === "svg" || name === "math")) this.#foreignDepth--;
     this.#isInTitle = false;
+    this.#readCss(this.#style);
+    this.#style = undefined;
     this.#elements?.endTag(name);
   }
 
   text(text: string): void {
     if (this.#isInTitle) this.#title = extended(this.#title ?? "", text);
+    if (this.#style !== undefined) this.#style += text;
     this.#elements?.text(text);
+  }
+
+  #readCss(css: string | undefined): void {
+    for (const url of css ? cssUrls(css) : []) this.#add(this.#resources, url);
   }
 
   #readMeta(attributes: Attributes): void {

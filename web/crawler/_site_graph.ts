@@ -78,6 +78,10 @@ export class SiteGraph {
       note("page", links, url);
       note("resource", resources, url);
     }
+    for (const [key, { url }] of referrers.size > 0 ? this.#tasks : []) {
+      const outcome = this.#outcomes.get(key);
+      if (outcome?.type === "resource") note("resource", outcome.resources ?? [], url);
+    }
     return this.errors.map((problem) => {
       const linkedFrom = [...referrers.get(problem.url)!].sort();
       return linkedFrom.length === 0 ? problem : { ...problem, linkedFrom };
@@ -149,6 +153,8 @@ export class SiteGraph {
     if (outcome.type === "page") {
       for (const link of outcome.page.links) this.#reach("page", link, depth + 1);
       for (const link of outcome.page.resources ?? []) this.#reach("resource", link, 1);
+    } else if (outcome.type === "resource") {
+      for (const link of outcome.resources ?? []) this.#reach("resource", link, 1);
     } else if (outcome.type === "sitemap") {
       for (const link of outcome.sitemap.pages) this.#reach("page", link, 1);
       for (const link of outcome.sitemap.sitemaps) this.#reach("sitemap", link, 1);

@@ -2,8 +2,8 @@ import type { Sitemap } from "./_sitemap.ts";
 import type { CrawledPage, CrawlProblem } from "./crawl_types.ts";
 
 /**
- * A URL to visit. A `resource` is only checked to exist, and `robots` stands for the list of sitemaps
- * in a robots.txt.
+ * A URL to visit. A `resource` is only checked to exist, unless it is a style sheet. `robots`
+ * stands for the list of sitemaps in a robots.txt.
  */
 export interface Task {
   readonly kind: "page" | "resource" | "sitemap" | "robots";
@@ -18,7 +18,7 @@ export interface Task {
 export type Outcome =
   | { readonly type: "page"; readonly page: CrawledPage }
   | { readonly type: "sitemap"; readonly sitemap: Sitemap }
-  | { readonly type: "resource" }
+  | { readonly type: "resource"; readonly resources?: readonly string[] }
   | { readonly type: "redirect"; readonly location: string }
   | { readonly type: "error" | "skip"; readonly problem: CrawlProblem };
 

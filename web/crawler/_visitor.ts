@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../_internal/time.ts";
+import { cssUrls } from "./_css_urls.ts";
 import { type Chunks, latin1, limited, withHead } from "./_body.ts";
 import { DocumentDecoder } from "./_document_decoder.ts";
 import { FetchFailure } from "./_fetch_failure.ts";
@@ -16,11 +17,18 @@ import { RobotsTxt } from "./robots_txt.ts";
 const ROBOTS = { redirects: 5, ttlMs: 86_400_000, bytes: 512_000 };
 const MAX_CACHED_ROBOTS = 1_000;
 const HTML_TYPE = /^(?:text\/html|application\/xhtml\+xml)\b/i;
+const CSS_TYPE = /^text\/css\b/i;
 
 /** A response as `onHtml` takes it. */
 interface Copy {
   readonly headers: Headers;
   html: string | undefined;
+}
+
+async function readStyleSheet(url: string, body: Chunks): Promise<Outcome> {
+  const css = Buffer.concat(await Array.fromAsync(body)).toString();
+  const urls = [...cssUrls(css)].flatMap((link) => normalizeUrl(link, url) ?? []);
+  return { type: "resource", resources: [...new Set(urls)] };
 }
 
 /** Turns a task into its outcome, as far as robots.txt allows. */
@@ -71,9 +79,13 @@ export class Visitor {
     if (location !== undefined) return { type: "redirect", location };
     if (status >= 300) throw FetchFailure.ofStatus(status);
     if (kind === "sitemap") return { type: "sitemap", sitemap: await readSitemap(body()) };
-    if (kind === "resource") return { type: "resource" };
     const { selectors, limits, resources } = this.#settings;
     const type = headers.get("content-type") ?? "text/html";
+    if (kind === "resource") {
+      if (!CSS_TYPE.test(type)) return { type: "resource" };
+      return await readStyleSheet(url, limited(body(), limits.bodyBytes));
+    }
+
     const isXml = /^application\/xhtml/i.test(type);
     const decoder = new DocumentDecoder(type, isXml);
     let texts: AsyncIterable<string> | string[] = HTML_TYPE.test(type)

@@ -369,3 +369,23 @@ Deno.test("`Crawler` reads pages whose heads are malformed", async () => {
     assertEquals([pages.map(({ title }) => title), errors], [["Hi"], []], head);
   }
 });
+
+Deno.test("`Crawler` checks the files that CSS refers to", async () => {
+  const css = (text: string) => () => html(text, { "content-type": "text/css" });
+  const { errors } = await crawl({
+    "/": `<link rel=stylesheet href=s/a.css><style>p{background:url(1.png)}</style>
+      <a style="background: URL( '2.png' )">url(text.png)</a>`,
+    "/s/a.css": css(String.raw`@import "3.css"; @import url(a.css); /* url(comment.png) */
+      @namespace url(/name); p { content: "url(string.png)"; fill: url(#id) url(data:,x);
+      background: url(\34 .png), image-set("5.png" type("image/png"), "6.png" 2x) }`),
+  }, { resources: true });
+
+  assertEquals(
+    errors.map(({ url, linkedFrom }) => `${short(url)} ${linkedFrom!.map(short)}`).sort(),
+    [
+      "/1.png /",
+      "/2.png /",
+      ...["3.css", "4.png", "5.png", "6.png"].map((name) => `/s/${name} /s/a.css`),
+    ],
+  );
+});
