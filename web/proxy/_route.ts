@@ -3,6 +3,7 @@ import { HttpError, mountPrefixOf, unawaited } from "../internal.ts";
 import {
   discard,
   type Field,
+  fieldValue,
   HttpClientError,
   type IncomingResponse,
   isRepeatable,
@@ -77,6 +78,23 @@ export class Route {
       : unawaited(rewrite(path));
     if (TARGET.test(rewritten)) return rewritten;
     throw new TypeError("rewrite() must return a percent-encoded path that starts with a slash");
+  }
+
+  /** Redirects an upstream's index page to the path with a slash, where its relative links work. */
+  redirectToFolder(call: Call, response: IncomingResponse): Response | undefined {
+    const { path, rewrite, responseHeaders } = this.settings;
+    if (rewrite !== "" || call.path !== path || response.status !== 200) return undefined;
+
+    const { method } = call.request;
+    const isPage = /^text\/html\b/i.test(fieldValue(response.fields, "content-type") ?? "");
+    if (!isPage || (method !== "GET" && method !== "HEAD")) return undefined;
+
+    discard(response);
+    const location = `.${path.slice(path.lastIndexOf("/"))}/${call.query}`;
+    return responseHeaders.applyTo(
+      new Response(null, { status: 301, headers: { location } }),
+      call,
+    );
   }
 
   /** Tries one upstream after another, as long as that is safe. */

@@ -230,7 +230,9 @@ function settingsOf(top: ReverseProxyOptions, own: ProxyRoute): RouteSettings {
     isLocal || (Array.isArray(upstreams) && upstreams.length > 0),
     "upstreams",
     upstreams,
-    "a list of servers",
+    route.upstreams || path === "/"
+      ? "a list of servers"
+      : "a list of servers, unless the route has its own files, redirect or respond",
   );
   return checkValues({
     ...DEFAULTS,

@@ -106,6 +106,9 @@ export class ReverseProxy implements AsyncDisposable {
   };
 
   #respond(call: Call, route: Route, response: IncomingResponse): Response {
+    const redirect = route.redirectToFolder(call, response);
+    if (redirect !== undefined) return redirect;
+
     const fields = route.responseFields(call, response.fields);
     return respond(response, fields, call.info, call.usesCache);
   }

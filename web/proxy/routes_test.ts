@@ -224,3 +224,22 @@ ifAllowed.test("`ReverseProxy.check()` says what is wrong with a route", () => {
     assertThrows(() => ReverseProxy.check(options), TypeError, message);
   }
 });
+
+ifAllowed.test("the page of a rewritten folder is redirected to its slash", async () => {
+  await using upstream = startServer(({ headers }) =>
+    new Response("index", { headers: { "content-type": headers.get("x-type")! } })
+  );
+  const routes = [{ path: "/docs/", rewrite: "/", upstreams: [upstream.url] }];
+  await using rig = await startRig({ routes });
+
+  const page = { headers: { "x-type": "text/html; charset=utf-8" } };
+  using moved = await rig.request("/docs?a=1", page);
+  assertEquals([moved.status, moved.headers.get("location")], [301, "./docs/?a=1"]);
+  assertEquals(await rig.text("/docs/", page), "index");
+  assertEquals(await rig.text("/docs", { headers: { "x-type": "application/json" } }), "index");
+});
+
+Deno.test("a route with only a login is told that it needs its own files", () => {
+  const routes = [{ path: "/private", basicAuth: { users: { a: "b" } } }];
+  assertThrows(() => ReverseProxy.check({ routes }), Error, "its own files");
+});
