@@ -11,14 +11,14 @@ import { type CommandContext, processContext } from "./_cli_context.ts";
 
 export type { CommandContext };
 
-/** As URLs, since Deno reads all that a literal `import()` leads to, and an agent should stay small. */
-const AGENT = new URL("./_cli_agent.ts", import.meta.url);
-const SERVER = new URL("./_cli_server.ts", import.meta.url);
-const CLIENT = new URL("./_cli_client.ts", import.meta.url);
+// A computed `import()` would need read access to these files.
+const AGENT = () => import("./_cli_agent.ts");
+const SERVER = () => import("./_cli_server.ts");
+const CLIENT = () => import("./_cli_client.ts");
 
-/** Returns the entry of a command that `file` exports as `name`. */
-function lazy(file: URL, name: string, summary: string): Lazy<CommandContext> {
-  return { summary, load: async () => (await import(file.href))[name] };
+/** Returns the entry of a command that a module exports as `name`. */
+function lazy(load: () => Promise<object>, name: string, summary: string): Lazy<CommandContext> {
+  return { summary, load: async () => Reflect.get(await load(), name) };
 }
 
 /**

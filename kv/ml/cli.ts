@@ -9,6 +9,7 @@ import { command, type Given, type Group } from "../../_internal/cli/commands.ts
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { defined } from "../../_internal/defined.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
+import { unitsRowWarnings } from "./_units_row.ts";
 import { learningCurve } from "./learning_curve.ts";
 import { Table, type TableOptions } from "./table.ts";
 import { TableModel, type TrainingReport } from "./table_model.ts";
@@ -174,6 +175,7 @@ async function predict(
     return flags.probability ? `${name}\t${probabilities![value]!.toFixed(4)}` : name;
   });
   if (lines.length === 0) throw new Error(`Cannot use ${table.name}: it has a header but no rows`);
+  for (const warning of unitsRowWarnings(table)) context.error(warning);
   for (const name of model.newColumns(table)) {
     context.error(`The column "${name}" is new to the model, and is ignored.`);
   }

@@ -39,3 +39,21 @@ ifAllowed.test("`ml train` and `ml predict` work together, and name columns that
   assertStringIncludes((await run(fresh, "predict", "--model", table)).errors, "at offset 0");
   assertEquals((await run(fresh, "train", "--target", "x", "--output", table)).code, 2);
 });
+
+ifAllowed.test("`ml` warns of a row of units below the header", async () => {
+  using folder = temporaryFolder();
+  const table = `${folder.path}/table.csv`;
+  const model = `${folder.path}/model`;
+  const rows = Array.from({ length: 100 }, (_, row) => [row % 5, row % 5 > 2 ? "yes" : "no"]);
+  const run = async (extra, ...args) => {
+    const errors = [];
+    Deno.writeTextFileSync(table, ["weight,heavy", ...extra, ...rows].join("\n"));
+    await main([...args, model, table], { print() {}, error: (line) => errors.push(line) });
+    return errors.join();
+  };
+
+  await run([], "train", "--target", "heavy", "--output");
+  assertEquals(await run([], "predict", "--model"), "");
+  assertStringIncludes(await run(["-,"], "predict", "--model"), "Line 2 looks like a row of units");
+  assertStringIncludes(await run(["kg,"], "predict", "--model"), 'line 2: "kg"');
+});

@@ -137,6 +137,12 @@ Deno.test("findTime() takes only the offsets, hours and years that exist", () =>
     "15:00:00 +1200.50": 0,
     "15:00:00 +12:00,5": -12,
     "15:00:00 UTC+12 apples": -12,
+    "15:00:00 EST [1] LOG: x": 5,
+    "15:00:00 CET - x": -1,
+    "15:00:00 PDT x": 7,
+    "15:00:00 WEST [1]": -1,
+    "15:00:00 WEST gate": 0,
+    "15:00:00 ESTABLISHED": 0,
     "12:00:00 AM": -15,
     "1:00:00 PM": -2,
     "00:00:00 PM": -15,
@@ -188,4 +194,10 @@ Deno.test("JournalExportParser cuts long values, and keeps many or long fields o
       [0, 257, false, false, false],
     ],
   );
+});
+
+Deno.test("findTime() takes an ambiguous zone's name only if the source's zone fits", () => {
+  const line = "2025-01-10 23:00:00 CST [1] LOG: x";
+  assertEquals(findTime(line, NOW, { isFixed: true, offsetAt: () => 8 * 3_600_000 }), [NOW, 0]);
+  assertEquals(findTime(line, NOW, UTC), undefined);
 });

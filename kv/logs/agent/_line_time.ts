@@ -11,6 +11,7 @@ import {
 import { stripEscapes } from "../format_line.ts";
 import { findInJson, type JsonPath } from "../logql/fields.ts";
 import { BSD_TIME } from "../syslog/parse.ts";
+import { WORDS, ZONE_OFFSETS } from "./_zone_names.ts";
 
 export type { Stamp };
 
@@ -29,6 +30,7 @@ const MERIDIEM = /[ \u00a0\u202f]?([ap])(?:m\b(?![-/=']|\.\w)|\.m\.)/iy;
 const ZONE = /( ?)(?:(?:UTC|GMT)([+-]\d\d?(?::?\d\d)?)|([+-]\d\d(?::?\d\d)?)|Z|UTC|GMT)\b/y;
 /** After a space, `+12` may begin the message. It is a zone before a bracket or a level, as in PostgreSQL's log. */
 const AFTER_SHORT_ZONE = /^(?:$|\]|:? \[|:? [A-Z]{3,}\b)/;
+const ZONE_NAME = / ([A-Zh]{3,4})(?![\w=/+-])/y;
 const MIN_OFFSET_MINUTES = -12 * 60, MAX_OFFSET_MINUTES = 14 * 60;
 /** The Common Log Format of web servers. */
 const COMMON = /(?:^|\[)(\d\d\/[A-Z][a-z]{2}\/2[01][\d:]{11} [+-]\d{4})/;
@@ -68,6 +70,16 @@ function readZone(text: string, at: number): number | undefined {
   return offsetMinutesOf(zone);
 }
 
+/** Reads a name such as `CET` at a place, as the offsets in minutes that it can mean. */
+function readZoneName(text: string, at: number): number[] | undefined {
+  ZONE_NAME.lastIndex = at;
+  const name = ZONE_NAME.exec(text)?.[1];
+  if (name === undefined) return undefined;
+
+  const isWord = WORDS.includes(name) && !AFTER_SHORT_ZONE.test(text.slice(ZONE_NAME.lastIndex));
+  return isWord ? undefined : ZONE_OFFSETS.get(name);
+}
+
 /** Reads AM or PM at a place. Returns the hour of the 24-hour clock, and where the text goes on. */
 function readMeridiem(text: string, at: number, hour: number): [hour: number, end: number] {
   MERIDIEM.lastIndex = at;
@@ -84,10 +96,18 @@ function readWritten(text: string, nowMs: number, zone?: TimeZone): Stamp | unde
   const found = match.groups!, year = Number(found.year);
   if (year <= 1970 || year >= 2200) return undefined;
   const [hour, end] = readMeridiem(text, match[0].length, Number(found.hour));
-  const offsetMinutes = iso ? readZone(text, end) : undefined;
-  const stated = { isFixed: true, offsetAt: () => 60_000 * offsetMinutes! };
   found.hour = String(hour);
-  return toStamp(found, nowMs, offsetMinutes === undefined ? zone : stated);
+  const stampAt = (offsetMinutes: number) =>
+    toStamp(found, nowMs, { isFixed: true, offsetAt: () => 60_000 * offsetMinutes });
+
+  const offsetMinutes = iso ? readZone(text, end) : undefined;
+  if (offsetMinutes !== undefined) return stampAt(offsetMinutes);
+
+  const local = toStamp(found, nowMs, zone);
+  const named = iso ? readZoneName(text, end)?.map(stampAt) : undefined;
+  if (named === undefined) return local;
+  // `CST` is used in America and in China, so only the source's own zone can settle it.
+  return named.length === 1 ? named[0] : named.find((stamp) => stamp?.[0] === local?.[0]);
 }
 
 function readCommon(text: string, nowMs: number): Stamp | undefined {
