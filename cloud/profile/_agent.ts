@@ -9,6 +9,8 @@ export const HOOK_FILE = "groundwork-profiler.cjs";
 export const BINDING = "__groundworkProfiler";
 /** The binding by which it sends each {@linkcode Report}. */
 export const REPORT_BINDING = "__groundworkTimeline";
+/** Mapping lines needs `node:vm` in an interrupt, during which loading it can crash Deno. */
+export const LOAD_VM = `void process.getBuiltinModule("node:vm");`;
 
 const STATE = `globalThis[Symbol.for("groundwork.profiler")]`;
 const HEARTBEAT_MS = 2;

@@ -1,14 +1,12 @@
 /** Turns what the user wants to record into a command in which Deno waits for an inspector. */
 import { basename, resolve } from "@std/path";
-import { AWAIT_BEGIN } from "./_agent.ts";
+import { AWAIT_BEGIN, LOAD_VM } from "./_agent.ts";
 import { attempt } from "./_attempt.ts";
 import { ProfileError } from "./profile_error.ts";
 
 const ADDRESS = "127.0.0.1:0";
 /** The session's secret URL goes to the recorder's pipe alone, and is not listed over HTTP. */
 const UNLISTED = "--inspect-publish-uid=stderr";
-/** Mapping lines needs `node:vm` in an interrupt, and Deno crashes if it is loading a module just then. */
-const LOAD_VM = `process.getBuiltinModule("node:vm");`;
 /** `deno bench` ignores the inspector's flags. */
 const OPEN_INSPECTOR = `process.getBuiltinModule("node:inspector").open(0, "127.0.0.1", true);`;
 const QUIET = /^(?:--quiet|-[A-Za-z]*q[A-Za-z]*)$/;

@@ -23,6 +23,8 @@ export interface RecorderSettings {
   stallMs?: number | undefined;
   /** `deno bench` alone ends without waiting for its inspector. */
   isBench?: boolean;
+  /** `deno serve` ignores `--preload`, so only its wait for the inspector holds it back. */
+  isServe?: boolean;
 }
 
 /** A process. Unless its target is `self`, it waits for {@linkcode agent.BEGIN}, and may be hooked into. */
@@ -223,7 +225,12 @@ export class Recorder {
     const family: Family = { ...process, threads: [] };
     const number = this.#families.push(family) - 1;
     const name = number === 0 ? "main" : `child ${number} (${basename(process.script || "node")})`;
-    if (process.target === "deno") await untilDenoWaits(inspector).catch(ignoreEnd);
+    if (process.target === "deno") {
+      const { isServe } = this.#settings;
+      await (isServe ? inspector.evaluate(agent.LOAD_VM) : untilDenoWaits(inspector)).catch(
+        ignoreEnd,
+      );
+    }
     await Promise.all([
       inspector.followWorkers(process.target !== "self", (worker, detachWorker) => {
         void this.#record(worker, `worker ${++this.#workerCount}`, family, detachWorker);

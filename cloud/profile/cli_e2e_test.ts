@@ -289,3 +289,13 @@ Deno.test("`compareCommits()` runs a commit and the working tree in turns", OPTI
   });
   assertEquals([sort!.name, sort!.ratio, sort!.interval, sort!.runs], ["Sort", 0.5, [0.5, 0.5], 4]);
 });
+
+Deno.test("`deno serve` is recorded from its start", async () => {
+  using folder = temporaryFolder();
+  const path = `${folder.path}/a.ts`;
+  Deno.writeTextFileSync(path, `${SPIN}spin(); Deno.exit(3); export default { fetch() {} };`);
+
+  const { profile, exit } = await record(["deno", "serve", "--host=127.0.0.1", "--port=0", path]);
+  const spin = analyze(profile).lines.find(({ name }) => name === "spin");
+  assertEquals([exit, spin?.startLine], [3, 4]);
+});

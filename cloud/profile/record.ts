@@ -106,7 +106,12 @@ export async function record(
   signal?.throwIfAborted();
   const [program, ...args] = inspectedCommand(command, nodeOptions);
   const isDeno = runtimeOf(program!) === "deno";
-  const recorder = new Recorder({ kind, ...settings, isBench: isDeno && args[0] === "bench" });
+  const recorder = new Recorder({
+    kind,
+    ...settings,
+    isBench: isDeno && args[0] === "bench",
+    isServe: isDeno && args[0] === "serve",
+  });
   const env = isDeno ? process.env : { ...process.env, NODE_OPTIONS: nodeOptions };
   // In a process group of its own, Ctrl-C reaches the program only after its samples are fetched.
   const detached = signal !== undefined && !isWindows();
