@@ -8,7 +8,7 @@
  * @module
  */
 import { parseArgs } from "@std/cli";
-import { dirname, join } from "@std/path";
+import { dirname, join, resolve } from "@std/path";
 import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
 import { drawBox, printable } from "../_box.ts";
 import {
@@ -109,6 +109,13 @@ function isMoment(content: unknown): boolean {
   return typeof content === "string" && !Number.isNaN(Date.parse(content));
 }
 
+/** Returns the file that a symbolic link leads to, even if that does not exist yet. */
+async function followLinks(path: string): Promise<string> {
+  const target = await Deno.readLink(path).catch(() => undefined);
+  if (target === undefined) return path;
+  return await Deno.realPath(path).catch(() => resolve(dirname(path), target));
+}
+
 /**
  * Tasks in a JSON file, which is replaced as a whole at each change, so that it is never half
  * written. Two commands at the same time are kept apart by a lock on a file beside it.
@@ -195,8 +202,9 @@ export class JsonTaskStore implements TaskStore {
   }
 
   async #change<T>(change: (file: TaskFile) => T): Promise<T> {
-    await Deno.mkdir(dirname(this.#path), { recursive: true });
-    using lock = await Deno.open(`${this.#path}.lock`, { create: true, write: true });
+    const path = await followLinks(this.#path);
+    await Deno.mkdir(dirname(path), { recursive: true });
+    using lock = await Deno.open(`${path}.lock`, { create: true, write: true });
     await lock.lock(true);
     const file = await this.#read();
     const result = change(file);
@@ -204,7 +212,7 @@ export class JsonTaskStore implements TaskStore {
       const { status, created, ...head } = task;
       return { ...head, ...(due === null ? {} : { due }), status, created };
     });
-    const temporary = `${this.#path}.${crypto.randomUUID()}.new`;
+    const temporary = `${path}.${crypto.randomUUID()}.new`;
     try {
       await Deno.writeTextFile(
         temporary,
@@ -213,7 +221,7 @@ export class JsonTaskStore implements TaskStore {
       );
       using written = await Deno.open(temporary, { write: true });
       await written.syncData();
-      await Deno.rename(temporary, this.#path);
+      await Deno.rename(temporary, path);
     } catch (error) {
       await Deno.remove(temporary).catch(() => {});
       throw error;

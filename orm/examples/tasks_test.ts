@@ -152,3 +152,13 @@ Deno.test("Wrong command lines are refused", async () => {
   assertEquals(await code(["complete", "one"]), "usage");
   assertEquals(await code(["complete", "1", "2"]), "usage");
 });
+
+ifAllowed.test("A list of tasks is written through its symbolic link", async () => {
+  using folder = temporaryFolder();
+  Deno.symlinkSync("real.json", `${folder.path}/link.json`, { type: "file" });
+
+  for (const title of ["creates the file", "replaces it"]) {
+    await runTask(new JsonTaskStore(`${folder.path}/link.json`), ["add", title]);
+  }
+  assertEquals((await new JsonTaskStore(`${folder.path}/real.json`).list()).length, 2);
+});
