@@ -508,7 +508,11 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * ```
    */
   generatedAs(expression: Sql, options: {
-    /** Stores the value when the row is written. @default {false} */
+    /**
+     * Stores the value instead of computing it on reads. PostgreSQL always does.
+     *
+     * @default {false}
+     */
     stored?: boolean;
   } = {}): ColumnBuilder<T, "never"> {
     const { stored = false } = checkOptions(
