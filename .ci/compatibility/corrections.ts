@@ -16,6 +16,13 @@ export const CORRECTIONS: readonly Correction[] = [
     reason: "Tables that start with an underscore, such as Prisma's join tables, got no model.",
   },
   {
+    file: "parser/json/cli_test.ts",
+    line: 128,
+    was: '"b":2,"a":[1e2]',
+    now: '"a":[1e2],"b":2',
+    reason: "`json format` moved a repeated key, although it was not asked to sort.",
+  },
+  {
     file: "raft/sharded/cli_e2e_test.ts",
     line: 51,
     was: '"0 "',
