@@ -6,6 +6,8 @@
 import { once } from "node:events";
 import { chmodSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { builtIn } from "../built_in.ts";
+import { isDeno } from "../runtime.ts";
 import { messageOf } from "../message_of.ts";
 import { absolutePath } from "../platform.ts";
 import { type Clock, sleep, systemClock } from "../time.ts";
@@ -49,6 +51,8 @@ export interface ListenOptions {
   maxHandshakes?: number | undefined;
   /** Times the handshakes. */
   clock?: Clock | undefined;
+  /** Called when `node:cluster` closes the port, because this worker is being disconnected. */
+  onDisconnect?: (() => void) | undefined;
   /** Hears of failures to accept, and of certificate files that are unusable or expire. */
   warn?: Warn | undefined;
 }
@@ -75,6 +79,8 @@ export interface SocketListener extends Listener {
 
 /** The wait before accepting again when the system has no room for a connection. */
 const ACCEPT_RETRY_MS = 50;
+/** How long a cluster's worker stays to hand back a connection that was already on its way to it. */
+const HAND_BACK_MS = 100;
 const KEEP_ALIVE_DELAY_MS = 60_000;
 
 /** The parts that both kinds of listener have. */
@@ -231,9 +237,9 @@ class NodeListener extends BaseListener implements SocketListener {
     acceptor: TlsAcceptor | undefined,
     options: ListenOptions,
     onSocket: (socket: Socket) => void,
+    { address: hostname, port }: Omit<AddressInfo, "family"> = server.address() as AddressInfo,
   ) {
     const { path, keepAlive, tls } = options;
-    const { address: hostname, port } = server.address() as AddressInfo;
     super(
       path === undefined ? { transport: "tcp", hostname, port } : { transport: "unix", path },
       options,
@@ -243,7 +249,11 @@ class NodeListener extends BaseListener implements SocketListener {
     if (tls !== undefined && hasFiles(tls)) {
       this.#watch = new CertificateWatch(tls, this.warn, () => void this.reloadCertificate());
     }
+    if (isClusterWorker()) this.#watchDisconnect();
+    // Node.js 20 may go on to bind a shared port after an early close.
+    server.on("listening", () => this.isClosed && server.close());
     server.on("error", (error) => {
+      if (!server.listening) return;
       this.warn("connections cannot be accepted", { reason: error.message, error });
     });
     server.on("connection", (socket) => {
@@ -254,6 +264,17 @@ class NodeListener extends BaseListener implements SocketListener {
       socket.on("error", () => {});
       void this.secure(this.#upgrade(socket), () => socket.destroy(), onSocket);
     });
+  }
+
+  /** The cluster calls `close()`, and emits no event until the last connection has ended. */
+  #watchDisconnect(): void {
+    const server = this.#server;
+    const close = server.close.bind(server);
+    server.close = (callback) => {
+      close(callback);
+      if (!this.isClosed) this.options.onDisconnect?.();
+      return server;
+    };
   }
 
   async #upgrade(socket: Socket): Promise<Socket> {
@@ -280,7 +301,7 @@ class NodeListener extends BaseListener implements SocketListener {
     this.#watch?.stop();
     // Its own callback would also wait for the open connections, which belong to the server.
     this.#server.close();
-    return sleep(0);
+    return sleep(isClusterWorker() ? HAND_BACK_MS : 0);
   }
 }
 
@@ -347,6 +368,32 @@ export function listenSync(
   }
   if (options.path !== undefined) removeStaleSocketSync(options.path);
   return withMode(new ConnListener(options, onConnection), options);
+}
+
+/** Whether this process is a worker of `node:cluster`, as under PM2's cluster mode. */
+export function isClusterWorker(): boolean {
+  if (isDeno() || globalThis.process?.send === undefined) return false;
+  return builtIn("node:cluster")?.isWorker === true;
+}
+
+/**
+ * Listens on a port that the workers of `node:cluster` share. Their primary process binds it later:
+ * `bound` resolves then, or rejects with a {@linkcode ListenError}.
+ */
+export function listenInCluster(
+  options: Omit<ListenOptions, "reusePort" | "path"> & { port: number },
+  onConnection: (connection: Connection) => void,
+): { listener: Listener; bound: Promise<unknown> } {
+  const { hostname = "localhost", port, tls } = options;
+  const address = hostname === "localhost" ? "127.0.0.1" : hostname;
+  const acceptor = tls && new TlsAcceptor(tls, options.alpnProtocols);
+  const server = createServer({ allowHalfOpen: true });
+  const onSocket = (socket: Socket) => onConnection(connectionOf(socket));
+  const listener = new NodeListener(server, acceptor, options, onSocket, { address, port });
+
+  outsideTrace(() => server.listen({ host: address, port }));
+  const bound = once(server, "listening").catch((error) => Promise.reject(failure(options, error)));
+  return { listener, bound };
 }
 
 /** Listens on a port with `node:tls`, whose settings can change. It is bound on return. */

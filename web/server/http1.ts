@@ -13,7 +13,12 @@ import type { Log } from "../../_internal/log.ts";
 import { CONNECTION_RULES, HttpHost } from "./http_host.ts";
 import { isFreePortTaken } from "./quic_side.ts";
 import { linesWritten } from "../../_internal/line_writer.ts";
-import { type Listener, listenSync } from "../../_internal/net/listen.ts";
+import {
+  isClusterWorker,
+  type Listener,
+  listenInCluster,
+  listenSync,
+} from "../../_internal/net/listen.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
 import { checkServerTls, needsNodeTls, type TlsFiles } from "../../_internal/net/server_tls.ts";
 
@@ -125,6 +130,13 @@ export interface ServeOptions {
    * @default {off}
    */
   http3?: QuicProtocol;
+  /**
+   * In a worker of `node:cluster`, binds the port at once and for this process alone. Otherwise the
+   * workers share it. Port 0 is never shared.
+   *
+   * @default {false}
+   */
+  exclusive?: boolean;
   /** Called once the port is bound. @default {none} */
   onListen?: (address: Deno.NetAddr) => void;
   /**
@@ -194,6 +206,7 @@ const RULES: OptionRules<ServeOptions & ServeUnixOptions> = {
   path: "string",
   tls: "object",
   http3: "object",
+  exclusive: "boolean",
   onListen: "function",
   signals: truthy,
 };
@@ -207,6 +220,9 @@ const POLICY = { guards: ["path"] };
  * Clients are bounded by {@linkcode Http1Limits}.
  *
  * With `workers` it serves from several threads, each of which loads a module with the handler.
+ *
+ * The workers of `node:cluster` and PM2 share a port, which is bound after this returns. `onListen`
+ * is called then. If it cannot be bound, the {@linkcode ListenError} is an unhandled rejection.
  *
  * One forgotten promise of a handler that rejects ends the program, and no server can prevent that:
  * see {@linkcode drainOnUnhandled}.
@@ -273,7 +289,9 @@ function serveHere(
     throw new TypeError("Cannot send a handler to other threads: give the URL of a module instead");
   }
   options = checkOptions("serve()", options, RULES, POLICY);
-  const { port = 8_000, hostname, path } = options as ServeOptions & Partial<ServeUnixOptions>;
+  const { port = 8_000, hostname, path, exclusive } = options as
+    & ServeOptions
+    & Partial<ServeUnixOptions>;
   const given = (options as ServeOptions).tls;
   const tls = given && checkServerTls("serve({ tls })", given);
   if (tls !== undefined && needsNodeTls(tls)) {
@@ -284,18 +302,25 @@ function serveHere(
   const host = new HttpHost(options, handler, tls);
   // Before there is a port: a signal may come at any moment.
   let server: HttpServer<Deno.Addr> | undefined;
+  const stop = (): void => {
+    // The channel to its primary process would keep a worker alive.
+    if (isClusterWorker()) globalThis.process.channel?.unref();
+    void server?.close();
+  };
   const signals = options.signals
-    ? onStopSignal(() => void server?.close(), {
+    ? onStopSignal(stop, {
       reload: () => void server?.reloadCertificate(),
     })
     : undefined;
   try {
-    const listener = listenSync(
-      { ...host.listenOptions, port, hostname, path, tls },
-      (connection) => void host.serve(connection),
-    );
+    const place = { ...host.listenOptions, port, hostname, path, tls };
+    const take = (connection: ByteStream) => void host.serve(connection);
+    const isShared = port !== 0 && path === undefined && !exclusive && isClusterWorker();
+    const { listener, bound } = isShared
+      ? listenInCluster(place, take)
+      : { listener: listenSync(place, take), bound: undefined };
     host.listenBeside(listener);
-    server = new HttpServer(listener, host, options);
+    server = new HttpServer(listener, host, options, bound);
   } catch (error) {
     signals?.[Symbol.dispose]();
     if (isFreePortTaken(port, error)) return serveHere(options, handler);
@@ -372,7 +397,12 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
   readonly #host: HttpHost;
 
   /** Made by {@linkcode serve}. */
-  constructor(listener: Listener, host: HttpHost, options: ServeOptions | ServeUnixOptions) {
+  constructor(
+    listener: Listener,
+    host: HttpHost,
+    options: ServeOptions | ServeUnixOptions,
+    bound?: Promise<unknown>,
+  ) {
     this.#listener = listener;
     this.#host = host;
     this.addr = listener.addr as Addr;
@@ -389,7 +419,15 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
       this.finished.then(() => signal.removeEventListener("abort", onAbort));
     }
     const onListen = options.onListen as ((address: Deno.Addr) => void) | undefined;
-    callSafely(() => onListen?.(this.addr), reportCallback("onListen"));
+    const announce = () => callSafely(() => onListen?.(this.addr), reportCallback("onListen"));
+    if (bound === undefined) announce();
+    else {
+      // Left unhandled, so that a worker without a port ends, as it does with `node:http`.
+      bound.then(announce, (error) => {
+        void this.close();
+        throw error;
+      });
+    }
   }
 
   /** Counts so far. */

@@ -183,6 +183,7 @@ export class HttpHost implements ConnectionHost {
       maxHandshakes: Math.max(this.limits.connections, MIN_HANDSHAKES),
       clock: this.#time,
       warn: (message, details) => this.warn(message, details),
+      onDisconnect: () => void this.shutdown(),
       onTls: (tls) => this.#quic?.setTls(tls),
     };
   }

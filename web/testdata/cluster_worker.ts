@@ -1,0 +1,15 @@
+/** A worker of `node:cluster` that answers with its process id. Its argument is `serve()`'s options. */
+import { once } from "node:events";
+import process from "node:process";
+import { App, serve } from "../mod.ts";
+
+const app = new App()
+  .get("/", (c) => c.text(String(process.pid)))
+  .get("/until-shutdown", async (c) => {
+    process.send!("waiting");
+    await once(c.info.closing!, "abort");
+    return c.text("finished");
+  });
+
+const options = JSON.parse(process.argv[2]!);
+serve({ ...options, signals: true, onListen: (address) => process.send!(address) }, app);
