@@ -1,3 +1,5 @@
+import type { Fields } from "./request/field_list.ts";
+
 /**
  * Takes spaces and tabs off both ends: the only blanks of a field value (RFC 9110, section 5.6.3).
  * `trim()` takes more, such as the no-break space, which belongs to the value.
@@ -41,7 +43,9 @@ export function isSharedField(name: string): boolean {
 }
 
 /** Adds a value to a field unless it is there: a layer that runs twice says a thing once. */
-export function addValue(headers: Headers, name: string, value: string): void {
+export function addValue(headers: Fields, name: string, value: string): void {
+  if (!headers.has(name)) return headers.append(name, value);
+
   const there = name.toLowerCase() === "set-cookie"
     ? headers.getSetCookie().includes(value)
     : `, ${headers.get(name)}, `.toLowerCase().includes(`, ${value.toLowerCase()}, `);
@@ -49,7 +53,7 @@ export function addValue(headers: Headers, name: string, value: string): void {
 }
 
 /** Adds names to `Vary`, once each; `*` stays alone. */
-export function addVary(headers: Headers, name: string): void {
+export function addVary(headers: Fields, name: string): void {
   const current = headers.get("vary");
   if (current === null) return headers.set("vary", name);
   const names = listOf(current);

@@ -12,12 +12,13 @@ import { type Exchange, type Features, handMadeFeatures, lacks } from "./feature
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
-import { TAKES_TEXT, TextResponse } from "./request/text_response.ts";
+import { fieldsOf, TAKES_TEXT, TextResponse } from "./request/text_response.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
 import { copyResponse } from "./request/copy_response.ts";
 import { bindUnlessNative } from "./request/bound_stream.ts";
+import type { Fields } from "./request/field_list.ts";
 
 /**
  * Headers of a response, as a plain record: the cheapest form.
@@ -583,7 +584,8 @@ export class Context<
     const stays = (header: StagedHeader) =>
       header.name !== "set-cookie" || !header.value.startsWith(start);
     this.#staged = this.#staged?.filter(stays);
-    const others = this.#response?.headers.getSetCookie().map(toCookieHeader).filter(stays);
+    const others = this.#response &&
+      fieldsOf(this.#response).getSetCookie().map(toCookieHeader).filter(stays);
     this.#change(others ?? [], "set-cookie");
     this.header("set-cookie", cookie, "append");
   }
@@ -904,7 +906,7 @@ export class Context<
 
     const response = this.#answer(text, status, JSON_TYPE, headers);
     if (declared !== undefined) {
-      if (headers !== undefined) response.headers.delete("content-length");
+      if (headers !== undefined) fieldsOf(response).delete("content-length");
       declaredJson!.response = response;
     }
     return response as JsonResponse<Value>;
@@ -1136,13 +1138,14 @@ export class Context<
     let response: Response;
     const chosenType = contentType === undefined ? undefined : this.#chosen("content-type");
     if (chosenType !== undefined) {
-      response = new Response(body, { status, headers: { "content-type": chosenType } });
+      response = this.#standIn(body, status, contentType!) ?? new Response(body, { status });
+      fieldsOf(response).set("content-type", chosenType);
     } else if (contentType === undefined) {
       response = new Response(body, { status });
     } else {
       response = this.#standIn(body, status, contentType) ?? typed(body, status, contentType);
     }
-    if (extra !== undefined) this.#setAll(response.headers, extra);
+    if (extra !== undefined) this.#setAll(fieldsOf(response), extra);
     return response;
   }
 
@@ -1166,10 +1169,18 @@ export class Context<
       if (init instanceof Response) headers.delete("content-length");
     }
     if (extra !== undefined) this.#setAll(headers, extra);
-    return new Response(body, { status, statusText, headers });
+
+    const standIn = statusText === "" && contentType && this.#standIn(body, status, contentType);
+    if (!standIn || !headers.has("content-type")) {
+      return new Response(body, { status, statusText, headers });
+    }
+    const fields = fieldsOf(standIn);
+    fields.delete("content-type");
+    for (const [name, value] of headers) fields.append(name, value);
+    return standIn;
   }
 
-  #setAll(headers: Headers, values: ResponseHeaders): void {
+  #setAll(headers: Fields, values: ResponseHeaders): void {
     for (const name of Object.keys(values)) {
       const value = values[name]!;
       if (!Array.isArray(value)) {
@@ -1197,7 +1208,7 @@ const IMPLICIT_TYPE = TEXT.type;
 const HAS_IMPLICIT_TYPE = !("Bun" in globalThis);
 
 /** Puts a header on a response that was made after it was set: what the response has wins. */
-function setEarly(headers: Headers, { name, value, mode }: StagedHeader): void {
+function setEarly(headers: Fields, { name, value, mode }: StagedHeader): void {
   if (mode === "append" || isSharedField(name)) {
     if (mode !== "default" || !headers.has(name)) addValue(headers, name, value);
   } else if (!headers.has(name)) {
@@ -1210,7 +1221,7 @@ function setEarly(headers: Headers, { name, value, mode }: StagedHeader): void {
 }
 
 /** Puts a header on a response that was there before it was set. */
-function setLate(headers: Headers, { name, value, mode }: StagedHeader): void {
+function setLate(headers: Fields, { name, value, mode }: StagedHeader): void {
   if (mode === "default") {
     if (!headers.has(name)) headers.set(name, value);
   } else if (mode === "append") {
@@ -1226,12 +1237,13 @@ function setLate(headers: Headers, { name, value, mode }: StagedHeader): void {
 function withHeaders(
   response: Response,
   staged: readonly StagedHeader[],
-  put: (headers: Headers, header: StagedHeader) => void,
+  put: (headers: Fields, header: StagedHeader) => void,
   removed?: string,
 ): Response {
   const change = (target: Response): Response => {
-    if (removed !== undefined) target.headers.delete(removed);
-    for (const header of staged) put(target.headers, header);
+    const headers = fieldsOf(target);
+    if (removed !== undefined) headers.delete(removed);
+    for (const header of staged) put(headers, header);
     return target;
   };
 

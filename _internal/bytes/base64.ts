@@ -16,3 +16,8 @@ export function decodeBase64Loosely(text: string): Uint8Array<ArrayBuffer> {
   const digits = text.replace(/=.*|[^\w+/-]/gs, "").replaceAll("-", "+").replaceAll("_", "/");
   return Uint8Array.fromBase64(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
 }
+
+/** The same without a copy, for bytes that are read at once: their buffer may hold other data. */
+export function viewBase64Loosely(text: string): Uint8Array {
+  return globalThis.Buffer?.from(text, "base64") ?? decodeBase64Loosely(text);
+}

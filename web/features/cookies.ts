@@ -3,6 +3,7 @@ import { Signer } from "../_signer.ts";
 import type { Context, ContextHost, Middleware } from "../context.ts";
 import { checkCookieOptions, cookieName, formatCookie, parseCookies } from "../cookies.ts";
 import { adding, type CookieJar } from "./features.ts";
+import { requestField } from "../request/request_field.ts";
 
 /** Makes a jar, which signs with the signer if there is one. */
 export function cookieJar(signer?: Signer): CookieJar {
@@ -12,7 +13,7 @@ export function cookieJar(signer?: Signer): CookieJar {
     return signed;
   };
   return {
-    parse: ({ headers }) => parseCookies(headers.get("cookie") ?? ""),
+    parse: (request) => parseCookies(requestField(request, "cookie") ?? ""),
     read(cookies, name, options, host) {
       const { prefix, signed } = checkCookieOptions(options);
       const fullName = cookieName(name, prefix);

@@ -15,7 +15,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { type DeclaredJson, jsonText } from "../_json_text.ts";
-import { copyResponse } from "../request/copy_response.ts";
+import { copyResponse, withWholeBody } from "../request/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
 import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
@@ -23,6 +23,7 @@ import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { type TransformMode, Transforms } from "./schemas/transforms.ts";
 import { withholderOf } from "./schemas/write_only.ts";
+import { fieldsOf } from "../request/text_response.ts";
 
 /** Returns the declared part of a parsed body, or throws if that cannot be told. */
 type Filter = (body: unknown) => unknown;
@@ -32,6 +33,7 @@ type Schemas = Readonly<
   Record<string, StandardSchema & { "~writer"?(whole: Writer): Writer } | null | undefined>
 >;
 
+const BOM = /^\uFEFF/;
 const JSON_TYPE = /^[^;]*[/+]json\s*(?:;|$)/i;
 
 /** The key under which a route declares a status. */
@@ -69,8 +71,9 @@ export function responseFilter(
   }
 
   return async (response) => {
-    const { status, statusText, headers } = response;
-    if (bodyOf(response) === null || !JSON_TYPE.test(headers.get("content-type") ?? "")) {
+    const { status } = response;
+    const source = bodyOf(response);
+    if (source === null || !JSON_TYPE.test(fieldsOf(response).get("content-type") ?? "")) {
       return response;
     }
 
@@ -78,22 +81,18 @@ export function responseFilter(
     if (filter === undefined && !response.ok) return response;
 
     // The handler may return the same response again, and a plain copy would share its stream.
-    const isStream = bodyOf(response) instanceof ReadableStream;
-    const copy = isStream ? response.clone() : copyResponse(response);
+    const copy = source instanceof ReadableStream ? response.clone() : copyResponse(response);
     try {
-      const text = await copy.text();
+      const text = typeof source === "string" ? source.replace(BOM, "") : await copy.text();
       if (filter === undefined) throw new TypeError("the route declares no schema for it");
 
       const body: unknown = JSON.parse(text);
       const declared = await filter(body);
       if (declared === WITHHELD) throw new TypeError("all of it is writeOnly");
 
-      const filtered = new Response(declared === body ? text : jsonText(declared), {
-        status,
-        statusText,
-        headers,
-      });
-      filtered.headers.delete("content-length");
+      const sent = declared === body ? text : jsonText(declared);
+      const filtered = withWholeBody(response, sent ?? null);
+      fieldsOf(filtered).delete("content-length");
       return filtered;
     } catch (cause) {
       throw new TypeError(`Cannot send the ${status} response: ${messageOf(cause)}`, { cause });

@@ -1,9 +1,10 @@
 /** Turns the forms in which JWT keys are given into keys of Web Crypto, and refuses weak ones. */
 import { builtIn, requireBuiltIn } from "../../_internal/built_in.ts";
-import { decodeBase64Loosely } from "../../_internal/bytes/base64.ts";
+import { decodeBase64Loosely, viewBase64Loosely } from "../../_internal/bytes/base64.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { formatPem, readPem } from "../../_internal/pem.ts";
 import type { JwtAlgorithm, JwtKey } from "./jwt.ts";
+import { isSameDigest } from "../../_internal/net/secret.ts";
 
 type Usage = "sign" | "verify";
 /** A key in a form that Web Crypto imports. */
@@ -59,6 +60,46 @@ export function importKey(key: JwtKey, algorithm: JwtAlgorithm, usage: Usage): P
   if (own === undefined) imported.set(key, own = new Map());
   const name = `${algorithm} ${usage}`;
   return getOrInsert(own, name, () => importFresh(key, algorithm, usage));
+}
+
+/** Checks the signature of a text. The signature is in Base64 for URLs. */
+export type Verifier = (text: string, signature: string) => boolean | Promise<boolean>;
+
+const HMAC_HASHES: Partial<Record<JwtAlgorithm, string>> = {
+  HS256: "sha256",
+  HS384: "sha384",
+  HS512: "sha512",
+};
+
+/** Verifiers, by the object that their key was given as. */
+const verifiers = new WeakMap<object, Map<JwtAlgorithm, Verifier>>();
+
+/** @throws {TypeError} If the key is weak, or does not fit the algorithm. */
+export function verifierOf(key: JwtKey, algorithm: JwtAlgorithm): Verifier {
+  if (typeof key === "string") return makeVerifier(key, algorithm);
+  const byAlgorithm = getOrInsert(verifiers, key, () => new Map<JwtAlgorithm, Verifier>());
+  return getOrInsert(byAlgorithm, algorithm, () => makeVerifier(key, algorithm));
+}
+
+function makeVerifier(key: JwtKey, algorithm: JwtAlgorithm): Verifier {
+  const hash = HMAC_HASHES[algorithm];
+  const nodeCrypto = builtIn("node:crypto");
+  // Web Crypto hands each check to another thread, which costs many times as much as an HMAC.
+  if (hash && nodeCrypto && (typeof key === "string" || key instanceof Uint8Array)) {
+    const secret = materialOf(key, algorithm, "verify").data as Uint8Array;
+    return (text, signature) => {
+      const expected = nodeCrypto.createHmac(hash, secret).update(text).digest();
+      return isSameDigest(expected, viewBase64Loosely(signature));
+    };
+  }
+
+  const { sign: scheme } = schemeOf(algorithm);
+  let ready: CryptoKey | undefined;
+  return async (text, signature) => {
+    ready ??= await importKey(key, algorithm, "verify");
+    const signed = new TextEncoder().encode(text);
+    return await crypto.subtle.verify(scheme, ready, decodeBase64Loosely(signature), signed);
+  };
 }
 
 /** Throws the `TypeError` that verifying would, as far as that shows without an import. */

@@ -5,6 +5,7 @@ import { quote } from "../_headers.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
+import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<BasicAuthOptions> = {
   users: "object",
@@ -80,7 +81,7 @@ export function basicAuth(options: BasicAuthOptions): MiddlewareWith<{ username:
   const verify = options.verify ?? verifierOf(options.users);
   const challenge = `Basic realm=${quote(options.realm ?? "Restricted")}, charset="UTF-8"`;
   const guard: Middleware = async (c, next) => {
-    const credentials = parseBasic(c.lazyReq.headers.get("authorization"));
+    const credentials = parseBasic(requestField(c.lazyReq, "authorization"));
     if (credentials === undefined || await verify(...credentials, c) !== true) {
       throw new HttpError(401, "Unauthorized", { headers: { "www-authenticate": challenge } });
     }

@@ -4,6 +4,7 @@ import { quote } from "../_headers.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
+import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<BearerAuthOptions> = {
   token: either("string", "array"),
@@ -90,7 +91,7 @@ export function bearerAuth(options: BearerAuthOptions): MiddlewareWith<{ token: 
     });
   };
   const guard: Middleware = async (c, next) => {
-    const header = c.lazyReq.headers.get("authorization");
+    const header = requestField(c.lazyReq, "authorization");
     if (header === null) throw refuse(401);
     if (!/^Bearer(?: |$)/i.test(header)) throw refuse(401);
     const token = header.length > MAX_CREDENTIALS_LENGTH

@@ -1,3 +1,4 @@
+import { concat } from "@std/bytes";
 import type { Transform } from "node:stream";
 import { builtIn } from "../../_internal/built_in.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
@@ -13,6 +14,10 @@ import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { markBound } from "../request/bound_stream.ts";
+import { withWholeBody } from "../request/copy_response.ts";
+import type { Fields } from "../request/field_list.ts";
+import { requestField } from "../request/request_field.ts";
+import { fieldsOf } from "../request/text_response.ts";
 
 const ENCODING = oneOf("br", "gzip", "deflate");
 
@@ -88,7 +93,7 @@ const COMPRESSIBLE =
  * app.get("/", (c) => c.text("hello ".repeat(1000)));
  *
  * const response = await app.request("/", { headers: { "accept-encoding": "gzip" } });
- * assertEquals(response.headers.get("content-encoding"), "gzip");
+ * assertEquals(fieldsOf(response).get("content-encoding"), "gzip");
  * const body = response.body!.pipeThrough(new DecompressionStream("gzip"));
  * assertEquals((await new Response(body).text()).length, 6000);
  * ```
@@ -107,16 +112,16 @@ export function compress(options: CompressOptions = {}): Middleware {
     const encoding = chooseEncoding(c.lazyReq, encodings);
     if (response.status === 304) {
       // The 200 that the client has was sent by these rules.
-      const unchanged = withBody(response, null);
-      addVary(unchanged.headers, "Accept-Encoding");
-      if (encoding !== undefined) weakenTag(unchanged.headers);
+      const unchanged = withWholeBody(response, null);
+      addVary(fieldsOf(unchanged), "Accept-Encoding");
+      if (encoding !== undefined) weakenTag(fieldsOf(unchanged));
       return unchanged;
     }
     const source = bodyOf(response);
     if ((source === null && c.method !== "HEAD") || !isCompressible(response)) return response;
 
-    addVary(response.headers, "Accept-Encoding");
-    const length = response.headers.get("content-length");
+    addVary(fieldsOf(response), "Accept-Encoding");
+    const length = fieldsOf(response).get("content-length");
     if (encoding === undefined || (length !== null && Number(length) < thresholdBytes)) {
       return response;
     }
@@ -141,20 +146,22 @@ export function compress(options: CompressOptions = {}): Middleware {
       return compressByHost(withBody(response, peeked.body), encoding, isStream);
     }
 
-    const compressed = peeked.isComplete && peeked.bytes!.byteLength <= MAX_SYNC_BYTES
-      ? compressBytes(zlib, encoding, peeked.bytes!)
-      : compressStream(zlib, encoding, new Response(peeked.body).body!);
-    if (compressed instanceof ReadableStream) {
-      markBound(compressed);
-      if (isStream) markStreaming(compressed);
-      else if (peeked.isComplete || length !== null) markFinite(compressed);
+    if (peeked.isComplete) {
+      const bytes = peeked.bytes!.byteLength <= MAX_SYNC_BYTES
+        ? compressBytes(zlib, encoding, peeked.bytes!)
+        : await compressInBackground(zlib, encoding, peeked.bytes!);
+      const whole = withWholeBody(response, bytes);
+      markCompressed(fieldsOf(whole), encoding);
+      fieldsOf(whole).set("content-length", String(bytes.byteLength));
+      return whole;
     }
+
+    const compressed = markBound(compressStream(zlib, encoding, new Response(peeked.body).body!));
+    if (isStream) markStreaming(compressed);
+    else if (length !== null) markFinite(compressed);
 
     const answer = withBody(response, compressed);
     markCompressed(answer.headers, encoding);
-    if (compressed instanceof Uint8Array) {
-      answer.headers.set("content-length", String(compressed.byteLength));
-    }
     return answer;
   };
 }
@@ -167,7 +174,7 @@ function compressByHost(
 ): Response {
   // `CompressionStream` cannot flush, so it would hold back the chunks of a slow stream.
   if (isStream) return response;
-  markCompressed(response.headers, encoding);
+  markCompressed(fieldsOf(response), encoding);
   // workerd itself encodes each body as its header says.
   if (isWorkerd()) return response;
   return withBody(
@@ -176,7 +183,7 @@ function compressByHost(
   );
 }
 
-function markCompressed(headers: Headers, encoding: CompressEncoding): void {
+function markCompressed(headers: Fields, encoding: CompressEncoding): void {
   headers.set("content-encoding", encoding);
   headers.delete("content-length");
   headers.delete("accept-ranges");
@@ -184,12 +191,14 @@ function markCompressed(headers: Headers, encoding: CompressEncoding): void {
 }
 
 /** Codings of one content are not the same byte for byte. */
-function weakenTag(headers: Headers): void {
+function weakenTag(headers: Fields): void {
   const tag = headers.get("etag");
   if (tag !== null && !tag.startsWith("W/")) headers.set("etag", `W/${tag}`);
 }
 
-function isCompressible({ headers, status }: Response): boolean {
+function isCompressible(response: Response): boolean {
+  const { status } = response;
+  const headers = fieldsOf(response);
   if (status < 200 || status === 204 || status === 206) return false;
   if (headers.has("content-encoding") || headers.has("content-range")) return false;
   if (/(?:^|[, \t])no-transform(?:$|[, \t])/i.test(headers.get("cache-control") ?? "")) {
@@ -206,7 +215,7 @@ function chooseEncoding(
   request: Request,
   encodings: readonly CompressEncoding[],
 ): CompressEncoding | undefined {
-  const weights = parseWeights(request.headers.get("accept-encoding") ?? "");
+  const weights = parseWeights(requestField(request, "accept-encoding") ?? "");
   const others = weights.get("*") ?? 0;
   let best: CompressEncoding | undefined;
   // The identity coding wins only if it is asked for and preferred.
@@ -244,6 +253,16 @@ function compressBytes(
     case "deflate":
       return new Uint8Array(zlib.deflateSync(bytes));
   }
+}
+
+async function compressInBackground(
+  zlib: Zlib,
+  encoding: CompressEncoding,
+  bytes: Uint8Array,
+): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of createCompressor(zlib, encoding).end(bytes)) chunks.push(chunk);
+  return concat(chunks);
 }
 
 function createCompressor(zlib: Zlib, encoding: CompressEncoding): Transform & {

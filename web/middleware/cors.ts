@@ -6,8 +6,9 @@ import {
   type OptionRules,
   truthy,
 } from "../../_internal/options.ts";
-import type { Context, Middleware } from "../context.ts";
+import type { Context, Middleware, Next } from "../context.ts";
 import { addVary } from "../_headers.ts";
+import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<CorsOptions> = {
   origin: either("string", LIST, "function"),
@@ -104,10 +105,8 @@ export function cors(options: CorsOptions = {}): Middleware {
   }
   const isAllowed = originTest(origin);
   const methods = (options.methods ?? DEFAULT_METHODS).join(", ");
-  return async (c, next) => {
-    const asked = c.lazyReq.headers.get("origin");
-    if (origin !== "*") c.header("vary", "Origin", "append");
-    const verdict = asked === null ? false : await isAllowed(asked, c);
+
+  const answer = (c: Context, next: Next, asked: string | null, verdict: unknown) => {
     // Without `Vary`, a cache may give a page the response to a request that had no origin.
     const isForAll = origin === "*" || verdict === "*";
     const mayRead = isForAll || verdict === true || (verdict === asked && asked !== null);
@@ -122,6 +121,15 @@ export function cors(options: CorsOptions = {}): Middleware {
       c.lazyReq.headers.has("access-control-request-method");
     return isPreflight ? preflight(c, options, methods, mayRead) : next();
   };
+
+  return (c, next) => {
+    const asked = requestField(c.lazyReq, "origin");
+    if (origin !== "*") c.header("vary", "Origin", "append");
+
+    const verdict = asked !== null && isAllowed(asked, c);
+    if (typeof verdict === "boolean") return Promise.resolve(answer(c, next, asked, verdict));
+    return Promise.resolve(verdict).then((settled) => answer(c, next, asked, settled));
+  };
 }
 
 function preflight(c: Context, options: CorsOptions, methods: string, mayRead: boolean): Response {
@@ -133,7 +141,7 @@ function preflight(c: Context, options: CorsOptions, methods: string, mayRead: b
   if (!mayRead) return response;
   headers.set("access-control-allow-methods", methods);
   const allowHeaders = options.allowHeaders?.join(", ") ??
-    c.lazyReq.headers.get("access-control-request-headers");
+    requestField(c.lazyReq, "access-control-request-headers");
   if (allowHeaders) headers.set("access-control-allow-headers", allowHeaders);
   if (options.maxAgeSeconds !== undefined) {
     headers.set("access-control-max-age", String(options.maxAgeSeconds));

@@ -6,6 +6,11 @@ import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { type Effects, withEffects } from "./effects.ts";
 import { bodyOf } from "../server/http1_response.ts";
+import { requestField } from "../request/request_field.ts";
+import { fieldsOf, TextResponse } from "../request/text_response.ts";
+
+/** The most bytes of UTF-8 for one code unit of a string. */
+const MAX_BYTES_PER_UNIT = 3;
 
 const EFFECTS: Effects = {
   statuses: [304],
@@ -57,7 +62,7 @@ export interface EtagOptions {
  * const tag = (await app.request("/")).headers.get("etag")!;
  * const response = await app.request("/", { headers: { "if-none-match": tag } });
  * assertEquals(response.status, 304);
- * assertEquals(response.headers.get("etag"), tag);
+ * assertEquals(fieldsOf(response).get("etag"), tag);
  * ```
  *
  * @category Middleware
@@ -69,39 +74,58 @@ export function etag(options: EtagOptions = {}): Middleware {
   return withEffects<Middleware>(EFFECTS, async (c, next) => {
     let response = await next();
     if ((c.method !== "GET" && c.method !== "HEAD") || response.status !== 200) return response;
-    let tag = response.headers.get("etag");
+    let tag = fieldsOf(response).get("etag");
     if (tag === null) {
       const source = bodyOf(response);
       if (source === null || isStreaming(source) || isEventStream(response)) return response;
-      const length = response.headers.get("content-length");
+      const length = fieldsOf(response).get("content-length");
       if (length !== null && Number(length) > maxBytes) return response;
 
-      // A stream without a length may never end.
-      const awaitedChunks = length !== null || isFiniteStream(source) ? Infinity : 0;
-      const { bytes, isComplete, body } = await peekBody(source, maxBytes + 1, awaitedChunks);
-      if (source instanceof ReadableStream) response = withBody(response, body);
-      if (!isComplete || bytes.length > maxBytes) return response;
+      let whole = source;
+      if (whole instanceof ReadableStream) {
+        // A stream without a length may never end.
+        const awaitedChunks = length !== null || isFiniteStream(whole) ? Infinity : 0;
+        const { bytes, isComplete, body } = await peekBody(whole, maxBytes + 1, awaitedChunks);
+        response = withBody(response, body);
+        if (!isComplete) return response;
+        whole = bytes;
+      }
+      if (exceeds(whole, maxBytes)) return response;
 
-      const digest = nodeCrypto?.createHash("sha256").update(bytes).digest("base64url") ??
-        toBase64Url(new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)));
+      const digest = nodeCrypto?.hash?.("sha256", whole, "base64url") ??
+        toBase64Url(new Uint8Array(await crypto.subtle.digest("SHA-256", bytesOf(whole))));
       const hash = digest.slice(0, 27);
       tag = `${options.weak ? "W/" : ""}"${hash}"`;
-      response.headers.set("etag", tag);
+      fieldsOf(response).set("etag", tag);
     }
-    const candidates = c.lazyReq.headers.get("if-none-match");
+    const candidates = requestField(c.lazyReq, "if-none-match");
     if (candidates === null || !matchesWeakly(candidates, tag)) return response;
-    dropBody(response.body);
-    const notModified = new Response(null, { status: 304, headers: response.headers });
+
+    if (TextResponse.unread(response) === undefined) dropBody(response.body);
+    const notModified = TextResponse.withBody(response, null, 304) ??
+      new Response(null, { status: 304, headers: response.headers });
     // These describe the body that is not sent; a cache would take them for new values.
     for (const name of ["content-type", "content-length", "content-encoding", "content-range"]) {
-      notModified.headers.delete(name);
+      fieldsOf(notModified).delete(name);
     }
     return notModified;
   });
 }
 
-function isEventStream({ headers }: Response): boolean {
-  return /^text\/event-stream/i.test(headers.get("content-type") ?? "");
+function bytesOf(body: string | Uint8Array): Uint8Array<ArrayBuffer> {
+  return typeof body === "string"
+    ? new TextEncoder().encode(body)
+    : body as Uint8Array<ArrayBuffer>;
+}
+
+/** Encodes a text only where its length leaves a doubt. */
+function exceeds(body: string | Uint8Array, maxBytes: number): boolean {
+  if (body.length * MAX_BYTES_PER_UNIT <= maxBytes) return false;
+  return body.length > maxBytes || bytesOf(body).length > maxBytes;
+}
+
+function isEventStream(response: Response): boolean {
+  return /^text\/event-stream/i.test(fieldsOf(response).get("content-type") ?? "");
 }
 
 /** Whether one tag of a list is the tag, strong or weak (RFC 9110 section 8.8.3.2). */

@@ -1,13 +1,22 @@
 import { type RequestWork, watchRequestWork } from "../../_internal/sync/request_work.ts";
-import { decodeBase64Loosely, toBase64Url } from "../../_internal/bytes/base64.ts";
+import { toBase64Url, viewBase64Loosely } from "../../_internal/bytes/base64.ts";
 import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock, timeoutSignal } from "../../_internal/time.ts";
 import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
-import { checkVerifyingKey, importKey, isSignatureKey, schemeOf } from "./_jwt_key.ts";
+import {
+  checkVerifyingKey,
+  importKey,
+  isSignatureKey,
+  schemeOf,
+  type Verifier,
+  verifierOf,
+} from "./_jwt_key.ts";
 import { withEffects } from "./effects.ts";
+import { requestField } from "../request/request_field.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 
 /**
  * The algorithms of signatures: RFC 7518, section 3.1, and RFC 8037.
@@ -249,7 +258,7 @@ function refuseBareSecret(name: string, first: string, options: unknown): void {
 function decodeJson(part: string): Record<string, unknown> {
   try {
     if (!/^[\w-]+$/.test(part)) throw new JwtError("malformed");
-    const bytes = decodeBase64Loosely(part);
+    const bytes = viewBase64Loosely(part);
     const value = JSON.parse(decodeUtf8Loosely(bytes, 0, bytes.length));
     if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
   } catch {
@@ -272,24 +281,32 @@ function decodeJson(part: string): Record<string, unknown> {
 export async function verifyJwt(token: string, options: VerifyJwtOptions): Promise<JwtClaims> {
   refuseBareSecret("verifyJwt", "token", options);
   options = checkOptions("verifyJwt()", options, VERIFY_RULES, VERIFY_POLICY);
-  const algorithms: readonly string[] = [options.algorithm].flat();
+  return await verify(token, options, verifierOf);
+}
+
+/** Verifies a token with options that have been checked. */
+async function verify(
+  token: string,
+  options: VerifyJwtOptions,
+  findVerifier: typeof verifierOf,
+): Promise<JwtClaims> {
   const parts = token.length > MAX_TOKEN_LENGTH ? [] : token.split(".");
   if (parts.length !== 3) throw new JwtError("malformed");
   const [head, body, signature] = parts as [string, string, string];
   const header = decodeJson(head);
   const algorithm = header.alg as JwtAlgorithm;
-  if (!algorithms.includes(algorithm)) throw new JwtError("wrong_algorithm");
+  if (typeof algorithm !== "string" || !isAmong(algorithm, options.algorithm ?? [])) {
+    throw new JwtError("wrong_algorithm");
+  }
   // Extensions that the verifier must understand, of which it knows none: RFC 7515, section 4.1.11.
   if (header.crit !== undefined) throw new JwtError("malformed");
   const keyId = typeof header.kid === "string" ? header.kid : undefined;
   const key = isKeySet(options.key) ? await options.key.find(keyId, algorithm) : options.key;
   if (key === undefined) throw new JwtError("unknown_key");
-  const isGood = /^[\w-]+$/.test(signature) && await crypto.subtle.verify(
-    schemeOf(algorithm).sign,
-    await importKey(key, algorithm, "verify"),
-    decodeBase64Loosely(signature),
-    encoder.encode(`${head}.${body}`),
-  );
+
+  const verdict = /^[\w-]+$/.test(signature) &&
+    findVerifier(key, algorithm)(`${head}.${body}`, signature);
+  const isGood = typeof verdict === "boolean" ? verdict : await verdict;
   if (!isGood) throw new JwtError("bad_signature");
   const claims: JwtClaims = decodeJson(body);
   checkClaims(claims, options);
@@ -440,6 +457,10 @@ export function remoteKeySet(url: string | URL, options: RemoteKeySetOptions = {
   };
 }
 
+function bearerToken(c: Context): string | undefined {
+  return /^Bearer +([\w.-]+)$/i.exec(requestField(c.lazyReq, "authorization") ?? "")?.[1];
+}
+
 /** Throws unless all algorithms are known and the key fits at least one. */
 function checkKey({ algorithm, key }: VerifyJwtOptions): void {
   const algorithms = [algorithm].flat();
@@ -504,14 +525,18 @@ export function jwtAuth<Claims extends object = object>(
     });
   };
   const { token: customToken, ...verifyOptions } = options;
-  const takeToken = customToken ??
-    ((c: Context): string | undefined =>
-      /^Bearer +([\w.-]+)$/i.exec(c.lazyReq.headers.get("authorization") ?? "")?.[1]);
+
+  // A key that is given as text is prepared once. Nothing of a token is kept.
+  const prepared = new Map<JwtAlgorithm, Verifier>();
+  const findVerifier: typeof verifierOf = typeof verifyOptions.key === "string"
+    ? (key, algorithm) => getOrInsert(prepared, algorithm, () => verifierOf(key, algorithm))
+    : verifierOf;
+
   const guard: Middleware = async (c, next) => {
-    const token = await takeToken(c);
+    const token = customToken ? await customToken(c) : bearerToken(c);
     if (token === undefined) throw refuse();
     try {
-      const claims = await verifyJwt(token, verifyOptions);
+      const claims = await verify(token, verifyOptions, findVerifier);
       c.set("jwt", claims);
       c.set("jwtPayload", claims);
     } catch (error) {

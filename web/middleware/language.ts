@@ -2,6 +2,7 @@ import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { trimBlanks } from "../_headers.ts";
 import type { MiddlewareWith } from "../context.ts";
 import { withCookies } from "../features/cookies.ts";
+import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<LanguageOptions> = {
   supported: "strings",
@@ -71,7 +72,7 @@ export function language(options: LanguageOptions): MiddlewareWith<{ language: s
     const asked = [
       query === undefined ? undefined : c.query(query),
       cookie === undefined ? undefined : withCookies(c).cookie(cookie),
-      ...preferences(c.lazyReq.headers.get("accept-language") ?? ""),
+      ...preferences(requestField(c.lazyReq, "accept-language") ?? ""),
     ];
     const chosen = asked.map((tag) => tag === undefined ? undefined : find(tag))
       .find((tag) => tag !== undefined) ?? supported[0]!;

@@ -8,6 +8,7 @@ import { writeLine } from "../../_internal/line_writer.ts";
 import { finalResponse, requestIds } from "../_request_labels.ts";
 import type { Middleware } from "../context.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
+import { fieldsOf } from "../request/text_response.ts";
 
 const RULES: OptionRules<LoggerOptions> = { write: "function", log: "log" };
 
@@ -133,7 +134,7 @@ export function logger(options: LoggerOptions | ((line: string) => void) = {}): 
     const durationMs = systemClock.monotonic() - started;
     const requestId = c.get("requestId");
     if (log !== undefined) {
-      const length = response.headers.get("content-length");
+      const length = fieldsOf(response).get("content-length");
       log(accessLogEntry({
         time,
         ...requestIds(c),

@@ -1,6 +1,7 @@
 import { unawaited } from "../_callbacks.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
+import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<RequestIdOptions> = {
   header: "string",
@@ -63,11 +64,12 @@ const ID = /^[A-Za-z0-9._-]{1,128}$/;
 export function requestId(options: RequestIdOptions = {}): MiddlewareWith<{ requestId: string }> {
   options = checkOptions("requestId()", options, RULES, POLICY);
   const header = options.header ?? "x-request-id";
+  const lowerCaseHeader = header.toLowerCase();
   const generate = options.generate ?? (() => crypto.randomUUID());
   return (c, next) => {
     const incoming = options.acceptIncoming === false || header === ""
       ? null
-      : c.lazyReq.headers.get(header);
+      : requestField(c.lazyReq, lowerCaseHeader);
     const id = incoming !== null && ID.test(incoming) ? incoming : unawaited(generate(c));
     c.set("requestId", id);
     if (header !== "") c.header(header, id);

@@ -14,6 +14,7 @@ import {
   type SessionDatabase,
   type SessionRedisClient,
 } from "./_session_stores.ts";
+import { fieldsOf } from "../request/text_response.ts";
 
 export type { SessionCache, SessionDatabase, SessionRedisClient };
 
@@ -454,7 +455,7 @@ export function session<Values extends object = Record<string, unknown>>(
 
 /** A shared cache must not keep one visitor's cookie for the next. */
 function keepPrivate(c: Context): void {
-  const rule = c.hasRes ? c.res.headers.get("cache-control") : null;
+  const rule = c.hasRes ? fieldsOf(c.res).get("cache-control") : null;
   if (rule !== null && /\b(?:private|no-store)\b/i.test(rule)) return;
   const rest = rule?.replace(/\bpublic\b[ \t]*,?[ \t]*|\bs-maxage=\d+[ \t]*,?[ \t]*/gi, "") ?? "";
   c.header("cache-control", rest === "" ? "private" : `private, ${rest}`);

@@ -6,6 +6,7 @@ import { isDecoded, ownResponse } from "../_decoded_response.ts";
 import { bodyOf, readResponse, withCheckedFields } from "../server/http1_response.ts";
 import { bindUnlessNative } from "./bound_stream.ts";
 import { TextResponse } from "./text_response.ts";
+import { withBody } from "../_headers.ts";
 
 const upgrades = new WeakSet<Response>();
 
@@ -30,6 +31,12 @@ export function copyResponse(response: Response): Response {
   const prototype = Object.getPrototypeOf(response);
   if (onlyExtendsResponse(prototype)) Object.setPrototypeOf(copy, prototype);
   return copy;
+}
+
+/** Returns a response with the same headers and a whole body, which it owns. It makes no stream. */
+export function withWholeBody(response: Response, body: string | Uint8Array | null): Response {
+  return TextResponse.withBody(response, body, response.status) ??
+    withBody(response, body as BodyInit | null);
 }
 
 /** Whether it is a subclass that leaves the headers and the body to the platform. */

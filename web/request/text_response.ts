@@ -1,18 +1,22 @@
 /**
  * A stand-in for a `Response` whose body is a text. The constructor of Node.js makes a stream for each
  * body, and from version 24 only that stream gives the text back: a quarter of a small request's
- * JavaScript. The stand-in makes the platform's response only when its body is asked for.
+ * JavaScript. The stand-in makes the platform's response only when its body is asked for,
+ * and `Headers` only when they are. Middleware may replace the text with bytes, or with nothing.
  */
+import { FieldList, type Fields } from "./field_list.ts";
+
+type WholeBody = string | Uint8Array | null;
 
 /** The property of a request that is true if its server reads a {@linkcode TextResponse} directly. */
 export const TAKES_TEXT = /* @__PURE__ */ Symbol("takes text");
 
 /** The parts of a response whose body nobody has asked for. */
 export interface UnreadText {
-  readonly text: string;
+  readonly body: WholeBody;
   readonly contentType: string;
   /** Set once somebody has asked for them. They replace `contentType`. */
-  readonly headers: Headers | undefined;
+  readonly headers: Headers | FieldList | undefined;
 }
 
 /** The class that the prototype was completed from. Some adapters replace the global one later. */
@@ -20,14 +24,14 @@ let platformResponse: typeof Response | undefined;
 
 /** An instance of `Response` to its users. Members that are not declared here are the real one's. */
 export class TextResponse {
-  readonly #text: string;
+  readonly #body: WholeBody;
   readonly #status: number;
   readonly #contentType: string;
-  #headers: Headers | undefined;
+  #headers: Headers | FieldList | undefined;
   #real: Response | undefined;
 
-  private constructor(text: string, status: number, contentType: string) {
-    this.#text = text;
+  private constructor(body: WholeBody, status: number, contentType: string) {
+    this.#body = body;
     this.#status = status;
     this.#contentType = contentType;
   }
@@ -44,25 +48,43 @@ export class TextResponse {
 
   /** Returns the parts of a stand-in whose body is untouched. */
   static unread(response: Response): UnreadText | undefined {
-    if (!(#text in response) || response.#real !== undefined) return undefined;
-    return { text: response.#text, contentType: response.#contentType, headers: response.#headers };
+    if (!(#body in response) || response.#real !== undefined) return undefined;
+    return { body: response.#body, contentType: response.#contentType, headers: response.#headers };
   }
 
   /** Returns a copy of a stand-in whose body is untouched. */
   static copy(response: Response): Response | undefined {
-    if (!(#text in response) || response.#real !== undefined) return undefined;
-    const copy = new TextResponse(response.#text, response.#status, response.#contentType);
-    copy.#headers = response.#headers && new Headers(response.#headers);
+    if (!(#body in response) || response.#real !== undefined) return undefined;
+    return TextResponse.withBody(response, response.#body, response.#status);
+  }
+
+  /** Returns a copy of a stand-in with another body, which it then owns, and a status that fits it. */
+  static withBody(response: Response, body: WholeBody, status: number): Response | undefined {
+    if (!(#body in response)) return undefined;
+    const headers = response.#headers;
+    const copy = new TextResponse(body, status, response.#contentType);
+    copy.#headers = headers instanceof FieldList ? headers.copy() : headers && new Headers(headers);
     return copy as unknown as Response;
+  }
+
+  /** See {@linkcode fieldsOf}. */
+  static fields(response: Response): Fields {
+    if (!(#body in response)) return response.headers;
+    if (response.#headers === undefined) {
+      response.#headers = new FieldList();
+      response.#headers.set("content-type", response.#contentType);
+    }
+    return response.#headers;
   }
 
   /** Returns the platform's response, with the headers that the stand-in has now. */
   static real(response: TextResponse): Response {
-    const real = response.#real ??= new Response(response.#text, {
+    const real = response.#real ??= new Response(response.#body as BodyInit | null, {
       status: response.#status,
       headers: { "content-type": response.#contentType },
     });
-    const headers = response.#headers ??= real.headers;
+    response.#headers ??= real.headers;
+    const { headers } = response;
     if (headers !== real.headers) replaceHeaders(real.headers, headers);
     return real;
   }
@@ -84,16 +106,26 @@ export class TextResponse {
   }
 
   get headers(): Headers {
-    if (this.#headers === undefined) {
-      this.#headers = new Headers();
-      this.#headers.set("content-type", this.#contentType);
-    }
-    return this.#headers;
+    const fields = this.#headers;
+    if (fields !== undefined && !(fields instanceof FieldList)) return fields;
+
+    const headers = this.#headers = new Headers();
+    if (fields === undefined) headers.set("content-type", this.#contentType);
+    else for (const [name, value] of fields.toArray()) headers.append(name, value);
+    return headers;
   }
 
   get bodyUsed(): boolean {
     return this.#real?.bodyUsed ?? false;
   }
+}
+
+/**
+ * Returns a response's headers in their cheapest form. Use them at once, and never across an `await`
+ * or a callback: they are left behind when somebody reads `response.headers`.
+ */
+export function fieldsOf(response: Response): Fields {
+  return TextResponse.fields(response);
 }
 
 function mayHaveBody(status: number): boolean {

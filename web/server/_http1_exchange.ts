@@ -1,7 +1,6 @@
 /** One request and its response on an HTTP/1 connection: the body's reading end, and what handlers ask. */
 import { bindContext } from "../../_internal/async_context.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import { isDeno } from "../../_internal/runtime.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { realRequest, wholeBody } from "./body_source.ts";
 import type { Http1Limits } from "./http1_limits.ts";
@@ -32,8 +31,8 @@ export interface Wire {
   writeInterim(text: string): Promise<void>;
 }
 
-/** Deno and Bun make a response of text without a stream. */
-const IS_RESPONSE_SLOW = /* @__PURE__ */ (() => !isDeno() && !("Bun" in globalThis))();
+/** Bun's responses and headers are native, and cheap. */
+const IS_RESPONSE_SLOW = /* @__PURE__ */ (() => !("Bun" in globalThis))();
 
 export class Exchange implements RequestSource {
   readonly head: RequestHead;
@@ -182,12 +181,21 @@ export class Exchange implements RequestSource {
   }
 
   hasField(name: string): boolean {
+    return this.#find(name, 0) >= 0;
+  }
+
+  singleField(name: string): string | null | undefined {
+    const field = this.#find(name, 0);
+    if (field < 0) return null;
+    return this.#find(name, field + 1) < 0 ? this.head.value(field) : undefined;
+  }
+
+  #find(name: string, start: number): number {
     const { head } = this;
-    for (let field = 0; field < head.fieldCount; field++) {
-      const given = head.name(field);
-      if (given.length === name.length && given.toLowerCase() === name) return true;
+    for (let field = start; field < head.fieldCount; field++) {
+      if (head.isNamed(field, name)) return field;
     }
-    return false;
+    return -1;
   }
 
   makeRequest(headers: Headers): Request {

@@ -73,6 +73,12 @@ export class RequestHead {
     return this.text.slice(this.spans[field * 4], this.spans[field * 4 + 1]);
   }
 
+  /** Whether a field has a name, which is given in lower case. */
+  isNamed(field: number, name: string): boolean {
+    const length = this.spans[field * 4 + 1]! - this.spans[field * 4]!;
+    return length === name.length && this.name(field).toLowerCase() === name;
+  }
+
   value(field: number): string {
     return this.text.slice(this.spans[field * 4 + 2], this.spans[field * 4 + 3]);
   }

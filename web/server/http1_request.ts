@@ -18,6 +18,7 @@ import { TAKES_TEXT } from "../request/text_response.ts";
 import type { LazySignal } from "./lazy_signal.ts";
 import { mirrorHeaders } from "./_mirror_headers.ts";
 import { nativeRequest } from "./_native_request.ts";
+import { FIELD_READER, type FieldReader } from "../request/request_field.ts";
 
 /** Where a lazy request comes from: an exchange of HTTP/1, a stream of HTTP/2. */
 export interface RequestSource {
@@ -40,6 +41,8 @@ export interface RequestSource {
   fields?(): [string, string][];
   /** Whether a field is there, by its name in lower case. */
   hasField?(name: string): boolean;
+  /** The value of such a field: `null` if it is missing, and `undefined` if it is repeated. */
+  singleField?(name: string): string | null | undefined;
   /** Makes a real request, with the body that was not read yet. */
   makeRequest(headers: Headers): Request;
   /** Reads the whole body; called once. */
@@ -88,6 +91,17 @@ export class LazyRequest {
   static signal(request: Request): AbortSignal | LazySignal {
     if (Object.hasOwn(request, "signal")) return request.signal;
     return (#source in request ? request.#source.lazySignal : undefined) ?? request.signal;
+  }
+
+  static #readField(request: Request, name: string): string | null | undefined {
+    if (Object.hasOwn(request, "headers")) return undefined;
+    return #source in request && !request.#headers
+      ? request.#source.singleField?.(name)
+      : undefined;
+  }
+
+  get [FIELD_READER](): FieldReader {
+    return LazyRequest.#readField;
   }
 
   get [TAKES_TEXT](): boolean {

@@ -7,6 +7,7 @@
  */
 import { isDecoded, isOfCodedBody } from "../_decoded_response.ts";
 import { TextResponse, type UnreadText } from "../request/text_response.ts";
+import { FieldList } from "../request/field_list.ts";
 
 /** A response as it goes out. */
 export interface Outgoing {
@@ -200,10 +201,13 @@ function wholeBody(
   return isWhole ? source : undefined;
 }
 
-function readText(status: number, { text, contentType, headers }: UnreadText): Outgoing {
-  if (headers !== undefined) return { status, statusText: "", fields: [...headers], body: text };
+function readText(status: number, { body, contentType, headers }: UnreadText): Outgoing {
+  if (headers !== undefined) {
+    const fields = headers instanceof FieldList ? headers.toArray() : [...headers];
+    return { status, statusText: "", fields, body };
+  }
   const memo = memoOfType(contentType);
-  return { status, statusText: "", fields: memo.fields, body: text, memo };
+  return { status, statusText: "", fields: memo.fields, body, memo };
 }
 
 /**
@@ -234,7 +238,7 @@ export function hidesWholeBodies(): boolean {
 /** Returns a response's body. Unlike `response.body`, it avoids making a stream of a whole one. */
 export function bodyOf(response: Response): Outgoing["body"] {
   const unread = TextResponse.unread(response);
-  if (unread !== undefined) return unread.text;
+  if (unread !== undefined) return unread.body;
   return hidesWholeBodies() ? response.body : readResponse(response).body;
 }
 
