@@ -3,15 +3,15 @@
  * Each program of `whole_app/` is bundled by esbuild, and runs against PostgreSQL with 16 connections
  * of wrk. The cost is the CPU time of all of its threads. Needs Linux, wrk and `deno task pack`.
  *
- *     deno task script bench/whole_app.ts groundwork-std-VERSION.tgz
+ *     deno task script bench/whole_app.ts groundwork-std-VERSION.tgz [--rounds=3]
  */
-import { join, resolve } from "@std/path";
-import { readdirSync } from "node:fs";
+import { join } from "@std/path";
 import { NPM, run } from "../.ci/_programs.ts";
 import { formatTable } from "../_internal/cli/table.ts";
 import { PostgresPool } from "../orm/postgres/mod.ts";
 import { runWrk, spawnSubject, type Subject } from "./load/_load.ts";
 import { startPostgres } from "./sql/servers.ts";
+import { cpuMicroseconds, inRounds, readArguments } from "./service/_harness.ts";
 
 const PROGRAMS = ["groundwork", "hono", "fastify", "bare"];
 const PACKAGES = [
@@ -23,23 +23,11 @@ const PACKAGES = [
 const BANNER = 'import { createRequire as requireOf } from "node:module"; ' +
   "const require = requireOf(import.meta.url);";
 
-const ROUNDS = 5;
 const LOAD = { connections: 16, seconds: 2 };
 const NEW_NOTE = JSON.stringify({ title: "tea", tags: ["a", "b"] });
 const ROWS = `TRUNCATE notes RESTART IDENTITY;
   INSERT INTO notes (title, tags, secret)
   SELECT 'note ' || n, '["a", "b"]', 'secret' FROM generate_series(1, 100) n`;
-
-/** The CPU time of a process's threads, which the scheduler counts in nanoseconds. */
-function cpuMicroseconds(pid: number): number {
-  const times = readdirSync(`/proc/${pid}/task`)
-    .map((thread) => parseInt(Deno.readTextFileSync(`/proc/${pid}/task/${thread}/schedstat`)));
-  return times.reduce((sum, time) => sum + time, 0) / 1_000;
-}
-
-function median(values: number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
-}
 
 async function bundle(folder: string, program: string): Promise<number> {
   Deno.copyFileSync(new URL(`whole_app/${program}.mjs`, import.meta.url), join(folder, "main.mjs"));
@@ -100,29 +88,21 @@ async function compare(folder: string, pool: PostgresPool): Promise<string[][]> 
     Deno: [Deno.execPath(), "run", "-A", "--no-config", "--no-code-cache"],
   };
   for (const [runtime, command] of Object.entries(runtimes)) {
-    const rounds = PROGRAMS.map((): number[][] => []);
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const [at, program] of PROGRAMS.entries()) {
-        rounds[at]!.push(await measure([...command, join(folder, `${program}.mjs`)], pool));
-      }
-    }
+    const files = PROGRAMS.map((program) => join(folder, `${program}.mjs`));
+    const results = await inRounds(rounds, files, (file) => measure([...command, file], pool));
     for (const [at, name] of ["list, µs", "insert, µs", "first response, ms"].entries()) {
-      const costs = rounds.map((all) => median(all.map((round) => round[at]!)));
+      const costs = results.map((result) => result[at]!);
       rows.push(rowOf(`${runtime}: ${name}`, costs));
     }
   }
   return rows;
 }
 
-const [tarball] = Deno.args;
-if (tarball === undefined) {
-  console.error("Name the tarball that `deno task pack` has built");
-  Deno.exit(2);
-}
+const { path, rounds } = readArguments("Name the tarball that `deno task pack` has built");
 
 const folder = Deno.makeTempDirSync({ prefix: "groundwork-whole-app-" });
 try {
-  await run(folder, [NPM, "install", "--no-audit", resolve(tarball), ...PACKAGES]);
+  await run(folder, [NPM, "install", "--no-audit", "--prefer-offline", path, ...PACKAGES]);
   await using server = await startPostgres();
   const url = `postgres://postgres@127.0.0.1:${server.port}/postgres`;
   Deno.env.set("DATABASE_URL", url);

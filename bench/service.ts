@@ -1,0 +1,79 @@
+/**
+ * The cost of a service with middleware, beside Fastify with hand-written SQL and Hono with Drizzle.
+ * The programs of `service/` run unbundled, against PostgreSQL. Needs Linux, wrk and `deno task pack`.
+ *
+ *     deno task script bench/service.ts groundwork-std-VERSION.tgz [--rounds=3]
+ */
+import { assert, assertEquals } from "@std/assert";
+import { formatTable } from "../_internal/cli/table.ts";
+import { PostgresPool } from "../orm/postgres/mod.ts";
+import { inRounds, install, Program, readArguments, userHeaders } from "./service/_harness.ts";
+import { startPostgres } from "./sql/servers.ts";
+
+const PROGRAMS = ["groundwork", "fastify", "hono"];
+const WARM_UP_REQUESTS = 4_000;
+const MEASURED_REQUESTS = 2_000;
+const TABLES = Deno.readTextFileSync(new URL("service/tables.sql", import.meta.url));
+const SENT_HEADERS = ["x-request-id", "access-control-allow-origin", "x-frame-options", "etag"];
+
+const headers = await userHeaders();
+const ROW = { name: "A row", path: "/posts/7", headers };
+const FEED = { name: "The feed", path: "/feed", headers };
+const WRITE = { name: "A write", path: "/comments", headers, body: '{"postId":%d,"body":"Hi"}' };
+const WORKS = [ROW, FEED, WRITE];
+const COSTS = [
+  ...WORKS.flatMap(({ name }) => [`${name}, µs`, `${name} in PostgreSQL, µs`]),
+  "The first response, ms",
+  "Peak memory, MB",
+];
+
+/** Fails unless a program does all that the others do. */
+async function check(program: Program): Promise<void> {
+  const response = await program.request(FEED);
+  for (const name of SENT_HEADERS) assert(response.headers.has(name), name);
+  assertEquals((await response.json()).slice(19), [{
+    id: 20,
+    title: "Post 20",
+    author: { id: 21, name: "User 21" },
+    comments: [58, 59, 60].map((id) => ({ id, body: `Comment ${id}` })),
+  }]);
+
+  assertEquals(await (await program.request(WRITE)).json(), { id: 3_001, body: "Hi" });
+  assertEquals((await program.request({ ...ROW, headers: {} })).status, 401);
+}
+
+/** Starts a program anew, and returns its {@linkcode COSTS}. */
+async function measure(command: string[]): Promise<number[]> {
+  await pool.script(TABLES);
+  await using program = new Program(installed.folder, command);
+  assertEquals(await (await program.request(ROW)).json(), { id: 7, title: "Post 7" });
+  const startMs = program.cpuMicroseconds / 1_000;
+
+  await check(program);
+  for (const work of WORKS) await program.load(work, WARM_UP_REQUESTS);
+
+  const costs: number[] = [];
+  for (const work of WORKS) {
+    const beforeSeconds = database.cpuSeconds();
+    costs.push(await program.load(work, MEASURED_REQUESTS));
+    costs.push((database.cpuSeconds() - beforeSeconds) * 1e6 / MEASURED_REQUESTS);
+  }
+  return [...costs, startMs, program.peakMegabytes];
+}
+
+const { path, rounds } = readArguments("Name the tarball that `deno task pack` has built");
+using installed = await install(path);
+await using database = await startPostgres();
+const url = `postgres://postgres@127.0.0.1:${database.port}/postgres`;
+Deno.env.set("DATABASE_URL", url);
+await using pool = new PostgresPool(url);
+
+const runtimes = { "Node.js 24": [installed.node], Deno: [Deno.execPath(), "run", "-A"] };
+for (const [runtime, command] of Object.entries(runtimes)) {
+  const results = await inRounds(rounds, PROGRAMS, (name) => measure([...command, `${name}.mjs`]));
+  const rows = COSTS.map((name, at) => {
+    const costs = results.map((result) => result[at]!);
+    return [name, ...costs.map((cost) => cost.toFixed(0)), (costs[1]! / costs[0]!).toFixed(2)];
+  });
+  console.log(`${formatTable([[runtime, ...PROGRAMS, "fastify / ours"], ...rows])}\n`);
+}
