@@ -175,6 +175,10 @@ export interface VerifyJwtOptions {
   now?: () => number;
 }
 
+/** The most common header, and its encoded form, which then needs no decoding. */
+const USUAL_HEADER: Readonly<Record<string, unknown>> = { alg: "HS256", typ: "JWT" };
+const USUAL_HEAD = "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9";
+
 const MAX_TOKEN_LENGTH = 16_384;
 const KEY = either("string", "bytes", "object");
 const SIGN_RULES = { algorithm: "string", key: KEY, keyId: "string" } as const;
@@ -293,7 +297,7 @@ async function verify(
   const parts = token.length > MAX_TOKEN_LENGTH ? [] : token.split(".");
   if (parts.length !== 3) throw new JwtError("malformed");
   const [head, body, signature] = parts as [string, string, string];
-  const header = decodeJson(head);
+  const header = head === USUAL_HEAD ? USUAL_HEADER : decodeJson(head);
   const algorithm = header.alg as JwtAlgorithm;
   if (typeof algorithm !== "string" || !isAmong(algorithm, options.algorithm ?? [])) {
     throw new JwtError("wrong_algorithm");

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertNotEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import cluster from "node:cluster";
 import { once } from "node:events";
 import { get } from "node:http";
@@ -87,4 +87,11 @@ testOnNode("workers share neither port 0 nor an exclusive port", async () => {
   await using sharing = await forkOnFreePort();
   await using exclusive = fork({ port: await sharing.port, exclusive: true });
   assertStringIncludes(await exclusive.errors, "it is in use");
+});
+
+testOnNode("a worker that exits at once still logs its last request", async () => {
+  await using forked = fork({ port: 0 });
+  const log = text(forked.worker.process.stdout);
+  await assertRejects(async () => await read(await forked.port, "/exit"));
+  assertStringIncludes(await log, "GET /exit - 200");
 });
