@@ -65,3 +65,9 @@ export class EngineDriver extends PostgresDriver {
     return toServerSocket((await this.#engine).socket());
   }
 }
+
+/** Marked as pure despite its effect, so that a bundler drops the engine together with `open()`. */
+export const ENGINE: EngineOffer = /* @__PURE__ */ offerEngine({
+  Driver: EngineDriver,
+  open: openEngine,
+});

@@ -76,7 +76,7 @@ export class RelationLink {
   }
 
   #select(session: Executor, fields: Fields, where: Sql | undefined, deleted = false): Query {
-    const query = new Select(session, { fields: { ...fields, ...this.#keyFields }, deleted })
+    const query = new Select(session, { fields, deleted })
       .from(this.#table).where(where);
     return (this.#through
       ? query.innerJoin(this.#through.table, this.#through.on)
@@ -86,7 +86,7 @@ export class RelationLink {
   /** The condition that a parent has a related row which meets another. */
   exists(session: Executor, where: Sql | undefined): Sql<boolean> {
     // Within a query of its own, a table that is related to itself needs no alias.
-    const related = this.#select(session, {}, where).as("\u0001related");
+    const related = this.#select(session, this.#keyFields, where).as("\u0001related");
     const matches = this.from.map((column, at) => eq(related[PARENT_KEY + at]!, column));
     return exists(new Select(session).from(related).where(and(...matches)));
   }
@@ -111,10 +111,11 @@ export class RelationLink {
     parents: readonly Row[],
     { where, withDeleted }: RelatedRows,
   ): Promise<number[]> {
-    const counting = this.#select(session, { rows: count() }, where, withDeleted).groupBy(
+    const fields = { rows: count(), ...this.#keyFields };
+    const counting = this.#select(session, fields, where, withDeleted).groupBy(
       ...this.#keys,
     );
-    const groups = await this.#group(parents, (ofParents) => counting.where(ofParents));
+    const groups = await this.#group(parents, true, (ofParents) => counting.where(ofParents));
     return groups.map(([row]) => (row?.rows ?? 0) as number);
   }
 
@@ -126,7 +127,10 @@ export class RelationLink {
     wanted: RelatedRows,
   ): Promise<Row[][]> {
     const { where, orderBy = [], limit, offset = 0, withDeleted } = wanted;
-    return this.#group(parents, (ofParents) => {
+    const hasHelpers = !this.#readsKeys(session, fields);
+    if (hasHelpers) fields = { ...fields, ...this.#keyFields };
+
+    return this.#group(parents, hasHelpers, (ofParents) => {
       const condition = and(ofParents, where);
       if (limit === undefined && offset === 0) {
         return this.#select(session, fields, condition, withDeleted).orderBy(...orderBy);
@@ -143,12 +147,24 @@ export class RelationLink {
     });
   }
 
+  /**
+   * Whether the rows will have their parent's key anyway. A helper column must be deleted from each
+   * row, after which V8 keeps that row as a slow dictionary.
+   */
+  #readsKeys(session: Executor, fields: Fields): boolean {
+    return this.#through === undefined && this.#keys.every((key) => fields[key.key] === key) &&
+      session.hooks("after", "select", this.#table[TABLE]) === undefined;
+  }
+
   async #group(
     parents: readonly Row[],
+    hasHelpers: boolean,
     query: (ofParents: Sql) => { find(): Promise<unknown[]> },
   ): Promise<Row[][]> {
     const here = this.from.map(({ key }) => key);
-    const there = Object.keys(this.#keyFields);
+    const there = hasHelpers ? Object.keys(this.#keyFields) : this.#keys.map(({ key }) => key);
+    // Last first: in older versions of V8, that keeps the fast layout.
+    const helpers = hasHelpers ? there.toReversed() : [];
     const distinct = new Map<unknown, Row>();
     for (const parent of parents) {
       const missing = here.find((key) => parent[key] === undefined);
@@ -163,8 +179,7 @@ export class RelationLink {
     for (let at = 0; at < list.length; at += step) {
       for (const row of await query(this.#belongsTo(list.slice(at, at + step))).find() as Row[]) {
         const key = identityOf(row, there);
-        // Last first: that keeps the object's fast layout.
-        for (let part = there.length - 1; part >= 0; part--) delete row[there[part]!];
+        for (const name of helpers) delete row[name];
         const group = groups.get(key);
         if (group) group.push(row);
         else groups.set(key, [row]);
