@@ -30,7 +30,7 @@ export function loadBuiltInsWith(load: (name: string) => unknown): void {
 
 /** Returns a `node:` module if the host has it. Unlike an import, it is invisible to bundlers. */
 export function builtIn<Name extends keyof BuiltIns>(name: Name): BuiltIns[Name] | undefined {
-  const found = globalThis.process?.getBuiltinModule?.(name) ?? fallback?.(name);
+  const found: unknown = globalThis.process?.getBuiltinModule?.(name) ?? fallback?.(name);
   return found as BuiltIns[Name] | undefined;
 }
 
