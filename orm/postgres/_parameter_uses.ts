@@ -22,7 +22,7 @@ const WORD = /^["\p{L}_]/u;
 
 /** The statement itself, or a pair of parentheses in it. */
 interface Scope {
-  /** The latest keyword of a clause. A list inherits `values` or `in`. */
+  /** The latest keyword of a clause. A list inherits `values` or `in`; a new value is `assigned`. */
   clause: string;
   /** The index of the opening parenthesis. */
   readonly start: number;
@@ -63,6 +63,14 @@ function isReturned(words: readonly string[], end: number, items: readonly strin
   return items.some((item) => item === column || item === "*" || item === `${words[start]}.*`);
 }
 
+/** Whether a column's whole new value is `(column + $1)`, as the query builder writes it. */
+function isEnclosedStep(words: readonly string[], at: number, { start }: Scope): boolean {
+  const next = words[at + 2] ?? ",";
+  return ["+", "-"].includes(words[at - 1]!) &&
+    start === (words[at - 3] === "." ? at - 5 : at - 3) &&
+    words[at + 1] === ")" && (next === "," || CLAUSES.includes(next));
+}
+
 function useAt(words: readonly string[], at: number, scope: Scope, items: string[]): Use {
   const before = words[at - 1] ?? "";
   const after = words[at + 1] ?? ")";
@@ -78,6 +86,8 @@ function useAt(words: readonly string[], at: number, scope: Scope, items: string
     const isStep = before === "+" || before === "-";
     if (isStep && words[words[at - 3] === "." ? at - 5 : at - 3] === "=") return "counted";
   }
+
+  if (scope.clause === "assigned" && isEnclosedStep(words, at, scope)) return "counted";
 
   let left = isItem && scope.clause === "in" ? scope.start - 2 : at - 1;
   while (COMPARISONS.includes(words[left]!)) left--;
@@ -103,7 +113,14 @@ export function addUses(uses: Map<number, Use>, words: readonly string[]): void 
       if (USES.indexOf(use) > USES.indexOf(uses.get(number - 1)!)) uses.set(number - 1, use);
     } else if (word === "(" || word === "[") {
       const isRow = scopes.length === 1 && scope.clause === "values" && words[0] === "insert";
-      const clause = isRow ? "values" : words[at - 1] === "in" ? "in" : "";
+      const isAssigned = scope.clause === "set" && words[at - 1] === "=";
+      const clause = isRow
+        ? "values"
+        : isAssigned
+        ? "assigned"
+        : words[at - 1] === "in"
+        ? "in"
+        : "";
       scopes.push({ clause, start: at, isSubquery: scope.isSubquery });
     } else if (word === ")" || word === "]") {
       if (scopes.length > 1) scopes.pop();

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
+import { effectsOf } from "./_effects.ts";
 import { survivesRetyping } from "./_retyping.ts";
 import { cluster, postgresTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
@@ -37,4 +38,20 @@ postgresTest("`survivesRetyping()` passes no value that a conversion changes", a
   const results = await Promise.all(checks);
   assert(results.length > 500);
   assertEquals(results.filter(([converted, direct]) => String(converted) !== String(direct)), []);
+});
+
+Deno.test("a step in parentheses is counted only where it is the whole new value", () => {
+  const uses = {
+    '("t"."n" + $1) WHERE id = 1': "counted",
+    "(n - $1), m = 2": "counted",
+    "(n + $1)": "counted",
+    "(n + $1) / 2": "computed",
+    "(n + $1)::text": "computed",
+    "(n / $1)": "computed",
+    "(2 * n + $1)": "computed",
+    "abs(n + $1)": "computed",
+  };
+  for (const [value, use] of Object.entries(uses)) {
+    assertEquals(effectsOf(`UPDATE t SET n = ${value}`).inferred.get(0), use, value);
+  }
 });

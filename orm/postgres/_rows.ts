@@ -88,6 +88,24 @@ function valueCode({ reader, binary }: RowColumn, index: number): string {
  * known keys, are several times faster than loops; names enter the source as JSON strings only.
  */
 export function compileRow(columns: readonly RowColumn[], asArray: boolean): RowReader {
+  // An unprepared statement comes here at each run, and the whole source is a long key.
+  let shape = asArray ? "array" : JSON.stringify(columns.map(({ name }) => name));
+  columns.forEach((column, index) => shape += `;${valueCode(column, index)}`);
+
+  let factory = FACTORIES.get(shape);
+  if (factory === undefined) {
+    factory = tryCompileFunction<RowReader>(
+      ["readers", "text", "bad"],
+      rowSource(columns, asArray),
+    );
+    if (factory === undefined) return plainRow(columns, asArray);
+    if (FACTORIES.size >= MAX_FACTORIES) FACTORIES.clear();
+    FACTORIES.set(shape, factory);
+  }
+  return factory(columns.map((column) => column.reader), readText, malformed);
+}
+
+function rowSource(columns: readonly RowColumn[], asArray: boolean): string {
   const steps = columns.map((column, index) =>
     `if (p + 4 > e) wrong();
     l = v.getInt32(p); p += 4;
@@ -106,21 +124,13 @@ export function compileRow(columns: readonly RowColumn[], asArray: boolean): Row
   const row = asArray
     ? `[${columns.map((_, index) => `c${index}`).join(", ")}]`
     : `{ ${object.join(", ")} }`;
-  const source = `const wrong = () => bad("a row does not fit its message");
+  return `const wrong = () => bad("a row does not fit its message");
   return (b, v, p, e) => {
     let l = 0;
     ${steps.join("\n")}
     if (p !== e) wrong();
     return ${row};
   };`;
-  let factory = FACTORIES.get(source);
-  if (factory === undefined) {
-    factory = tryCompileFunction<RowReader>(["readers", "text", "bad"], source);
-    if (factory === undefined) return plainRow(columns, asArray);
-    if (FACTORIES.size >= MAX_FACTORIES) FACTORIES.clear();
-    FACTORIES.set(source, factory);
-  }
-  return factory(columns.map((column) => column.reader), readText, malformed);
 }
 
 /** Reads a row in a loop, where code generation is forbidden. */
