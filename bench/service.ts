@@ -1,6 +1,7 @@
 /**
- * The cost of a service with middleware, beside Fastify with hand-written SQL and Hono with Drizzle.
- * The programs of `service/` run unbundled, against PostgreSQL. Needs Linux, wrk and `deno task pack`.
+ * The cost of a service with middleware, beside Fastify with plain SQL and Hono with Drizzle.
+ * The programs of `service/` run unbundled, against PostgreSQL. Needs Linux, wrk and
+ * `deno task pack`.
  *
  *     deno task script bench/service.ts groundwork-std-VERSION.tgz [--rounds=3]
  */

@@ -1,5 +1,5 @@
 /**
- * The CPU time of the RealWorld example's requests in this clone and in another, such as a release's.
+ * The CPU time of the RealWorld example in this clone and in another, such as a release's.
  * Both run from their sources on Deno, against PostgreSQL. Needs Linux and wrk.
  *
  *     deno task script bench/web_realworld.ts OTHER_CLONE [--rounds=3]

@@ -15,7 +15,7 @@ const TIMER = `const startMs = performance.now();
   await import("./program.mjs");
   console.log(performance.now() - startMs);`;
 
-const PEERS: Record<keyof typeof PROGRAMS, { packages: string[]; code: string }> = {
+const PEERS: Partial<Record<keyof typeof PROGRAMS, { packages: string[]; code: string }>> = {
   "One route": {
     packages: ["hono@5.0.6"],
     code: `import { Hono } from "hono";
@@ -27,6 +27,12 @@ const PEERS: Record<keyof typeof PROGRAMS, { packages: string[]; code: string }>
       import { integer, pgTable, text } from "drizzle-orm/pg-core";
       const users = pgTable("users", { id: integer().primaryKey(), name: text() });
       export default (url) => drizzle(url).select().from(users);`,
+  },
+  "`migrateUp()` on PostgreSQL": {
+    packages: ["drizzle-orm@0.45.4", "pg@8.23.1"],
+    code: `import { drizzle } from "drizzle-orm/node-postgres";
+      import { migrate } from "drizzle-orm/node-postgres/migrator";
+      export default (url, migrationsFolder) => migrate(drizzle(url), { migrationsFolder });`,
   },
   "One RPC method": {
     packages: ["@trpc/server@11.37.2"],
@@ -62,6 +68,11 @@ async function printPrograms(folder: string): Promise<void> {
   for (const [name, { code }] of Object.entries(PROGRAMS)) {
     const peer = PEERS[name as keyof typeof PEERS];
     const ours = await measure(folder, code);
+    if (peer === undefined) {
+      rows.push([name, ...ours.cells]);
+      continue;
+    }
+
     const theirs = await measure(folder, peer.code);
     const ratio = (theirs.sizeBytes / ours.sizeBytes).toFixed(2);
     rows.push([name, ...ours.cells, peer.packages.join(" "), ...theirs.cells, ratio]);

@@ -5,6 +5,7 @@ import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
 import type { Engine, EngineIdentity } from "./postgres/engine_types.ts";
+import { type EngineOffer, offerEngine } from "./migrations/engine_offer.ts";
 
 function toServerSocket(stream: Duplex): ServerSocket {
   const chunks = stream[Symbol.asyncIterator]();

@@ -1,11 +1,12 @@
 /** Runs the table of `cases/` on each runtime, from the installed package. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { deadline } from "@std/async";
 import { join } from "@std/path";
 import { cpSync } from "node:fs";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Engine, EngineServer } from "../../orm/engine/mod.ts";
+import { PostgresPool } from "../../orm/postgres/mod.ts";
 import { HttpRpcClient, RpcServer } from "../../rpc/mod.ts";
 import { App, serve } from "../../web/mod.ts";
 import { findNode, run } from "../_programs.ts";
@@ -150,6 +151,26 @@ async function checkUsersOnBun(folder: string): Promise<void> {
   console.log(`ok     ${SEVERAL_USERS_CASES} cases of several users on Bun`);
 }
 
+/** Runs a program on a new database, in which the role `app` may create tables but no schemas. */
+async function migrateAs(role: string, folder: string, program: string): Promise<void> {
+  await using engine = await Engine.open();
+  await using server = await EngineServer.start({ engine, port: 0, password: "secret" });
+  const urlOf = (user: string) => `postgres://${user}:secret@127.0.0.1:${server.port}/postgres`;
+
+  await using pool = new PostgresPool(urlOf("postgres"));
+  await pool.script("CREATE USER app PASSWORD 'secret'; GRANT ALL ON SCHEMA public TO app");
+  await run(folder, ["node", program, urlOf(role)]);
+}
+
+/** A bundle has no engine, so it tries branches in the database, or refuses them. */
+async function checkMigrations(folder: string): Promise<void> {
+  const bundled = await bundle(folder, "migrations.mjs", "--platform=node");
+  await migrateAs("postgres", folder, bundled);
+  await assertRejects(() => migrateAs("app", folder, bundled), Error, "has no SQL engine");
+  await migrateAs("app", folder, "cases/migrations.mjs");
+  console.log("ok     migrations, bundled and unbundled");
+}
+
 /** Fails if a case has another result than the table's on any runtime. `folder` has the package. */
 export async function checkCores(folder: string, isBrief: boolean): Promise<void> {
   cpSync(join(ROOT, ".ci", "cores", "cases"), join(folder, "cases"), { recursive: true });
@@ -178,4 +199,5 @@ export async function checkCores(folder: string, isBrief: boolean): Promise<void
   if (failures.length > 0) throw new Error(`Cases of the cores fail:\n${failures.join("\n")}`);
 
   await checkUsersOnBun(folder);
+  await checkMigrations(folder);
 }

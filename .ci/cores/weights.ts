@@ -27,6 +27,17 @@ export const PROGRAMS = {
       const users = table("users", { id: integer().primaryKey(), name: text() });
       export default (url) => postgres(url).select().from(users);`,
   },
+  "`migrateUp()` on PostgreSQL": {
+    sizeBytes: 391_887,
+    code: `import { migrateUp } from "@groundwork/std/orm";
+      import { postgres } from "@groundwork/std/orm/postgres/database";
+      export default (url, migrations) => migrateUp(postgres(url), migrations);`,
+  },
+  "`open()`, with the SQL engine": {
+    sizeBytes: 2_688_246,
+    code: `import { open } from "@groundwork/std/orm";
+      export default (url) => open(url);`,
+  },
   "One RPC method": {
     sizeBytes: 60_764,
     code: `import { RpcHandler } from "@groundwork/std/rpc/http";

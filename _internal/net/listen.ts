@@ -79,7 +79,7 @@ export interface SocketListener extends Listener {
 
 /** The wait before accepting again when the system has no room for a connection. */
 const ACCEPT_RETRY_MS = 50;
-/** How long a cluster's worker stays to hand back a connection that was already on its way to it. */
+/** How long a cluster's worker stays to hand back a connection that was already on its way. */
 const HAND_BACK_MS = 100;
 const KEEP_ALIVE_DELAY_MS = 60_000;
 

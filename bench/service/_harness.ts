@@ -1,4 +1,4 @@
-/** Measures the CPU time that a server spends on a fixed number of requests. Needs Linux and wrk. */
+/** Measures a server's CPU time for a fixed number of requests. Needs Linux and wrk. */
 import { join, resolve } from "@std/path";
 import { cpSync, readdirSync } from "node:fs";
 import { parseArgs } from "node:util";

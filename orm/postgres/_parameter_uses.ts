@@ -22,7 +22,7 @@ const WORD = /^["\p{L}_]/u;
 
 /** The statement itself, or a pair of parentheses in it. */
 interface Scope {
-  /** The latest keyword of a clause. A list inherits `values` or `in`; a new value is `assigned`. */
+  /** The clause's keyword. A list inherits `values` or `in`; a new value is `assigned`. */
   clause: string;
   /** The index of the opening parenthesis. */
   readonly start: number;

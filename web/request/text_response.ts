@@ -58,7 +58,7 @@ export class TextResponse {
     return TextResponse.withBody(response, response.#body, response.#status);
   }
 
-  /** Returns a copy of a stand-in with another body, which it then owns, and a status that fits it. */
+  /** Copies a stand-in with another body, which the copy owns, and a status that fits it. */
   static withBody(response: Response, body: WholeBody, status: number): Response | undefined {
     if (!(#body in response)) return undefined;
     const headers = response.#headers;
@@ -121,7 +121,7 @@ export class TextResponse {
 }
 
 /**
- * Returns a response's headers in their cheapest form. Use them at once, and never across an `await`
+ * Returns a response's headers in their cheapest form. Use them at once, never across an `await`
  * or a callback: they are left behind when somebody reads `response.headers`.
  */
 export function fieldsOf(response: Response): Fields {

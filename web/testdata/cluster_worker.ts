@@ -1,4 +1,4 @@
-/** A worker of `node:cluster` that answers with its process id. Its argument is `serve()`'s options. */
+/** A cluster's worker that answers with its process id. Its argument is `serve()`'s options. */
 import { once } from "node:events";
 import process from "node:process";
 import { App, logger, serve } from "../mod.ts";
