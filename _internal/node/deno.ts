@@ -40,7 +40,10 @@ function makeDeno(): Record<string, unknown> {
   return Object.defineProperty(deno, "ppid", { enumerable: true, get: () => process.ppid });
 }
 
+function findDeno(): Record<string, unknown> {
+  return (globalThis as { Deno?: Record<string, unknown> }).Deno ?? makeDeno();
+}
+
 if (process.getBuiltinModule === undefined) loadBuiltInsWith(createRequire(process.execPath));
 
-export const Deno: Record<string, unknown> = (globalThis as { Deno?: Record<string, unknown> })
-  .Deno ?? makeDeno();
+export const Deno: Record<string, unknown> = /* @__PURE__ */ findDeno();

@@ -80,6 +80,6 @@ function standard(fd: 0 | 1 | 2, name: "stdin" | "stdout" | "stderr") {
     },
   };
 }
-export const stdin = standard(0, "stdin");
-export const stdout = standard(1, "stdout");
-export const stderr = standard(2, "stderr");
+export const stdin = /* @__PURE__ */ standard(0, "stdin");
+export const stdout = /* @__PURE__ */ standard(1, "stdout");
+export const stderr = /* @__PURE__ */ standard(2, "stderr");

@@ -34,7 +34,7 @@ const LISTENER_RULES = {
 const LISTEN_RULES = { signal: "signal", maxQueued: AMOUNT } as const;
 
 /** One who listens. */
-class Subscriber {
+class ChannelSubscriber {
   readonly queue = new Deque<Notification>();
   readonly maxQueued: number;
   ended = false;
@@ -98,7 +98,7 @@ export interface Subscription extends AsyncIterableIterator<Notification>, Async
 export class PostgresListener implements AsyncDisposable {
   readonly #options: ConnectionOptions;
   readonly #hooks: ListenerOptions;
-  readonly #channels = new Map<string, Set<Subscriber>>();
+  readonly #channels = new Map<string, Set<ChannelSubscriber>>();
   readonly #abort = new AbortController();
   #connection: PostgresConnection | undefined;
   #connecting: Promise<PostgresConnection> | undefined;
@@ -138,7 +138,7 @@ export class PostgresListener implements AsyncDisposable {
       LISTEN_RULES,
       BAD_QUERY,
     );
-    const subscriber = new Subscriber(maxQueued);
+    const subscriber = new ChannelSubscriber(maxQueued);
     const stop = () => this.#remove(channel, subscriber);
     signal?.addEventListener("abort", stop, { once: true });
     const ready = signal?.aborted ? Promise.resolve() : this.#add(channel, subscriber);
@@ -177,7 +177,7 @@ export class PostgresListener implements AsyncDisposable {
     };
   }
 
-  async #add(channel: string, subscriber: Subscriber): Promise<void> {
+  async #add(channel: string, subscriber: ChannelSubscriber): Promise<void> {
     let subscribers = this.#channels.get(channel);
     if (subscribers === undefined) this.#channels.set(channel, subscribers = new Set());
     subscribers.add(subscriber);
@@ -185,7 +185,7 @@ export class PostgresListener implements AsyncDisposable {
     await connection.script(`LISTEN ${quote(channel)}`);
   }
 
-  async #remove(channel: string, subscriber: Subscriber): Promise<void> {
+  async #remove(channel: string, subscriber: ChannelSubscriber): Promise<void> {
     subscriber.end();
     const subscribers = this.#channels.get(channel);
     if (!subscribers?.delete(subscriber) || subscribers.size > 0) return;

@@ -58,7 +58,7 @@ function fitsDouble({ constant, column }: Term): boolean {
   return (column?.precision ?? Infinity) <= DOUBLE_DIGITS;
 }
 
-class Rewriter {
+class DecimalRewriter {
   readonly #expression: string;
   readonly #tokens: readonly string[];
   readonly #reader: TermReader;
@@ -303,7 +303,7 @@ export function withExactDecimals(
   if (isTranslated(expression)) return { text: expression };
 
   try {
-    return new Rewriter(expression, columns).rewrite(target);
+    return new DecimalRewriter(expression, columns).rewrite(target);
   } catch (error) {
     if (!(error instanceof DatabaseError) || OWN_CALL.test(expression)) throw error;
     return { text: expression, doubt: ON_DOUBLES };

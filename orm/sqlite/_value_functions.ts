@@ -67,38 +67,38 @@ function resultOf(moment: Moment, kind: Stored): Stored {
 /** The functions by their names. None of them throws, and none is given NULL. */
 export const VALUE_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
   without_key: (value) => typeof value === "string" ? withoutKey(value) : value,
-  cast_value: checked(
+  cast_value: /* @__PURE__ */ checked(
     (value, _from, to) => `Cannot cast ${shown(value)} to ${to} on SQLite`,
     (value, from, to) => castValue(value, from as ValueKind, to as ValueKind),
   ),
-  decimal_round: checked(
+  decimal_round: /* @__PURE__ */ checked(
     (value) => `Cannot round ${shown(value)}`,
     (value, digits) => {
       const written = writeDecimal(withoutKey(String(value)));
       return written === undefined ? null : roundToDigits(written, Number(digits));
     },
   ),
-  moment_add: checked(
+  moment_add: /* @__PURE__ */ checked(
     (value, _kind, _sign, span) => `Cannot move ${shown(value)} by ${shown(span)} on SQLite`,
     (value, kind, sign, span, zone) => {
       const signed = addIntervals(NO_INTERVAL, intervalOf(span), sign === "+" ? 1 : -1);
       return resultOf(addToMoment(momentOf(value, String(kind)), signed, String(zone)), kind);
     },
   ),
-  moment_trunc: checked(
+  moment_trunc: /* @__PURE__ */ checked(
     (value) => `Cannot truncate ${shown(value)} on SQLite`,
     (value, kind, unit, zone) =>
       resultOf(truncateMoment(momentOf(value, String(kind)), String(unit), String(zone)), kind),
   ),
-  moment_bound: lenient((value, from, to) =>
+  moment_bound: /* @__PURE__ */ lenient((value, from, to) =>
     boundOf(momentOf(value, String(from)), to as ValueKind)
   ),
-  interval_add: checked(
+  interval_add: /* @__PURE__ */ checked(
     (left, _sign, right) => `Cannot calculate with ${shown(left)} and ${shown(right)} on SQLite`,
     (left, sign, right) =>
       String(addIntervals(intervalOf(left), intervalOf(right), sign === "+" ? 1 : -1)),
   ),
-  interval_days: lenient((value) => {
+  interval_days: /* @__PURE__ */ lenient((value) => {
     const { months, days } = intervalOf(value);
     return String(new Interval(months, days, 0n));
   }),
@@ -106,12 +106,14 @@ export const VALUE_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
     const text = withoutKey(String(value));
     return decimalKey(String(intervalLength(text))) + SEPARATOR + text;
   },
-  json_as_text: lenient((part) => jsonText(String(part))),
-  json_sort_key: lenient((value) => jsonSortKey(parseTagged(String(value)))),
-  list_key: lenient((list, kind) => JSON.stringify(elementKeys(String(list), String(kind)))),
-  list_order: lenient((list, kind) => {
+  json_as_text: /* @__PURE__ */ lenient((part) => jsonText(String(part))),
+  json_sort_key: /* @__PURE__ */ lenient((value) => jsonSortKey(parseTagged(String(value)))),
+  list_key: /* @__PURE__ */ lenient((list, kind) =>
+    JSON.stringify(elementKeys(String(list), String(kind)))
+  ),
+  list_order: /* @__PURE__ */ lenient((list, kind) => {
     const text = withoutKey(String(list));
     return listSortKey(text, String(kind)) + SEPARATOR + text;
   }),
-  list_sort_key: lenient((list, kind) => listSortKey(String(list), String(kind))),
+  list_sort_key: /* @__PURE__ */ lenient((list, kind) => listSortKey(String(list), String(kind))),
 };
