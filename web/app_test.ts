@@ -344,7 +344,10 @@ ifAllowed.test("`Context.file()` answers with a file", async () => {
   const { app } = createApp();
   app.get("/self", (c) => c.file(new URL(import.meta.url).pathname));
   const response = await app.request("/self", { headers: { range: "bytes=0-5" } });
-  assertEquals([response.status, await response.text()], [206, "import"]);
+  assertEquals([response.status, await response.text()], [
+    206,
+    Deno.readTextFileSync(new URL(import.meta.url)).slice(0, 6),
+  ]);
 });
 
 Deno.test("`Context.signal` follows the deadline, the closest one", async () => {
