@@ -8,7 +8,7 @@ import type { DeadlineOptions } from "../_deadline.ts";
 import { quoteText } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
-import { effectsOf, type Step } from "./_effects.ts";
+import { effectsOf } from "./_effects.ts";
 import {
   type Operation,
   QueryOperation,
@@ -22,7 +22,12 @@ import {
 import { PLAIN_TYPES } from "./_plain_types.ts";
 import { isPgBouncer } from "./_pooler.ts";
 import { addSettings, isControl, isEnd, originalPosition, type Piece } from "./_script_settings.ts";
-import { changedSettings, standsAlone } from "./_session_commands.ts";
+import {
+  changedSettings,
+  type SettingValues,
+  standsAlone,
+  undoneSettings,
+} from "./_session_commands.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 import { ConnectError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -34,6 +39,8 @@ const UNNAMED = Uint8Array.of(0, 0);
 /** Reads a setting and the schemas in effect, makes it for this statement, and reads both again. */
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
   "set_config($1, $2, true), current_schemas(false)::text";
+
+const NONE: SettingValues = new Map();
 
 const noop = (): void => {};
 const literal = (text: string): string => `E${quoteText(text).replaceAll("\\", "\\\\")}`;
@@ -75,11 +82,13 @@ export class LocalSettings {
   readonly values: Map<string, string>;
   readonly #warnOfProcedure = warnOnce("GROUNDWORK_POOL_SESSION");
   readonly #warnOfChange = warnOnce("GROUNDWORK_POOL_SESSION");
+  readonly #warnOfReset = warnOnce("GROUNDWORK_POOL_SESSION");
   /** The commands in progress. One that has its own message adds no text. */
   #pieces: Piece[] = [];
   #nextPiece = Infinity;
-  #isApplied = false;
-  #willBeApplied = false;
+  /** The settings that the open transaction lacks. */
+  #missing = NONE;
+  #willBeMissing = NONE;
   #isForSession = false;
   #hasFailed = false;
   #trailer: Operation | undefined;
@@ -107,10 +116,10 @@ export class LocalSettings {
     this.#isForSession = mayTrail && standsAlone(operation.text);
     this.#trailer = undefined;
 
-    const isApplied = status === "E" || (status === "T" && this.#isApplied);
+    const missing = status === "I" ? this.values : status === "T" ? this.#missing : NONE;
     if (this.#isForSession) this.#writeForSession(writer);
-    else if (operation.script === undefined) this.#writeForTransaction(writer, steps, isApplied);
-    else this.#addToScript(operation, isApplied);
+    else if (operation.script === undefined) this.#writeForTransaction(writer, operation, missing);
+    else this.#addToScript(operation, missing);
 
     // A procedure cannot commit in a transaction, or in a script of several statements.
     const mayCommit = status === "I" && !this.#isForSession && operation.script === undefined;
@@ -120,26 +129,31 @@ export class LocalSettings {
     this.#followChanges(operation.text, mayTrail);
   }
 
-  #writeForTransaction(writer: MessageWriter, steps: readonly Step[], isApplied: boolean): void {
+  #writeForTransaction(writer: MessageWriter, { text }: Operation, missing: SettingValues): void {
+    const { steps } = effectsOf(text);
     const end = steps.findIndex(isEnd);
     if (end >= 0 && !steps.slice(end).every(isControl)) {
       refuse("run several transactions in one batch", this.#names);
     }
 
-    const isNeeded = !isApplied && !steps.every(isControl);
-    if (isNeeded) this.#writeCommand(writer, configure(this.values, true));
-    this.#willBeApplied = (isApplied || isNeeded) && end < 0;
+    if (!steps.every(isControl)) {
+      if (missing.size > 0) this.#writeCommand(writer, configure(missing, true));
+      missing = undoneSettings(text, this.#initial);
+      if (missing.size > 0 && steps.length > 1) {
+        this.#warnOfReset(`A batch loses settings at a RESET: ${adviceFor([...missing.keys()])}`);
+      }
+    }
+    this.#willBeMissing = end < 0 ? missing : this.values;
   }
 
   /** PostgreSQL 18 would not commit a script that follows an Execute. */
-  #addToScript(operation: Operation, isApplied: boolean): void {
-    const configureSome = (names: string[]) =>
-      configure([...this.values].filter(([name]) => names.includes(name)), true);
-    const added = addSettings(operation.text, isApplied, this.#names, configureSome);
+  #addToScript(operation: Operation, missing: SettingValues): void {
+    const settings = { initial: this.#initial, values: this.values, missing };
+    const added = addSettings(operation.text, settings, (some) => configure(some, true));
 
     operation.script = added.pieces.map(({ text }) => text).join("");
     this.#pieces = added.pieces;
-    this.#willBeApplied = added.isApplied;
+    this.#willBeMissing = added.missing;
   }
 
   #writeForSession(writer: MessageWriter): void {
@@ -185,7 +199,7 @@ export class LocalSettings {
   /** Records that the text of the last {@linkcode write} is sent. */
   confirm(): void {
     this.#nextPiece = 0;
-    this.#isApplied = this.#willBeApplied;
+    this.#missing = this.#willBeMissing;
   }
 
   /** Takes an error, and returns it with its position in the operation's own text. */

@@ -1,6 +1,6 @@
 /** Puts a statement that makes local settings into each transaction of a script. */
 import { effectsOf, type Step, tokenize } from "./_effects.ts";
-import { changedSettings } from "./_session_commands.ts";
+import { changedSettings, type SettingValues, undoneSettings } from "./_session_commands.ts";
 
 /** Whether a step ends its transaction. */
 export const isEnd = (step: Step): boolean => step === "commit" || step === "rollback";
@@ -15,41 +15,55 @@ export interface Piece {
   readonly isAdded: boolean;
 }
 
-function split(text: string): string[] {
-  if (!effectsOf(text).steps.some(isControl)) return [text];
+function split(text: string, initial: SettingValues): string[] {
+  const hasControl = effectsOf(text).steps.some(isControl);
+  if (!hasControl && undoneSettings(text, initial).size === 0) return [text];
 
   const ends: number[] = [];
   const statements = [...tokenize(text, ends)];
   return statements.map((_words, at) => text.slice(ends[at - 1], ends[at]));
 }
 
-/** Returns the pieces to send, and whether the script's last transaction then has the settings. */
+/** The settings before a script. */
+interface Settings {
+  /** Those of the login, to which a `RESET` returns. */
+  readonly initial: SettingValues;
+  /** Those with which a transaction starts. */
+  readonly values: SettingValues;
+  /** Those that the present transaction lacks. */
+  readonly missing: SettingValues;
+}
+
+/** Returns the pieces to send, and the settings that the script's last transaction then lacks. */
 export function addSettings(
   script: string,
-  isApplied: boolean,
-  names: readonly string[],
-  configure: (names: string[]) => string,
-): { pieces: Piece[]; isApplied: boolean } {
+  { initial, values, missing }: Settings,
+  configure: (settings: SettingValues) => string,
+): { pieces: Piece[]; missing: SettingValues } {
+  const names = [...initial.keys()];
   const pieces: Piece[] = [];
   // The script's own `SET` wins, unless it is rolled back.
   let committed = new Map<string, string>();
   let changes = committed;
 
-  for (const text of split(script)) {
+  for (const text of split(script, initial)) {
     const { steps } = effectsOf(text);
-    if (!isApplied && !steps.every(isControl)) {
-      const needed = names.filter((name) => changes.get(name) !== "set");
-      pieces.push({ text: configure(needed), isAdded: true });
-      isApplied = true;
+    if (!steps.every(isControl)) {
+      if (missing.size > 0) pieces.push({ text: configure(missing), isAdded: true });
+      missing = undoneSettings(text, initial);
     }
     pieces.push({ text, isAdded: false });
 
     changes = new Map([...changes, ...changedSettings(text, names)]);
     if (steps.includes("commit")) committed = changes;
     if (steps.includes("rollback")) changes = committed;
-    if (steps.some(isEnd)) isApplied = false;
+    if (steps.some(isEnd)) {
+      const needed = names.filter((name) => changes.get(name) !== "set");
+      const valueOf = (name: string) => (changes.has(name) ? initial : values).get(name)!;
+      missing = new Map(needed.map((name) => [name, valueOf(name)]));
+    }
   }
-  return { pieces, isApplied };
+  return { pieces, missing };
 }
 
 /** Turns the position of an error in the text that was sent into one in the caller's script. */

@@ -7,6 +7,9 @@ const MAINTENANCE =
 const SET = /^set (?:session )?(?<name>[\w.]+) (?:=|to) (?<isDefault>default$)?/;
 const SET_CONFIG = /^select (?:pg_catalog\.)?set_config \( '(?<name>[\w.]+)' , .*, false \)$/;
 const RESET = /^(?:reset|discard) (?<name>[\w.]+)$/;
+const SET_DEFAULT = /^set (?:session |local )?(?<name>[\w.]+) (?:=|to) default$/;
+
+const commandOf = (words: string[]) => words.join(" ").replaceAll(" . ", ".").replaceAll('"', "");
 
 /** Whether a text is one statement that may commit by itself, or that no transaction accepts. */
 export function standsAlone(text: string): boolean {
@@ -28,7 +31,7 @@ export function changedSettings(
   if (!leaves && !steps.some((step) => step === "setting" || step === "inert")) return changes;
 
   for (const words of tokenize(text)) {
-    const command = words.join(" ").replaceAll(" . ", ".").replaceAll('"', "");
+    const command = commandOf(words);
     const set = (SET.exec(command) ?? SET_CONFIG.exec(command))?.groups;
     const reset = RESET.exec(command)?.groups;
 
@@ -38,4 +41,22 @@ export function changedSettings(
     }
   }
   return changes;
+}
+
+/** Values of settings, by name. */
+export type SettingValues = ReadonlyMap<string, string>;
+
+/** Returns those of the settings that a text puts back to the server's default at some point. */
+export function undoneSettings(text: string, settings: SettingValues): SettingValues {
+  const undone = new Map<string, string>();
+  if (!effectsOf(text).steps.some((step) => step === "setting" || step === "inert")) return undone;
+
+  for (const words of tokenize(text)) {
+    const command = commandOf(words);
+    const target = (RESET.exec(command) ?? SET_DEFAULT.exec(command))?.groups?.name;
+    for (const [name, value] of settings) {
+      if (target === name || target === "all") undone.set(name, value);
+    }
+  }
+  return undone;
 }

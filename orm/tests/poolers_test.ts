@@ -171,6 +171,40 @@ directAndPooledTest("a SET on a held connection overrides the URL's setting", as
   assertEquals(await settingsOf(pool), ["s", "10min"]);
 });
 
+directAndPooledTest("a RESET returns to the URL's setting within its transaction", async (url) => {
+  await using pool = new PostgresPool(`${url}&schema=s&statement_timeout=600000`, { max: 1 });
+  await pool.script("CREATE SCHEMA s");
+  const timeoutsAfter = {
+    "RESET search_path": "0",
+    "SET search_path TO DEFAULT": "0",
+    "SET LOCAL search_path = DEFAULT": "0",
+    "RESET ALL": "10min",
+  };
+
+  for (const [reset, timeout] of Object.entries(timeoutsAfter)) {
+    const change = "SET LOCAL statement_timeout = 0; SET LOCAL search_path = public";
+    const expected = [{ schema: "s", timeout }];
+    const results = await pool.script(`${change}; ${reset}; ${SETTINGS}`);
+    assertEquals(results.map(({ rows }) => rows), [[], [], [], expected], reset);
+
+    for (const method of ["query", "script"]) {
+      await pool.begin(async (tx) => {
+        await tx.script(change);
+        await tx[method](reset);
+        assertEquals((await tx.query(SETTINGS)).rows, expected, reset);
+      });
+    }
+  }
+});
+
+pooledTest("a batch warns that it loses a setting at a RESET", async (url) => {
+  using warnings = collectWarnings();
+  await using pool = new PostgresPool(`${url}&schema=s`);
+
+  await pool.batch([{ text: "RESET search_path" }, { text: "SELECT 1" }]);
+  assertEquals(warnings.messages.filter((text) => text.includes("at a RESET")).length, 1);
+});
+
 directAndPooledTest("settings hold for each transaction of a script", async (url) => {
   await using other = new PostgresPool(url);
   await other.script(TWO_SCHEMAS);
