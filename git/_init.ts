@@ -54,7 +54,7 @@ export interface InitOptions extends OpenOptions {
    * @default {the built-in template}
    */
   template?: ByteString | undefined;
-  /** `core.sharedRepository` as an octal word, `group`, `all`. @default {not shared} */
+  /** `core.sharedRepository` as an octal word, `group`, `all`. @default {the setting} */
   shared?: ByteString | undefined;
 }
 
@@ -79,9 +79,12 @@ export function writeRepository(
   target: ByteString,
   request: Request,
 ): { paths: RepositoryPaths; existed: boolean } {
-  const sharing = sharedValue(request.shared ?? "0");
+  const requested = request.shared === undefined ? undefined : sharedValue(request.shared);
   const design = designOf(placeRepository(target, request), request);
   const { paths, firstBranch } = design;
+  const inherited = firstBranch === undefined ? undefined : configuredSharing(design.config);
+  const sharing = requested ?? inherited ?? "0";
+
   // A deleted repository may have had the same path.
   if (firstBranch !== undefined) declareSharing(nativePath(paths.gitDir));
 

@@ -9,10 +9,25 @@ import { testWithGit } from "./_test_workshop.ts";
 
 const BARE = "git clone -q --bare up app.git; git -C app.git branch old";
 
-function host(root, options = { hooks: true }) {
-  const process = { cwd: root, env: { ...env, HOME: root, GIT_CONFIG_GLOBAL: `${root}/global` } };
+function host(root, options = { hooks: true }, variables = {}) {
+  const process = {
+    cwd: root,
+    env: { ...env, ...variables, HOME: root, GIT_CONFIG_GLOBAL: `${root}/global` },
+  };
   const handler = withProcess(process, () => createGitHost({ root, ...options }));
   return serve({ port: 0, hostname: "127.0.0.1" }, handler);
+}
+
+async function warningsOf(run) {
+  const { warn } = console;
+  const warnings = [];
+  console.warn = (text) => warnings.push(text);
+  try {
+    await run();
+  } finally {
+    console.warn = warn;
+  }
+  return warnings;
 }
 
 function hook(path, script) {
@@ -98,14 +113,9 @@ testWithGit("a host without the option warns once of a skipped hook", async ({ r
   hook(`${root}/app.git/hooks/pre-receive`, "exit 1");
   await using server = host(root, {});
 
-  const { warn } = console;
-  const warnings = [];
-  console.warn = (text) => warnings.push(text);
-  try {
-    await sh(`for name in b c; do git -C up push ${server.url}/app.git main:$name; done`);
-  } finally {
-    console.warn = warn;
-  }
+  const warnings = await warningsOf(() =>
+    sh(`for name in b c; do git -C up push ${server.url}/app.git main:$name; done`)
+  );
   assertEquals(warnings.length, 1);
   assertMatch(warnings[0], /pre-receive.*hooks: true/);
 });
@@ -139,4 +149,42 @@ testWithGit("the host obeys receive.updateServerInfo", async ({ root, sh }) => {
     await sh(`git -C up push ${url} main:new :old`);
   }
   assertEquals(await sh("cat app.git/info/refs"), await sh("cat twin.git/info/refs"));
+});
+
+testWithGit("the host creates a repository with the global sharing", async ({ root, sh }) => {
+  await sh("git config -f global core.sharedRepository group");
+  await using server = host(root, { hooks: true, create: true });
+
+  await sh(`git -C up push ${server.url}/new.git main`);
+  assertEquals(await sh("find new.git -type d ! -perm -070"), "");
+});
+
+testWithGit("the host packs with the global sharing", async ({ root, sh }) => {
+  await sh(`${BARE}; git -C app.git repack -adq; git config -f global core.sharedRepository 0660
+    git config -f global gc.autoPackLimit 1; git config -f global receive.unpackLimit 1`);
+  const packed = Promise.withResolvers();
+  await using server = host(root, { hooks: true, onPacked: (_, error) => packed.resolve(error) });
+
+  await sh(`cd up; save a three; git push ${server.url}/app.git main`);
+  assertEquals(await packed.promise, undefined);
+  assertEquals(await sh("ls -l app.git/objects/pack/*.pack | cut -c1-10"), "-r--r-----");
+});
+
+testWithGit("the host says why it refuses another user's hooks", async ({ root, sh }) => {
+  await sh(BARE);
+  hook(`${root}/app.git/hooks/pre-receive`, "touch ran");
+  await using server = host(root, { hooks: true }, { GIT_TEST_ASSUME_DIFFERENT_OWNER: "1" });
+
+  const said = await sh(`! git -C up push ${server.url}/app.git main:new 2>&1`);
+  assertMatch(said, /remote rejected.*safe\.directory/);
+  assertEquals(await sh("test ! -e app.git/ran; git -C app.git branch --list new"), "");
+});
+
+testWithGit("the host warns of the hooks that it cannot run", async ({ root, sh }) => {
+  await sh(`${BARE}; echo 'exit 1' > app.git/hooks/pre-receive`);
+  hook(`${root}/app.git/hooks/pre-auto-gc`, "exit 1");
+  await using server = host(root);
+
+  const warnings = await warningsOf(() => sh(`git -C up push ${server.url}/app.git main:new`));
+  assertMatch(warnings.join("\n"), /pre-auto-gc: .*not supported.*pre-receive: .*not executable/s);
 });

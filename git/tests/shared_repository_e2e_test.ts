@@ -39,3 +39,16 @@ testWithGit("stored passwords stay private in a shared repository", async ({ roo
 
   assertEquals(await sh("ls -l up/.git/logins | cut -c1-10"), "-rw-------");
 });
+
+testWithGit("a clone obeys a global core.sharedRepository", async ({ root, sh }) => {
+  await sh(`git config -f global core.sharedRepository group
+    GIT_CONFIG_GLOBAL=${root}/global git clone -q --bare up twin`);
+  await Git.clone(`${root}/up`, `${root}/ours`, {
+    bare: true,
+    env: { ...env, GIT_CONFIG_GLOBAL: `${root}/global` },
+  });
+
+  const state = (name) =>
+    sh(`cd ${name}; ls -ld . config refs refs/* | cut -c1-10; grep -iE 'shared|deny' config`);
+  assertEquals(await state("ours"), await state("twin"));
+});

@@ -16,13 +16,21 @@ import {
 import { holdsRepository } from "../_git_directory.ts";
 import { childSettings, environmentWith, shellPath } from "../_program.ts";
 import { ensureSafe } from "../discovery.ts";
+import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import { OTHER_REPOSITORY, type Repository } from "../repository.ts";
 import { listWorktrees } from "../worktree_list.ts";
-import { findHook, type HookCall, type ReceiveHooks, receiveHooks } from "./receive_hooks.ts";
+import {
+  findHook,
+  type HookCall,
+  hookPath,
+  type ReceiveHooks,
+  receiveHooks,
+} from "./receive_hooks.ts";
 
 const SUPPORTED = ["pre-receive", "update", "reference-transaction", "post-receive", "post-update"];
-const UNSUPPORTED = ["proc-receive", "push-to-checkout"];
+const UNSUPPORTED = ["pre-auto-gc", "proc-receive", "push-to-checkout"];
+const FOREIGN_OWNER = "another user owns the repository; list it in the host's safe.directory";
 /** The most output of one hook that the client gets. */
 const MAX_OUTPUT_BYTES = 1 << 20;
 
@@ -89,7 +97,7 @@ export class HostHooks {
     this.#variables = options.isEnabled ? environmentWith(OTHER_REPOSITORY) : {};
   }
 
-  /** The callbacks for one push. Throws `GitError` ("unsafe") for another user's hooks. */
+  /** The callbacks for one push. They refuse it if the hooks cannot be trusted. */
   forPush(repository: Repository, user: string | undefined): ReceiveHooks {
     const { root, isEnabled, timeoutMs } = this.#options;
     const find = (names: string[]) => names.flatMap((name) => findHook(repository, name) ?? []);
@@ -102,6 +110,9 @@ export class HostHooks {
       return {};
     }
 
+    const present = SUPPORTED.map((name) => hookPath(repository, name)).filter(exists);
+    this.#warn(present.filter((path) => !programs.includes(path)), "it is not executable");
+
     // The settings of a repository with a worktree can name programs too, as filters.
     const updatesFiles = !repository.bare &&
       repository.config.entry("receive.denycurrentbranch")?.value?.toLowerCase() ===
@@ -113,7 +124,13 @@ export class HostHooks {
       isEmbedded(root, gitDir) || isEmbedded(realPath(root), realPath(gitDir)) ||
       programs.some((path) => isInWorktree(repository, path))
     ) return { preReceive: () => "the host does not run a hook that a push could have written" };
-    ensureSafe(workTree, gitDir, this.environment);
+
+    try {
+      ensureSafe(workTree, gitDir, this.environment);
+    } catch (error) {
+      if (!(error instanceof GitError && error.code === "unsafe")) throw error;
+      return { preReceive: () => FOREIGN_OWNER };
+    }
 
     const variables = { ...this.#variables, ...user && { REMOTE_USER: user } };
     return receiveHooks(repository, (call) => runConcurrently(call, timeoutMs), variables);

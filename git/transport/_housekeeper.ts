@@ -2,6 +2,7 @@
 import { systemClock } from "../../_internal/time.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { listDirectory, nativePath, stat } from "../_files.ts";
+import { configuredSharing } from "../_init.ts";
 import { isBundled } from "../_process.ts";
 import type { Repository } from "../repository.ts";
 
@@ -25,6 +26,8 @@ export interface PackRequest {
   readonly gitDirectory: ByteString;
   /** `gc.pruneExpire`. */
   readonly expiry: ByteString;
+  /** `core.sharedRepository`, which may come from global settings that the thread does not read. */
+  readonly sharing: ByteString | undefined;
 }
 
 interface Clutter {
@@ -51,6 +54,7 @@ export class Housekeeper {
     const request: PackRequest = {
       gitDirectory: repository.paths.commonDir,
       expiry: repository.config.get("gc.pruneexpire") ?? "2.weeks.ago",
+      sharing: configuredSharing(repository.config),
     };
     try {
       removeLeftovers(directory, systemClock.now() - this.#options.pushTimeoutMs);
@@ -129,7 +133,7 @@ async function pack(request: PackRequest, signal: AbortSignal | undefined): Prom
   signal?.throwIfAborted();
   // A bundle has no file to start a worker from.
   const code = isBundled()
-    ? (await import("./_pack_repository.ts")).packRepository(request.gitDirectory, request.expiry)
+    ? (await import("./_pack_repository.ts")).packRepository(request)
     : await packInThread(request, signal);
   if (code !== 0) {
     throw new Error(`Cannot pack ${decodeText(request.gitDirectory)}: exit code ${code}`);

@@ -4,8 +4,8 @@ import { packRepository } from "./_pack_repository.ts";
 
 const thread = self as unknown as Pick<Worker, "onmessage" | "postMessage">;
 
-thread.onmessage = ({ data: { gitDirectory, expiry } }: MessageEvent<PackRequest>) => {
-  thread.postMessage(packRepository(gitDirectory, expiry));
+thread.onmessage = ({ data }: MessageEvent<PackRequest>) => {
+  thread.postMessage(packRepository(data));
 };
 // The first message says that the thread has started.
 thread.postMessage(null);

@@ -3,17 +3,20 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "../_bytes.ts";
+import { decodeText } from "../_bytes.ts";
 import { Cli } from "../commands/cli.ts";
 import { run as prune } from "../commands/prune.ts";
 import { run as repack } from "../commands/repack.ts";
 import { Repository } from "../repository.ts";
+import type { PackRequest } from "./_housekeeper.ts";
 
 /** Packs a repository and prunes what is older than `expiry`; returns the exit code. */
-export function packRepository(gitDirectory: ByteString, expiry: ByteString): number {
+export function packRepository({ gitDirectory, expiry, sharing }: PackRequest): number {
+  const overrides: [string, string][] = sharing ? [["core.sharedrepository", sharing]] : [];
+
   // Not through `main()`: it sets variables and the working directory, which all threads share.
-  const cli = new Cli({ overrides: [], noPager: true, paginate: false });
-  cli.adopt(Repository.open(decodeText(gitDirectory)));
+  const cli = new Cli({ overrides, noPager: true, paginate: false });
+  cli.adopt(Repository.open(decodeText(gitDirectory), { overrides }));
   try {
     const code = repack(cli, ["-A", "-d", "-l", "-q"]);
     cli.reopen();

@@ -437,7 +437,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     let streaming = false;
     try {
       const path = found === undefined ? `${root}/${name}` : decodeText(found);
-      if (found === undefined) Repository.init(path, { bare: true }).close();
+      if (found === undefined) Repository.init(path, { bare: true, environment }).close();
       const repository = Repository.open(path, { environment });
       scope.onClose(() => repository.close());
       repository.objects.retainPacks();
@@ -573,7 +573,7 @@ async function openForLfs(
     return plain(404, "Repository not found");
   }
   using repository = found === undefined
-    ? Repository.init(`${root}/${name}`, { bare: true })
+    ? Repository.init(`${root}/${name}`, { bare: true, environment })
     : Repository.open(decodeText(found), { environment });
   return repository.config.bool(write ? "http.receivepack" : "http.uploadpack", true)
     ? repository.paths.commonDir

@@ -28,11 +28,16 @@ export type ReceiveHooks = Pick<
   "preReceive" | "update" | "postReceive" | "updateWorktree"
 >;
 
-/** The path of a hook, or `undefined` if there is none that can run. */
-export function findHook(repository: Repository, name: string): ByteString | undefined {
+/** The path at which a hook is looked for. */
+export function hookPath(repository: Repository, name: string): ByteString {
   const { config, environment, paths } = repository;
   const folder = config.get("core.hookspath") ?? `${paths.commonDir}/hooks`;
-  const path = joinPath(paths.gitDir, `${expandHome(folder, environment.get("HOME"))}/${name}`);
+  return joinPath(paths.gitDir, `${expandHome(folder, environment.get("HOME"))}/${name}`);
+}
+
+/** The path of a hook, or `undefined` if there is none that can run. */
+export function findHook(repository: Repository, name: string): ByteString | undefined {
+  const path = hookPath(repository, name);
   return isExecutable(path) ? path : undefined;
 }
 
