@@ -78,7 +78,7 @@ import {
   type ListTreeOptions,
 } from "./methods/trees.ts";
 import { keepingStagedWork } from "./methods/abort.ts";
-import { undoMerge } from "./methods/undo_merge.ts";
+import { keepResolvedSquash, undoMerge, undoPick } from "./methods/undo_merge.ts";
 
 /**
  * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
@@ -153,6 +153,8 @@ function resumption(
 
 /** Continues or aborts whichever operation has stopped. */
 function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
+  if (step === "abort" && undoPick(context)) return 0;
+
   const run = resumption(context, step);
   if (run !== undefined) return step === "abort" ? keepingStagedWork(context, run) : run();
 
@@ -1168,9 +1170,11 @@ export class Git {
       checkSettings(context, command);
       const conflicts = () => unmergedPaths(context.repo.readIndex()).map(decodeText);
       const hadConflicts = conflicts().length > 0;
+      const followsSquash = command !== "commit" && exists(context.gitPath("SQUASH_MSG"));
       try {
         expectSuccess(await verb(context));
       } catch (error) {
+        if (followsSquash) keepResolvedSquash(context);
         if (!(error instanceof Exit)) throw error;
         if (error.code !== 0 && (hadConflicts || conflicts().length === 0)) throw error;
       }

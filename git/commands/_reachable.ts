@@ -83,6 +83,7 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
     // The objects that an unfinished operation still needs.
     for (
       const name of [
+        "AUTO_MERGE_PICK",
         "AUTO_MERGE_SQUASH",
         "AUTO_MERGE_STASH",
         "MERGE_HEAD",

@@ -78,8 +78,10 @@ function* possibleResults(context: Context, index: GitIndex): Generator<Result> 
   const has = (file: string) => exists(context.gitPath(file));
   yield { tree: context.treeOf(context.repo.head()), conflicts: patchedFiles(context) };
 
-  // No stash applies over conflicts, so the record is still that of their merge.
-  const [recorded] = index.unmerged && !has("AUTO_MERGE_STASH") ? idsIn(context, "AUTO_MERGE") : [];
+  // No stash applies over conflicts, so the record is still that of their merge. The record of
+  // a revert with `--no-commit` also has what was staged before.
+  const isRecorded = index.unmerged && !has("AUTO_MERGE_STASH") && !has("REVERT_HEAD");
+  const [recorded] = isRecorded ? idsIn(context, "AUTO_MERGE") : [];
   if (recorded && context.repo.objects.has(recorded)) yield { tree: recorded, conflicts: [] };
 
   yield* repeatMerge(context, index);

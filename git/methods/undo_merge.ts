@@ -1,5 +1,5 @@
 /**
- * Aborting a squash merge or a stash with conflicts, for which Git has no `--abort`.
+ * Aborting what makes no commit: a squash merge, or a stash or `--no-commit` pick with conflicts.
  *
  * @module
  */
@@ -12,7 +12,12 @@ import type { Repository } from "../repository.ts";
 import { flattenTree, writeIndexTree } from "../status.ts";
 import type { Context } from "../verbs/context.ts";
 import { finishAutostash } from "../verbs/merging/autostash.ts";
-import { forgetOperations, UNDO_VERSION } from "../verbs/merging/merge_state.ts";
+import {
+  forgetOperations,
+  removeSequence,
+  UNDO_VERSION,
+  writeStateFiles,
+} from "../verbs/merging/merge_state.ts";
 import { switchTree } from "../worktree.ts";
 
 /** The trees between which an operation has moved the index. */
@@ -63,8 +68,38 @@ function treeOfEntries(repo: Repository, entries: IndexEntry[]): ObjectId {
 /** Undoes a squash merge or a stash, and nothing else. Returns false if there is neither. */
 export function undoMerge(context: Context): boolean {
   const change = lastChange(context);
-  if (change === undefined) return false;
+  if (change !== undefined) undo(context, change);
+  return change !== undefined;
+}
 
+/** The files of the operations that are aborted as a whole, with any pick inside them. */
+const OUTER_OPERATIONS = ["rebase-merge", "rebase-apply", "MERGE_HEAD", "CHERRY_PICK_HEAD"];
+
+/** Undoes a `--no-commit` pick or revert that has conflicts. Returns false if there is none. */
+export function undoPick(context: Context): boolean {
+  const change = readChange(context, "AUTO_MERGE_PICK");
+  const isCurrent = change !== undefined && context.repo.readIndex().unmerged &&
+    change.after === readTextIfAny(context.gitPath("AUTO_MERGE"))?.trim();
+  if (!isCurrent || OUTER_OPERATIONS.some((file) => exists(context.gitPath(file)))) return false;
+
+  undo(context, change);
+  removeSequence(context);
+  return true;
+}
+
+/**
+ * Gives up undoing a squash whose conflicts are resolved, when another operation has been refused.
+ * The next abort is meant for that one, and the resolutions cannot be told from newer work.
+ */
+export function keepResolvedSquash(context: Context): void {
+  const change = readChange(context, "AUTO_MERGE_SQUASH");
+  if (change === undefined || change.before === change.after) return;
+
+  const { unmerged, resolveUndo } = context.repo.readIndex();
+  if (!unmerged && resolveUndo.size > 0) writeStateFiles(context, { AUTO_MERGE_SQUASH: undefined });
+}
+
+function undo(context: Context, change: Change): void {
   const { repo } = context;
   repo.updateIndex((index) => {
     const paths = pathsToUndo(repo, index, change);
@@ -82,5 +117,4 @@ export function undoMerge(context: Context): boolean {
 
   forgetOperations(context);
   finishAutostash(context, false);
-  return true;
 }

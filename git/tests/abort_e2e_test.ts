@@ -136,3 +136,67 @@ for (const line of ["side ahead", "-X theirs rival", "-s resolve side", "-s ours
     assertEquals(await sh(STATUS), "A  k");
   });
 }
+
+testWithGit("`Git.abort()` keeps new work in a restored squash's file", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+  await git.merge("rival", { squash: true });
+  await git.run(["restore", "-SW", "."]);
+  await sh("cd up; echo mine > a; git add a");
+
+  await git.abort();
+  assertEquals(await sh(`${STATUS}; cat up/a`), "M  a\nmine");
+});
+
+testWithGit("`Git.abort()` keeps the work that made a merge refuse", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+  await git.merge("rival", { squash: true });
+  await sh("cd up; git restore -SW .; echo mine > a; git add a");
+
+  await assertRejects(() => git.merge("side"));
+  await assertRejects(() => git.abort(), Error, "in progress");
+  assertEquals(await sh(`${STATUS}; cat up/a`), "M  a\nmine");
+});
+
+for (
+  const line of [
+    "cherry-pick -n rival",
+    "cherry-pick -n ahead rival side",
+    "revert -n HEAD~2",
+    "revert -n HEAD HEAD~2",
+  ]
+) {
+  testWithGit(`\`Git.abort()\` undoes only \`${line}\``, async ({ root, sh }) => {
+    await sh(`${BRANCHES}; save a three; save d four; cd ..; ${WORK}`);
+    const before = await sh(STATE);
+    const git = await Git.open(`${root}/up`, { env });
+    await assertRejects(() => git.run(line.split(" ")));
+    await git.run(["gc", "--prune=now"]);
+
+    await git.abort();
+    assertEquals(await sh(STATE), before);
+  });
+}
+
+for (const command of ["rebase", "merge"]) {
+  for (const start of ["main~", "side"]) {
+    const name = `\`Git.abort()\` undoes a conflicting autostash: ${command} from ${start}`;
+    testWithGit(name, async ({ root, sh }) => {
+      await sh(`${BRANCHES}; git checkout -qb topic ${start}; echo mine > a`);
+      const git = await Git.open(`${root}/up`, { env });
+      await git.run([command, "--autostash", "main"]);
+      assertEquals(await sh(STATUS), "UU a");
+
+      await git.abort();
+      assertEquals(await sh(`${STATUS}; git -C up show stash:a`), "mine");
+    });
+  }
+}
+
+testWithGit("`Git.abort()` keeps what was staged before Git's revert", async ({ root, sh }) => {
+  await sh(`(cd up; save a three); ${WORK}; ! git revert -n HEAD~`);
+
+  await (await Git.open(`${root}/up`, { env })).abort();
+  assertEquals(await sh(STATUS), "A  k");
+});

@@ -10,7 +10,7 @@ import { applyMerge, showMerge } from "./merging/apply_merge.ts";
 import { reportNewCommit } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
-import { forgetOperations, removeSequence } from "./merging/merge_state.ts";
+import { forgetOperations, removeSequence, undoRecord } from "./merging/merge_state.ts";
 import { addSignoff, cleanupMessage, commentCharacter, conflictNote } from "./message.ts";
 import { prepareMessage, recordCommit } from "./record_commit.ts";
 import { rerere } from "./merging/rerere.ts";
@@ -155,6 +155,8 @@ class Picker {
   readonly action: PickAction;
   readonly settings: PickOptions & { mainline: number; strategyOptions: ByteString[] };
   readonly #directory: ByteString;
+  /** The tree of the index before this run's first change. */
+  #firstTree: ObjectId | undefined;
 
   constructor(context: Context, action: PickAction, options: PickOptions) {
     context.demandWorkTree();
@@ -364,6 +366,7 @@ class Picker {
     const head = context.repo.head();
     const index = context.repo.readIndex();
     const onto = this.#startingTree(index);
+    this.#firstTree ??= onto;
     if (settings.allowFastForward && change.parent === head) {
       this.#fastForward(index, id, onto);
       return 0;
@@ -376,6 +379,9 @@ class Picker {
     const text = this.#message(id, change.parent);
     const message = settings.signoff ? addSignoff(context, text) : text;
     const halt = this.#haltOf(change, onto, result);
+    if (halt === "uncommittedConflict") {
+      this.#write("AUTO_MERGE_PICK", undoRecord(this.#firstTree, result.tree));
+    }
     if (halt !== undefined) return this.#handOver(halt, id, message, result);
 
     const { edit = this.action === "revert" && currentProcess().isTerminal("stdin") } = settings;

@@ -4,9 +4,11 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { exists } from "../_files.ts";
 import { type Context, Exit } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
 import { conflictStyle, mergeVersions } from "./merging/merge_settings.ts";
+import { undoRecord, writeStateFiles } from "./merging/merge_state.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import {
   type GitIndex,
@@ -18,7 +20,7 @@ import {
 import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { flattenTree, WorktreeComparer } from "../status.ts";
+import { diffTreeIndex, flattenTree, WorktreeComparer } from "../status.ts";
 import { checkoutFile, type TreeFile } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
@@ -201,6 +203,8 @@ export function restore(
     return new Set([...written, ...staged].map(({ path }) => path)).size;
   });
 
+  if (request.staged) noteDiscardedSquash(context);
+
   if (request.counts) {
     context.err(
       `Restored ${count} path${count === 1 ? "" : "s"} from ${request.source ?? "the index"}\n`,
@@ -208,4 +212,15 @@ export function restore(
   }
   const head = repo.head() ?? repo.algorithm.zero;
   return context.runHook("post-checkout", [head, head, "0"]);
+}
+
+/** Once nothing of a squash is staged, `Git.abort()` must not take later work for a resolution. */
+function noteDiscardedSquash(context: Context): void {
+  if (!exists(context.gitPath("AUTO_MERGE_SQUASH"))) return;
+
+  const { repo } = context;
+  const index = repo.readIndex();
+  const tree = context.treeOf(repo.head());
+  if (index.unmerged || diffTreeIndex(repo, tree, index, { cached: true }).length > 0) return;
+  writeStateFiles(context, { AUTO_MERGE_SQUASH: undoRecord(tree, tree) });
 }

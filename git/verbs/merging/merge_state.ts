@@ -13,7 +13,8 @@ export type StateFiles = Readonly<Record<string, ByteString | undefined>>;
 /** The operation that each file belongs to. */
 const OWNERS = {
   AUTO_MERGE: "merge",
-  // Ours alone: the trees before and after a squash or a conflicting stash, for `Git.abort()`.
+  // Ours alone: the trees before and after an operation that makes no commit, for `Git.abort()`.
+  AUTO_MERGE_PICK: "merge",
   AUTO_MERGE_SQUASH: "squash",
   AUTO_MERGE_STASH: "merge",
   CHERRY_PICK_HEAD: "pick",
@@ -78,7 +79,7 @@ export function originOf(context: Context): CommitOrigin {
   })?.origin ?? "commit";
 }
 
-/** The first line of `AUTO_MERGE_SQUASH` and `AUTO_MERGE_STASH`. */
+/** The first line of `AUTO_MERGE_PICK`, `AUTO_MERGE_SQUASH` and `AUTO_MERGE_STASH`. */
 export const UNDO_VERSION = "version 1";
 
 /** The content of those files: their version, and the trees before and after the operation. */

@@ -172,7 +172,10 @@ export class RebaseFolder {
     finishAutostash(this.context, appliesAutostash, AUTOSTASH);
 
     for (const { name } of refs.list(LABELS)) refs.update({ name, newId: algorithm.zero });
-    writeStateFiles(this.context, { AUTO_MERGE: undefined });
+    // The conflicts of an autostash outlive the rebase, and `Git.abort()` knows them by this file.
+    if (!exists(this.context.gitPath("AUTO_MERGE_STASH"))) {
+      writeStateFiles(this.context, { AUTO_MERGE: undefined });
+    }
     removeTree(this.path);
   }
 }
