@@ -21,7 +21,10 @@ const COLLATION_NOTE = "The text columns keep the database's collation, but a ne
   'column sorts by bytes. For a column like the others, write text().databaseType("text").';
 
 function sqliteGuess(column: ColumnDescription, options: ModelSourceOptions): string | undefined {
-  const { resembles, type } = column;
+  const { holds, resembles, type } = column;
+  if (!isTimeType(type) && (holds === "timestamp" || holds === "datetime")) {
+    return "Guessed timestamp(), since all their rows hold times. For a string, write text()";
+  }
   if (resembles === undefined) return undefined;
 
   const builder = builderOf(resembles);
@@ -85,12 +88,14 @@ export function modelNotes(schema: SchemaDescription, options: ModelSourceOption
   for (const [key, table] of schema.tables) {
     const parsed = isSqlite ? parseTable(table.sql) : undefined;
     for (const column of table.columns) {
+      const recorded = parsed && columnNamed(parsed, column.name);
       const { builder } = parsed
-        ? sqliteType(column, undefined, columnNamed(parsed, column.name), options)
+        ? sqliteType(column, undefined, recorded, options)
         : postgresType(column.type, schema, options);
       const guess = isSqlite ? sqliteGuess(column, options) : postgresGuess(builder);
+      const doubt = recorded?.kind === undefined ? guess : undefined;
 
-      for (const note of [guess, fillingNote(table, column, builder)]) {
+      for (const note of [doubt, fillingNote(table, column, builder)]) {
         if (note) getOrInsert(columnsByNote, note, () => []).push(`${key}.${column.name}`);
       }
     }

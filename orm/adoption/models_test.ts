@@ -194,3 +194,12 @@ databaseTest("Introspected relations follow foreign keys and join tables", async
     links: [{ a: 5, b: 9, ones: [{ a: 5, b: 9 }] }],
   });
 });
+
+ifAllowed.test("`introspect` names the text columns that it takes for dates", async () => {
+  const output = await introspectScript(`CREATE TABLE t (iso text, plain text, typed DATETIME);
+    CREATE TABLE recorded ( /* kinds v2 */ "at" /* kind: timestamp */ TEXT);
+    INSERT INTO t VALUES ('2020-01-02T09:42:58.703Z', CURRENT_TIMESTAMP, CURRENT_TIMESTAMP);
+    INSERT INTO recorded SELECT iso FROM t`);
+
+  assertMatch(output, /For a string, write text\(\):\n {2}t\.iso\n {2}t\.plain(?!\n {2})/);
+});
