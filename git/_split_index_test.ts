@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { mergeSplitEntries, parseSplitLink } from "./_split_index.ts";
-import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "./tests/_test_support.ts";
 import { GitError } from "./errors.ts";
 import type { IndexEntry } from "./index_file.ts";
 import { SHA1 } from "./objects/hash_algorithm.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { maskOutput } from "./_test_prose.ts";
-import { HAVE_GIT, ourGit, ourGitHere, realGit } from "./_test_support.ts";
+import { maskOutput } from "./tests/_test_prose.ts";
+import { HAVE_GIT, ourGit, ourGitHere, realGit } from "./tests/_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

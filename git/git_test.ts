@@ -3,7 +3,7 @@ import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { setting } from "../_internal/testing/settings.ts";
 import { temporaryDirectory } from "./_files.ts";
 import { withProcess } from "./_process.ts";
-import { ENV } from "./_test_support.ts";
+import { ENV } from "./tests/_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { GitError } from "./errors.ts";
 import { Git } from "./git.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
-import { bytesWhere, POSIX_CLASSES } from "./_test_classes.ts";
+import { bytesWhere, POSIX_CLASSES } from "./tests/_test_classes.ts";
 import { matchesGlob } from "./glob.ts";
 
 Deno.test("`matchesGlob()` knows stars, double stars, classes and escapes", () => {

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { Attributes } from "./attributes.ts";
 import { IgnoreRules, parseIgnore } from "./ignore.ts";
-import { HAVE_GIT } from "./_test_support.ts";
+import { HAVE_GIT } from "./tests/_test_support.ts";
 
 const rules = (text: string): IgnoreRules =>
   new IgnoreRules((path) => path === ".gitignore" ? text : undefined);

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { concatBytes, fromByteString } from "./_bytes.ts";
-import { withChecksum } from "./_test_fuzz.ts";
+import { withChecksum } from "./tests/_test_fuzz.ts";
 import { GitError } from "./errors.ts";
 import { SHA1 } from "./objects/hash_algorithm.ts";
 import { formatIndex, GitIndex, makeEntry, parseIndex } from "./index_file.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { bytesWhere, POSIX_CLASSES } from "./_test_classes.ts";
+import { bytesWhere, POSIX_CLASSES } from "./tests/_test_classes.ts";
 import { GitError } from "./errors.ts";
 import { PosixRegex } from "./posix_regex.ts";
 

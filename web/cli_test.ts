@@ -3,7 +3,7 @@ import { join } from "@std/path";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { describeReach } from "./_exposure_notice.ts";
 import { HttpClient } from "./http_client/http_client.ts";
-import { command } from "./_test_cli.ts";
+import { command } from "./tests/_test_cli.ts";
 import { createServeHandler, parseServeArguments, UsageError } from "./cli.ts";
 import { App, serve } from "./mod.ts";
 

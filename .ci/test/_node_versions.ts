@@ -23,7 +23,7 @@ export const LOWEST_VERSIONS: readonly LowestVersion[] = [
       "orm/engine/contract_test.ts",
       "parser/json",
       "raft/node_test.ts",
-      "rpc/clients_test.ts",
+      "rpc/tests/clients_test.ts",
       "web/app_test.ts",
       "web/server",
     ],
@@ -31,7 +31,7 @@ export const LOWEST_VERSIONS: readonly LowestVersion[] = [
   {
     version: "22.0",
     feature: "WebSockets and exact numbers",
-    paths: ["parser/json", "rpc/clients_test.ts"],
+    paths: ["parser/json", "rpc/tests/clients_test.ts"],
   },
   { version: "22.16", feature: "SQLite", paths: ["orm/query_test.ts", "orm/sqlite"] },
   {

@@ -49,7 +49,7 @@ export const SUITE_USES: readonly SuiteUse[] = [
   { folder: "awesome-compose", usedBy: "cloud/platform/manifest/awesome_conformance_test.ts" },
   { folder: "porsager_postgres", usedBy: "orm/postgres/porsager_conformance_test.ts" },
   { folder: "libpq_pipeline", usedBy: "orm/postgres/pipeline_conformance_test.ts" },
-  { folder: "sample_databases", usedBy: "orm/samples_conformance_test.ts" },
+  { folder: "sample_databases", usedBy: "orm/tests/samples_conformance_test.ts" },
   { folder: "migration_folders", usedBy: "orm/migrations/projects_conformance_test.ts" },
   { folder: "compose", usedBy: "cloud/compose/up_conformance_test.ts" },
   { folder: "sql", usedBy: "orm/engine/conformance/sql_conformance_test.ts" },

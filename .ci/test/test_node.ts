@@ -34,7 +34,7 @@ const THE_STACK =
   /^cloud\/(?!exec\/|testing\/|services\/\w+\/(?:testing|_migrations|init_scripts)_test\.ts)/;
 /** The stand-in for Deno, the classes of `fetch()`, async contexts, and the helpers' threads. */
 const NEAR_THE_VERSION =
-  /^_internal\/(?:node|net)\/|^web\/|^rpc\/tests\/|context\w*_test|^cloud\/testing\/start_test/;
+  /^_internal\/(?:node|net)\/|^web\/|^rpc\/tests\/several_users|context\w*_test|^cloud\/testing\/start_test/;
 /** Tests of sockets, TLS, files, threads and the classes of `fetch()`, which each runtime has its own of. */
 const NEAR_THE_RUNTIME: readonly RegExp[] = [
   NEAR_THE_VERSION,

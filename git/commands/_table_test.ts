@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { main } from "./main.ts";
 import { temporaryDirectory } from "../_files.ts";
-import { ourGitHere } from "../_test_support.ts";
+import { ourGitHere } from "../tests/_test_support.ts";
 import { gitCommands } from "./help.ts";
 import { COMMANDS } from "./_table.ts";
 

@@ -1,4 +1,4 @@
-import { compare } from "../_test_compare.ts";
+import { compare } from "../tests/_test_compare.ts";
 
 compare("`archive` streams a large file into a tar archive", [
   "sh git init -q; seq 700001 >large; echo small >small; git add .; git commit -qm one",

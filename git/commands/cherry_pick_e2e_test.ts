@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { compare, FORKED } from "../_test_compare.ts";
-import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+import { compare, FORKED } from "../tests/_test_compare.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "../tests/_test_support.ts";
 
 const skipped = HAVE_GIT ? "" : " (skipped: git is not installed)";
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { compare, FORKED } from "../_test_compare.ts";
-import { maskErrors } from "../_test_prose.ts";
-import { HAVE_GIT } from "../_test_support.ts";
+import { compare, FORKED } from "../tests/_test_compare.ts";
+import { maskErrors } from "../tests/_test_prose.ts";
+import { HAVE_GIT } from "../tests/_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

@@ -1,4 +1,4 @@
-import { compare, FORKED, STATE } from "../_test_compare.ts";
+import { compare, FORKED, STATE } from "../tests/_test_compare.ts";
 
 const MERGE = "sh git merge side; seq 20 | sed s/^5$/both/ >f; git commit -qam merged";
 

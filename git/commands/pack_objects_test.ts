@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { temporaryDirectory } from "../_files.ts";
-import { ourGitHere } from "../_test_support.ts";
+import { ourGitHere } from "../tests/_test_support.ts";
 
 ifAllowed.test("`pack-objects` reuses no stored delta or object when it is told not to", async () => {
   using directory = temporaryDirectory();

@@ -1,4 +1,4 @@
-import { compare, type Step } from "../_test_compare.ts";
+import { compare, type Step } from "../tests/_test_compare.ts";
 
 const history = (count: number): Step[] => [
   "sh git init -q -b master .",

@@ -1,6 +1,6 @@
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { compare, type Step } from "../_test_compare.ts";
+import { compare, type Step } from "../tests/_test_compare.ts";
 
 const START = `sh git init -qb main; c() { echo $1 >$1; git add $1; git commit -qm $1; }; c A`;
 const GRAPH: Step = "sh git log --graph --format='%h %s%d' HEAD; git status -s";

@@ -1,4 +1,4 @@
-import { compare, type Step } from "../_test_compare.ts";
+import { compare, type Step } from "../tests/_test_compare.ts";
 
 const SIGNING: Step[] = [
   "commit -q --allow-empty -S -m signed",

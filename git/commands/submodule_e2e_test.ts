@@ -1,4 +1,4 @@
-import { compare, type Step } from "../_test_compare.ts";
+import { compare, type Step } from "../tests/_test_compare.ts";
 
 /** `r` has the submodule `lib`, which has the submodule `deep`. */
 const NESTED: Step =

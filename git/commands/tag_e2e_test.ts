@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "../tests/_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

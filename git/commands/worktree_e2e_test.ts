@@ -1,4 +1,4 @@
-import { compare, FORKED, STATE } from "../_test_compare.ts";
+import { compare, FORKED, STATE } from "../tests/_test_compare.ts";
 
 const EDIT = "sh sed 's/^1$/a/; s/^3$/b/; s/^19$/c/' f >t; mv t f";
 

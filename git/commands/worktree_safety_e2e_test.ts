@@ -2,8 +2,8 @@
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { maskErrors } from "../_test_prose.ts";
-import { HAVE_GIT, ourGitHere, type Ran, realGit } from "../_test_support.ts";
+import { maskErrors } from "../tests/_test_prose.ts";
+import { HAVE_GIT, ourGitHere, type Ran, realGit } from "../tests/_test_support.ts";
 
 type Git = (cwd: string, ...args: string[]) => Promise<Ran>;
 type Files = Record<string, string | Uint8Array>;

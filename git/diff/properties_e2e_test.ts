@@ -11,7 +11,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { type ByteString, fromByteString, joinLines, toByteString } from "../_bytes.ts";
-import { HAVE_GIT } from "../_test_support.ts";
+import { HAVE_GIT } from "../tests/_test_support.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import { hashObject } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, type ObjectStore, readBlob } from "../objects/object_store.ts";

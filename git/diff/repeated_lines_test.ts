@@ -6,7 +6,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { fromByteString, toByteString } from "../_bytes.ts";
-import { ourGitHere } from "../_test_support.ts";
+import { ourGitHere } from "../tests/_test_support.ts";
 import { dataMerge } from "./_test_data_merges.ts";
 import { diffLines } from "./line_diff.ts";
 import { mergeFile, type MergeFileOptions } from "./merge_file.ts";

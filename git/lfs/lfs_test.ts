@@ -3,7 +3,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { toByteString } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
-import { ENV } from "../_test_support.ts";
+import { ENV } from "../tests/_test_support.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { Repository } from "../repository.ts";

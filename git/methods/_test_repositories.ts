@@ -1,7 +1,7 @@
 /** Repositories for the tests of the class `Git`. */
 import { setting } from "../../_internal/testing/settings.ts";
-import { type FolderCopy, readFolder, scratchFolder, writeFolder } from "../_test_scratch.ts";
-import { ENV } from "../_test_support.ts";
+import { type FolderCopy, readFolder, scratchFolder, writeFolder } from "../tests/_test_scratch.ts";
+import { ENV } from "../tests/_test_support.ts";
 import { Git } from "../git.ts";
 
 export const env = { ...ENV, PATH: setting("PATH") ?? "" };

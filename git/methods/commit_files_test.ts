@@ -3,7 +3,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { temporaryDirectory } from "../_files.ts";
-import { ourGitHere } from "../_test_support.ts";
+import { ourGitHere } from "../tests/_test_support.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { env } from "./_test_repositories.ts";

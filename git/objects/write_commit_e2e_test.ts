@@ -8,7 +8,7 @@ import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodeText } from "../_bytes.ts";
 import { temporaryDirectory } from "../_files.ts";
-import { ENV, HAVE_GIT, realGit, shell } from "../_test_support.ts";
+import { ENV, HAVE_GIT, realGit, shell } from "../tests/_test_support.ts";
 import { runCommand } from "../commands/main.ts";
 import { commit, Git, GitError, MemoryRepository, Repository } from "../mod.ts";
 

@@ -4,7 +4,7 @@ import { setting } from "../../_internal/testing/settings.ts";
 import { toByteString } from "../_bytes.ts";
 import { exists, temporaryDirectory } from "../_files.ts";
 import { runProgram } from "../_program.ts";
-import { ENV, ourGitHere } from "../_test_support.ts";
+import { ENV, ourGitHere } from "../tests/_test_support.ts";
 import { GitError } from "../errors.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
 import { formatReftable, logKey, parseReftable } from "./reftable.ts";

@@ -8,7 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import { pathToFileURL } from "node:url";
 import { Random } from "../../_internal/random.ts";
 import { setting } from "../../_internal/testing/settings.ts";
-import { scratchFolder } from "../_test_scratch.ts";
+import { scratchFolder } from "./_test_scratch.ts";
 import { runCommand } from "../commands/main.ts";
 import { Git } from "../git.ts";
 import { env } from "../methods/_test_repositories.ts";

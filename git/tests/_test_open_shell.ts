@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import type { Ran } from "../_test_support.ts";
+import type { Ran } from "./_test_support.ts";
 import { env } from "../methods/_test_repositories.ts";
 
 export interface OpenShell extends AsyncDisposable {

@@ -1,8 +1,8 @@
 /** A scratch folder in which the real Git prepares repositories and judges them. */
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { scratchFolder } from "../_test_scratch.ts";
-import { HAVE_GIT, ourGitHere, shell } from "../_test_support.ts";
+import { scratchFolder } from "./_test_scratch.ts";
+import { HAVE_GIT, ourGitHere, shell } from "./_test_support.ts";
 
 export interface Workshop {
   root: string;

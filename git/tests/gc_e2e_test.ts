@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { ourGitHere, realGit } from "../_test_support.ts";
+import { ourGitHere, realGit } from "./_test_support.ts";
 import { testWithGit } from "./_test_workshop.ts";
 
 const AGE = "find .git/objects -type f -exec touch -t 202001010000 {} +";

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { ourGitHere } from "../_test_support.ts";
+import { ourGitHere } from "./_test_support.ts";
 import { testWithGit } from "./_test_workshop.ts";
 
 for (const isStale of [false, true]) {

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { ourGitHere, realGit } from "../_test_support.ts";
+import { ourGitHere, realGit } from "./_test_support.ts";
 import { testWithGit } from "./_test_workshop.ts";
 
 testWithGit("`stash pop` changes nothing while the index is locked", async ({ root, sh }) => {

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { temporaryDirectory } from "../_files.ts";
-import { HAVE_GIT, shell } from "../_test_support.ts";
+import { HAVE_GIT, shell } from "../tests/_test_support.ts";
 import { Repository } from "../repository.ts";
 import { cloneObjects } from "./_clone_cache.ts";
 import { createGitHost } from "./host.ts";

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createGitHost } from "./host.ts";
-import { HAVE_GIT, realGit } from "../_test_support.ts";
+import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
 
 ifAllowed.test({
   name: `a host packs what is pushed and removes what killed pushes left${

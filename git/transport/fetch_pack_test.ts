@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
-import { listen, makeHistory, makeRepository } from "../_test_history.ts";
+import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
 import { GitError } from "../errors.ts";
 import { cloneRepository } from "../exchange.ts";
 import { writePack } from "../objects/pack_writer.ts";

@@ -3,7 +3,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
 import { concatBytes } from "../_bytes.ts";
 import { temporaryDirectory } from "../_files.ts";
-import { ENV, ourGitHere } from "../_test_support.ts";
+import { ENV, ourGitHere } from "../tests/_test_support.ts";
 import { Git } from "../git.ts";
 import { createGitHost } from "./host.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";

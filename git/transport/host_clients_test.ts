@@ -5,8 +5,8 @@ import iso, { type HttpClient } from "npm:isomorphic-git@1.44.11";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { createGitHost } from "./host.ts";
 import { Repository } from "../repository.ts";
-import { listen, makeHistory, makeRepository } from "../_test_history.ts";
-import { HAVE_GIT, realGit } from "../_test_support.ts";
+import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
+import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
 
 const SKIP = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

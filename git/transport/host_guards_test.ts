@@ -5,7 +5,7 @@ import { serve } from "../../web/mod.ts";
 import { concatBytes } from "../_bytes.ts";
 import { removeTree, temporaryDirectory, writeFile } from "../_files.ts";
 import { withProcess } from "../_process.ts";
-import { ENV, HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+import { ENV, HAVE_GIT, ourGitHere, realGit } from "../tests/_test_support.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
 import { Repository } from "../mod.ts";

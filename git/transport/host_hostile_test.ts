@@ -6,7 +6,7 @@ import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
 import { createGitHost, type GitHostOptions } from "./host.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
 import { Repository } from "../repository.ts";
-import { listen, makeHistory, makeRepository } from "../_test_history.ts";
+import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 

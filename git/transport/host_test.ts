@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createGitHost } from "./host.ts";
-import { HAVE_GIT, realGit } from "../_test_support.ts";
+import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
 
 Deno.test({
   name: `\`createGitHost()\` serves clone, shallow and partial clone, and push to real git (e2e)${

@@ -3,7 +3,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
-import { ENV } from "../_test_support.ts";
+import { ENV } from "../tests/_test_support.ts";
 import { runCommand } from "../commands/main.ts";
 import { Repository } from "../repository.ts";
 import { accessRules } from "./access_rules.ts";

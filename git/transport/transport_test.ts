@@ -8,8 +8,8 @@ import { anonymousUrl, parseRemoteAddress } from "./remote.ts";
 import { Repository } from "../repository.ts";
 import { PushSession } from "./send_pack.ts";
 import { LocalTransport, type Transport } from "./transport.ts";
-import { listen } from "../_test_history.ts";
-import { HAVE_GIT, realGit } from "../_test_support.ts";
+import { listen } from "../tests/_test_history.ts";
+import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
 
 const SKIP = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

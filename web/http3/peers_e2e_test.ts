@@ -10,7 +10,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { succeeds } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { command } from "../_test_cli.ts";
+import { command } from "../tests/_test_cli.ts";
 import { createShop } from "../examples/shop.ts";
 import { serve } from "../server/http1.ts";
 import { gtlsclient, startCaddy } from "./_test_peers.ts";

@@ -5,7 +5,7 @@ import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../http_client/mod.ts";
-import { command } from "../_test_cli.ts";
+import { command } from "../tests/_test_cli.ts";
 import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { SERVE } from "./_command.ts";
 import { startServer } from "./_test_rig.ts";

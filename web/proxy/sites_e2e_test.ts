@@ -4,7 +4,7 @@ import { delay, retry } from "@std/async";
 import { Agent, request } from "node:https";
 import type { TLSSocket } from "node:tls";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { command } from "../_test_cli.ts";
+import { command } from "../tests/_test_cli.ts";
 import { freePorts, hasPebble, PATIENTLY, Pebble } from "../../_internal/testing/pebble.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";

@@ -1,4 +1,4 @@
-import type { Table } from "../../_test_sequences.ts";
+import type { Table } from "../../tests/_test_sequences.ts";
 
 /** Plumbing takes a file with outdated stat data for a changed one. */
 const REFRESH = "update-index -q --unmerged --refresh";

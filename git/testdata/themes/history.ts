@@ -1,5 +1,5 @@
 /** Revisions, and the commands that read, search, import and rewrite history. */
-import type { Table } from "../../_test_sequences.ts";
+import type { Table } from "../../tests/_test_sequences.ts";
 
 const SUFFIX = "[||^|^2|~2|^0|^{}|^{tree}|^{tag}|^{/t.}|^{/!-t}|^{x}|~^{commit}|:a|:d/|:no]";
 const SELECTOR = "[|HEAD|$BRANCH|no]@{[0|1|3|-1|u|push|2005-04-07 22:16:30 +0000|1.day.ago]}";

@@ -1,4 +1,4 @@
-import type { Table } from "../../_test_sequences.ts";
+import type { Table } from "../../tests/_test_sequences.ts";
 
 /** An interactive rebase whose list is replaced by `steps`. */
 function listed(...steps: string[]): string {

@@ -1,4 +1,4 @@
-import type { Table } from "../../_test_sequences.ts";
+import type { Table } from "../../tests/_test_sequences.ts";
 
 const RANGE =
   "[v1..origin/topic|v1..origin/side|v1..origin/side|-2 $REV|-1 $REV|--root origin/side]";

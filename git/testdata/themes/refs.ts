@@ -1,5 +1,5 @@
 /** Refs, branches, tags, worktrees, submodules, settings and the options before a command. */
-import type { Table } from "../../_test_sequences.ts";
+import type { Table } from "../../tests/_test_sequences.ts";
 
 const REF = "[refs/heads/$NAME|refs/heads/$BRANCH|refs/tags/t|refs/k|refs/k/l|refs/link|HEAD]";
 const KEY = "[k.a|k.a|K.b|k.Sub.c|k.Sub.c|k|k.1]";

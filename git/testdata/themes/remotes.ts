@@ -1,5 +1,5 @@
 /** Cloning, fetching, pushing, bundles, stored credentials and the upkeep of objects. */
-import type { Table } from "../../_test_sequences.ts";
+import type { Table } from "../../tests/_test_sequences.ts";
 
 const THERE = "-C ../origin.git";
 const VERSION = "[||-c protocol.version=0]";

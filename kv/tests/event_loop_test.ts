@@ -1,0 +1,33 @@
+import { assert } from "@std/assert";
+import { Database, MemoryFileSystem } from "../mod.ts";
+
+const key = (i: number) => new TextEncoder().encode(`k${i}`);
+
+Deno.test("Long loops over promises of a database let timers run", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+  await db.write(
+    Array.from({ length: 1000 }, (_, i) => ({ type: "put", key: key(i), value: key(i) })),
+  );
+  const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "json" });
+  const scan = async (isOver: () => boolean) => {
+    for await (const _ of db.iterator()) if (isOver()) break;
+  };
+  const steps: Record<string, (i: number, isOver: () => boolean) => unknown> = {
+    put: (i) => db.put(key(i % 1000), key(i)),
+    get: (i) => db.get(key(i % 1000)),
+    has: (i) => db.has(key(i % 1000)),
+    write: (i) => db.write([{ type: "delete", key: key(i % 1000 + 1000) }]),
+    "for await": (_, isOver) => scan(isOver),
+    namespace: (i) => users.put(`${i % 100}`, i),
+    transaction: (i) => db.transaction((tx) => tx.put(key(i % 1000), key(i))),
+    "read-only transaction": (i) =>
+      db.transaction((tx) => tx.getSync(key(i % 1000)), { readOnly: true }),
+  };
+  for (const [name, step] of Object.entries(steps)) {
+    let fired = false;
+    const timer = setTimeout(() => fired = true, 0);
+    for (let i = 0; !fired && i < 300_000; i++) await step(i, () => fired);
+    clearTimeout(timer);
+    assert(fired, `no timer ran during a loop over ${name}`);
+  }
+});

@@ -1,0 +1,98 @@
+// @ts-nocheck Expressions are made at run time.
+import { assert, assertEquals } from "@std/assert";
+import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { DatabaseError, memory, postgres } from "../mod.ts";
+import * as models from "../models/mod.ts";
+import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { COLUMNS } from "../testdata/expression_columns.ts";
+import { allowQueries, POSITIONS, prepare, things } from "../testdata/expression_positions.ts";
+import { AGGREGATES, Drawer, SCALARS, WINDOW_FUNCTIONS } from "../testdata/random_expressions.ts";
+
+const CASES = IS_SOAK ? 5_000 : 150;
+const MAX_REFUSED_SHARE = 1 / 20;
+/**
+ * PostgreSQL refuses a generated column or an index whose value may depend on the session, or that
+ * changes the case of a constant, which has no collation there.
+ */
+const BAD_DEFINITIONS = ["42P17", "42P22"];
+
+const DRAWN = [SCALARS, AGGREGATES, WINDOW_FUNCTIONS].flatMap(Object.keys)
+  .concat("filter", "over", "asc", "desc");
+/** The exports that the positions use, or that compute no value. `dynamic()` is SQLite's alone. */
+const NOT_DRAWN = [
+  ...["alias", "excluded", "identifier", "raw", "sql", "table", "view"],
+  ...["comparable", "join", "orderList", "orderOf", "placeholder", "recursive", "dynamic"],
+  ...["insertSchema", "many", "manyThrough", "model", "one", "tableWith", "updateSchema"],
+];
+
+Deno.test("The generator of expressions knows every exported function and column type", () => {
+  const known = [...DRAWN, ...NOT_DRAWN, ...Object.values(COLUMNS).map(({ type }) => type)];
+  const exported = Object.keys(models).filter((name) => /^[a-z]/.test(name));
+  assertEquals(exported.filter((name) => !known.includes(name)), []);
+});
+
+/** A result as text, with sorted keys. Sums of doubles differ in their last digits. */
+function textOf(result, hasTies) {
+  return JSON.stringify(result, (_key, value) => {
+    if (typeof value === "number" && !Number.isInteger(value)) return Number(value.toPrecision(13));
+    if (value?.constructor === Object) {
+      return Object.fromEntries(Object.entries(value).sort(([a], [b]) => a < b ? -1 : 1));
+    }
+    if (typeof value === "bigint") return `${value}n`;
+    // Of equal decimals, min() and max() may return any.
+    const isDecimal = typeof value === "string" && /^-?\d+\.\d+$/.test(value);
+    return hasTies && isDecimal ? value.replace(/\.?0+$/, "") : value;
+  });
+}
+
+async function outcomeOf(db, { code, run }) {
+  try {
+    return { text: textOf(await run(db), /\b(?:min|max)\(/.test(code)) };
+  } catch (error) {
+    if (!(error instanceof DatabaseError)) throw error;
+    return { text: `${error.code}: ${error.message}`, error };
+  }
+}
+
+function verdictOf(ours, theirs) {
+  if (BAD_DEFINITIONS.includes(theirs.error?.cause?.code)) return "invalid";
+  if (ours.error === undefined) return ours.text === theirs.text ? "agreed" : "differed";
+  if (ours.error.code === "bad_value" && theirs.error?.code === "bad_value") return "agreed";
+  const isNamed = /^bad_(?:query|value): Cannot .*\bSQLite\b/.test(ours.text);
+  return isNamed && !/^(?:syntax|other|bad_query)$/.test(theirs.error?.code)
+    ? "refused"
+    : "differed";
+}
+
+postgresTest(
+  "Random expressions give PostgreSQL's result on SQLite, or are refused by name",
+  async () => {
+    await using lite = memory({ exact: true });
+    await using server = postgres(await cluster.createDatabase(), { prepare: false });
+    await Promise.all([prepare(lite), prepare(server)]);
+
+    const seed = chooseSeed();
+    const random = randomIntegers(seed);
+    const positions = Object.entries(POSITIONS);
+    const found = { agreed: [], refused: [], differed: [], invalid: [] };
+    const unused = new Set([...DRAWN, ...Object.keys(COLUMNS)]);
+    for (let turn = 0; turn - found.invalid.length < CASES; turn++) {
+      const [position, draw] = positions[turn % positions.length];
+      const drawer = new Drawer(random, (name) => things[name]);
+      allowQueries(drawer, lite);
+      const drawn = draw(drawer);
+      for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
+
+      const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
+      found[verdictOf(ours, theirs)]
+        .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
+    }
+
+    const counts = Object.entries(found).map(([verdict, { length }]) => `${length} ${verdict}`);
+    console.log(`seed ${seed}: ${counts.join(", ")}`);
+    assertEquals(found.differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
+    assert(found.refused.length <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
+    if (IS_SOAK) assertEquals([...unused], []);
+  },
+);

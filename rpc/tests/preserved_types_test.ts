@@ -1,0 +1,94 @@
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { withVersions } from "../codec.ts";
+import * as rpc from "../mod.ts";
+
+const { cborCodec, messagePackCodec, RpcClient, RpcServer, strictCodec } = rpc;
+
+const VALUE = [new Map([["a", new Set([1])], ["b", undefined]]), new Map(), undefined, null];
+const Values = {
+  echo: (value: unknown) => value,
+  async *each(items: AsyncIterable<unknown>) {
+    yield* items;
+  },
+};
+const services = { Values };
+
+for (const codec of [messagePackCodec, cborCodec]) {
+  Deno.test(`${codec.name} keeps Map, Set and undefined without a connection`, () => {
+    assertEquals(codec.decode(codec.encode(VALUE)), VALUE);
+    assertEquals(codec.decode(strictCodec(codec).encode(VALUE)), VALUE);
+  });
+
+  Deno.test(`${codec.name} keeps undefined in lists, maps and streams`, async () => {
+    await using server = new RpcServer({ services });
+    for (const chosen of [codec, strictCodec(codec)]) {
+      await using client = await RpcClient.connect(server, { codecs: [chosen] });
+      const values = client.service<typeof Values>("Values");
+      assertEquals(await values.echo(VALUE), VALUE);
+      assertEquals(await Array.fromAsync(values.each(ReadableStream.from(VALUE))), VALUE);
+    }
+  });
+}
+
+Deno.test("The codecs read the bytes of version 0.2.0, and keep those that lost nothing", () => {
+  assertEquals(messagePackCodec.decode(Uint8Array.fromHex("81a1619201c0")), { a: [1, null] });
+  assertEquals(cborCodec.decode(Uint8Array.fromHex("a161618101")), { a: [1] });
+  assertEquals(messagePackCodec.encode(new Map([[1, 2]])).toHex(), "810102");
+  assertEquals(cborCodec.encode(new Map([[1, 2]])).toHex(), "a10102");
+});
+
+Deno.test("A peer gets no mark that its codec's version lacks", async () => {
+  const second = withVersions([messagePackCodec]).find(({ name }) => name === "msgpack/2")!;
+  const wrapper: rpc.RpcCodec = {
+    name: "wrapper",
+    encode: (value) => messagePackCodec.encode(value),
+    decode: (bytes) => rpc.decodeMessagePack(bytes),
+  };
+  const cases = [
+    [second, messagePackCodec, new Set([null])],
+    [messagePackCodec, second, new Set([null])],
+    [wrapper, wrapper, [null]],
+  ] as const;
+  for (const [ofServer, ofClient, expected] of cases) {
+    await using server = new RpcServer({ services, codecs: [ofServer] });
+    await using client = await RpcClient.connect(server, { codecs: [ofClient] });
+    assertEquals(await client.call("Values.echo", [new Set([undefined])]), expected);
+  }
+});
+
+Deno.test("The encoders mark Map, Set and undefined with `preserveTypes` only", () => {
+  const options = { preserveTypes: true };
+  assertEquals(rpc.decodeCbor(rpc.encodeCbor(VALUE, options), options), VALUE);
+  assertEquals(rpc.decodeMessagePack(rpc.encodeMessagePack(VALUE, options), options), VALUE);
+  assertEquals(rpc.encodeMessagePack(new Set([undefined])).toHex(), "91c0");
+  assertEquals(rpc.encodeCbor(new Set([1])).toHex(), "8101");
+  assertThrows(() => rpc.encodeCbor(1, { preserveTypes: "yes" } as never), TypeError);
+
+  const bytes = rpc.encodeMessagePack(
+    new Map([["a", new Set([new rpc.MessagePackExtension(7, Uint8Array.of(1))])]]),
+    options,
+  );
+  assertEquals(
+    rpc.decodeMessagePack(bytes, { ...options, extension: (type) => type }),
+    new Map([["a", new Set([7])]]),
+  );
+});
+
+ifAllowed.test("`RpcClient.connect()` reaches an http:// address of `Deno.serve` (Deno)", async () => {
+  await using web = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    (request, info): Response =>
+      request.headers.has("authorization") && request.url.endsWith("/_rpc_")
+        ? server.fetch(request, info)
+        : new Response(null, { status: 401 }),
+  );
+  await using server = new RpcServer({ services });
+  const url = `http://127.0.0.1:${web.addr.port}`;
+
+  for (const path of ["/_rpc_", ""]) {
+    await using client = await RpcClient.connect(url + path, { headers: { authorization: "a" } });
+    assertEquals(await client.call("Values.echo", [1]), 1);
+  }
+  await assertRejects(() => RpcClient.connect(url), rpc.RpcError, "401");
+});
