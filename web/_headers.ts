@@ -1,4 +1,5 @@
-import type { Fields } from "./request/field_list.ts";
+/** The methods that `Headers` shares with the cheaper `FieldList`. */
+export type Fields = Pick<Headers, "get" | "has" | "set" | "append" | "delete" | "getSetCookie">;
 
 /**
  * Takes spaces and tabs off both ends: the only blanks of a field value (RFC 9110, section 5.6.3).

@@ -1,6 +1,6 @@
 import { isForeign } from "./_decoded_response.ts";
 import type { DisconnectWatch } from "./_disconnect.ts";
-import { addValue, isSharedField } from "./_headers.ts";
+import { addValue, type Fields, isSharedField } from "./_headers.ts";
 import { type DeclaredJson, jsonText } from "./_json_text.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";
 import { linkRequest, middlewareParams } from "./_request_members.ts";
@@ -18,7 +18,6 @@ import type { ServeFileOptions } from "./static/serve_file.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
 import { copyResponse } from "./request/copy_response.ts";
 import { bindUnlessNative } from "./request/bound_stream.ts";
-import type { Fields } from "./request/field_list.ts";
 
 /**
  * Headers of a response, as a plain record: the cheapest form.

@@ -19,7 +19,7 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   rpc: {
     // The registry is an `App` on a server, and the client dials WebSockets through proxies.
     ...{ "web": 45, "web/server": 28, "web/static": 10, "web/middleware": 9 },
-    ...{ "web/core": 2, "web/features": 8, "web/request": 10 },
+    ...{ "web/core": 2, "web/features": 8, "web/request": 12 },
     ...{ "web/websocket": 25, "web/http_client": 20, "web/http2": 30, "web/telemetry": 1 },
   },
   raft: { "rpc": 44, "rpc/http": 3, "rpc/core": 4, ...WEBSOCKET_SERVER },

@@ -9,13 +9,19 @@ import {
   oneOf,
   type OptionRules,
 } from "../../_internal/options.ts";
-import { addVary, isStreaming, markFinite, markStreaming, withBody } from "../_headers.ts";
+import {
+  addVary,
+  type Fields,
+  isStreaming,
+  markFinite,
+  markStreaming,
+  withBody,
+} from "../_headers.ts";
 import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { markBound } from "../request/bound_stream.ts";
 import { withWholeBody } from "../request/copy_response.ts";
-import type { Fields } from "../request/field_list.ts";
 import { requestField } from "../request/request_field.ts";
 import { fieldsOf } from "../request/text_response.ts";
 

@@ -3,9 +3,7 @@
  * converts and checks its arguments at every call, and sorts a copy to be read.
  */
 import { isDeno } from "../../_internal/runtime.ts";
-
-/** The methods that a {@linkcode FieldList} shares with `Headers`. */
-export type Fields = Pick<Headers, "get" | "has" | "set" | "append" | "delete" | "getSetCookie">;
+import type { Fields } from "../_headers.ts";
 
 type Field = readonly [name: string, value: string];
 

@@ -4,7 +4,8 @@
  * JavaScript. The stand-in makes the platform's response only when its body is asked for,
  * and `Headers` only when they are. Middleware may replace the text with bytes, or with nothing.
  */
-import { FieldList, type Fields } from "./field_list.ts";
+import type { Fields } from "../_headers.ts";
+import { FieldList } from "./field_list.ts";
 
 type WholeBody = string | Uint8Array | null;
 
