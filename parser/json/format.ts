@@ -1,7 +1,8 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { POLICY } from "../internal.ts";
+import { formatPlain, fromJson5, type Layout } from "./_format_plain.ts";
 import { FORMAT } from "./_option_rules.ts";
-import { parse, type ParseOptions } from "./parse.ts";
+import type { ParseOptions } from "./parse.ts";
 import { stringify, type StringifyOptions } from "./stringify.ts";
 import { type JsonToken, tokenize } from "./tokenize.ts";
 
@@ -61,8 +62,21 @@ interface Item {
 export function format(text: string, options: FormatOptions = {}): string {
   options = checkOptions("format()", options, FORMAT, POLICY);
   const { dialect = "json", bom = "error", indent = 2, keyOrder = "insertion" } = options;
+  const layout: Layout = {
+    unit: typeof indent === "string" ? indent : " ".repeat(Math.min(100, Math.max(0, indent))),
+    compare: keyOrder === "insertion" ? undefined : keyOrder === "sorted" ? byName : keyOrder,
+  };
+
+  // Untyped callers may pass bytes, which only `tokenize()` can cut into lexemes.
+  const plain = typeof text === "string" ? formatPlain(text, { dialect, bom }, layout) : undefined;
+  if (plain !== undefined) return plain;
+
   const tokens = tokenize(text, { dialect, comments: true, bom });
-  return print(readItems(text, tokens, dialect === "json5"), indent, keyOrder);
+  return print(readItems(text, tokens, dialect === "json5"), layout);
+}
+
+function byName(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** Nothing but comments is left of the line, or of the container. */
@@ -111,9 +125,7 @@ function readItems(text: string, tokens: Iterable<JsonToken>, isJson5: boolean):
         open.push(item);
         done = undefined;
       } else {
-        item.text = isJson5
-          ? stringify(parse(lexeme, { dialect: "json5", numbers: "source" }))
-          : lexeme;
+        item.text = isJson5 ? fromJson5(lexeme) : lexeme;
         finish(item, end);
       }
     }
@@ -121,18 +133,10 @@ function readItems(text: string, tokens: Iterable<JsonToken>, isJson5: boolean):
   return file;
 }
 
-function print(
-  file: Item,
-  indent: number | string,
-  keyOrder: StringifyOptions["keyOrder"],
-): string {
-  const unit = typeof indent === "string" ? indent : " ".repeat(Math.min(100, Math.max(0, indent)));
+function print(file: Item, { unit, compare }: Layout): string {
   const onLines = unit !== "";
   const order = (items: Item[]): Item[] => {
-    if (keyOrder === "insertion" || keyOrder === undefined || items[0]?.key === null) return items;
-    const compare = keyOrder === "sorted"
-      ? (a: string, b: string) => a < b ? -1 : a > b ? 1 : 0
-      : keyOrder;
+    if (compare === undefined || items[0]?.key === null) return items;
     return items.sort((a, b) => compare(a.key!.name, b.key!.name));
   };
   const inline = (comment: string) =>

@@ -1,4 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { runWithHeap } from "../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { format } from "./format.ts";
@@ -88,4 +90,15 @@ Deno.test("`format()` loses no comment and changes no value, on random texts", (
   assert(count > 1000);
   const deep = "[".repeat(100_000) + "/* x */" + "]".repeat(100_000);
   assertEquals(format(deep, { dialect: "jsonc", indent: 0 }), `${deep}\n`);
+});
+
+ifAllowed.test("`format()` takes 3 MB of records within a heap of 96 MiB (e2e)", async () => {
+  const program = `
+    import { format } from "${import.meta.resolve("./format.ts")}";
+    const rows = Array(70_000).fill({ at: { x: 1, y: 2 }, id: 7, tags: ["a", "b"] });
+    for (const keyOrder of ["insertion", "sorted"]) {
+      const formatted = format(JSON.stringify(rows), { keyOrder });
+      console.log(formatted.trimEnd() === JSON.stringify(rows, null, 2));
+    }`;
+  assertEquals(await runWithHeap(96, program), "true\ntrue");
 });
