@@ -131,8 +131,9 @@ async function train(
     maxDepth: readNumber("depth", text.depth, 1, 16),
     seed: readNumber("seed", text.seed),
   });
+  const table = await readTable(path, formatOf(text), [target]);
   const { model, report } = await TableModel.train(
-    await readTable(path, formatOf(text), [target]),
+    table,
     {
       ...options,
       target,
@@ -151,6 +152,7 @@ async function train(
   await withFile("write", output, () => replaceSharedContents(output, model.save()));
   await withFile("write", curve, () => Deno.writeTextFile(curve, picture));
   context.print([...summarize(model, report), `Wrote ${output} and ${curve}`].join("\n"));
+  for (const warning of unitsRowWarnings(table)) context.error(warning);
   for (const warning of report.warnings) context.error(warning);
 }
 

@@ -55,5 +55,8 @@ ifAllowed.test("`ml` warns of a row of units below the header", async () => {
   await run([], "train", "--target", "heavy", "--output");
   assertEquals(await run([], "predict", "--model"), "");
   assertStringIncludes(await run(["-,"], "predict", "--model"), "Line 2 looks like a row of units");
+  assertStringIncludes(await run(["-,flag"], "predict", "--model"), "a row of units");
+  assertEquals(await run(["-,yes"], "predict", "--model"), "");
+  assertStringIncludes(await run(["-,flag"], "train", "--target", "heavy", "--output"), "of units");
   assertStringIncludes(await run(["kg,"], "predict", "--model"), 'line 2: "kg"');
 });
