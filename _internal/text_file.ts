@@ -97,7 +97,9 @@ export function decodeText(bytes: Uint8Array, name = "the text"): DecodedText {
 }
 
 /**
- * Writes a text as the file that it came from. @throws {TypeError} If it has half a surrogate pair.
+ * Encodes a text with the encoding and byte order mark that `form` names.
+ *
+ * @throws {TypeError} If it has half a surrogate pair.
  *
  * @see {@linkcode decodeText} for an example.
  *

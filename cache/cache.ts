@@ -89,10 +89,10 @@ export interface CacheOptions<K, V> {
    */
   refreshAheadMs?: number;
   /**
-   * Called with each value that leaves the cache, so this is the place to close it. A value that
-   * `getOrLoad()` returns without keeping it (too large, or its key was deleted meanwhile) comes
-   * here too, after those who waited for it got it; one that `set()` refuses stays the caller's.
-   * The listener may use the cache; what it throws reaches the caller.
+   * Called with each value that leaves the cache, so this is the place to close it. It is also
+   * called for a loaded value that is not stored (because it is too large, or its key was deleted),
+   * after the callers have received it. It is not called for a value that `set()` refuses. The
+   * listener may use the cache; what it throws reaches the caller.
    *
    * @default {none}
    */
@@ -163,9 +163,12 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
   readonly sizeBytes: number;
   /** Returns the value if it is there and fresh, and counts as a use of it. */
   get(key: K): V | undefined;
-  /** Returns the value if it is there and fresh; neither a use nor a hit. */
+  /**
+   * Returns the value if it is there and fresh. It affects neither the eviction order nor the
+   * statistics.
+   */
   peek(key: K): V | undefined;
-  /** Whether a fresh value is there; neither a use nor a hit. */
+  /** Whether a fresh value is there. It affects neither the eviction order nor the statistics. */
   has(key: K): boolean;
   /**
    * Stores a value and evicts what no longer fits. A value larger than the whole cache is not
@@ -174,9 +177,9 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
    * @returns Whether the value was stored.
    */
   set(key: K, value: V, options?: SetOptions): boolean;
-  /** Drops an entry, and makes a load of this key that is under way store nothing. */
+  /** Removes an entry. If the key is being loaded, the result is not stored. */
   delete(key: K): boolean;
-  /** Drops every entry, and makes all loads that are under way store nothing. */
+  /** Removes every entry. The results of loads in progress are not stored. */
   clear(): void;
   /**
    * Returns the fresh value or loads it. Callers that ask for one key at the same time share one
@@ -185,9 +188,10 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
    * The option `signal` ends one caller's wait. A failed background reload keeps the old value, and
    * counts in `stats().loadErrors`.
    *
-   * A stalled load does not block its key. The next call replaces a background reload that has
-   * outlasted `staleWhileRevalidateMs` plus `refreshAheadMs` (a minute at most) and twice the
-   * slowest load so far. It replaces any load a minute after a caller gave up on it.
+   * A stalled load does not block its key. The next call replaces it. A background reload counts as
+   * stalled once it exceeds two limits: `staleWhileRevalidateMs` plus `refreshAheadMs` (a minute at
+   * most), and twice the duration of the slowest load so far. Any load counts as stalled a minute
+   * after a caller gave up on it.
    *
    * Cloudflare Workers drop a request's work when it ends. If a shared load is lost that way, the
    * next caller repeats it after a second. Pass `{ waitUntil: (work) => c.waitUntil(work) }` to

@@ -174,7 +174,7 @@ const encoder = new TextEncoder();
  * down loads the value here instead. Values don't change in place: give a changed value another key,
  * let it expire, or {@linkcode Group.remove} it everywhere.
  *
- * After Go's groupcache, with mailgun's expiry and removal.
+ * The design follows Go's groupcache, with expiry and removal as in Mailgun's fork.
  *
  * @example
  * ```ts
@@ -287,8 +287,8 @@ export class Group {
   }
 
   /**
-   * Answers a peer that holds this process for the owner: never asks another peer, so that two
-   * processes whose lists of peers differ cannot send a request round in circles.
+   * Serves a peer that considers this process the key's owner. It never forwards the request, so
+   * differing peer lists cannot cause a loop.
    *
    * @throws As {@linkcode Group.get}.
    */
@@ -304,7 +304,8 @@ export class Group {
    * Drops a key here, at its owner and at every other peer; loads that are under way here are not
    * stored.
    *
-   * @throws {AggregateError} If peers could not be told; each copy then ends with its time.
+   * @throws {AggregateError} If some peers could not be reached. Their copies remain until they
+   * expire.
    *
    * @example
    * ```ts
@@ -339,7 +340,7 @@ export class Group {
     }
   }
 
-  /** Drops a key in this process only; what a peer's removal calls. */
+  /** Drops a key in this process only. A peer's `remove()` calls this method. */
   removeLocally(key: string): void {
     this.#flights.forget(key);
     this.#ownFlights.forget(key);

@@ -3,8 +3,8 @@ import type { CacheOptions, CacheStats, Loader, LoadOptions, SetOptions } from "
 import { LruPolicy } from "./_lru_policy.ts";
 
 /**
- * Evicts the entry that was used the longest ago. The choice when recently used things are used
- * again soon, and what others are measured against; a scan over many keys flushes it.
+ * A cache that evicts the least recently used entry. Choose it when recent keys are likely to be
+ * used again. A scan over many keys pushes out the useful entries.
  *
  * @example
  * ```ts

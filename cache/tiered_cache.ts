@@ -145,8 +145,9 @@ export class TieredCache<K, V> {
   readonly #reads = new Flights<K, V | undefined>();
 
   /**
-   * Puts a cache in front of a store. A Redis client stands for its `redisStore()`. A `kv` database
-   * keeps the values in its namespace `cache`, and must be opened with `ttl: true` for lifetimes.
+   * Puts a cache in front of a store. A Redis client is wrapped in `redisStore()` for you. A `kv`
+   * database keeps the values in its namespace `cache`, and must be opened with `ttl: true` for
+   * lifetimes.
    *
    * With either, `prefix` keeps this cache's keys apart from those of others. In a database, the
    * namespace is then `cache:PREFIX`. Caches without a prefix on one database share their values, with
@@ -169,7 +170,7 @@ export class TieredCache<K, V> {
     this.#leases = localLeasesOf(store, prefix ?? "");
   }
 
-  /** The name by which `session()` of `web` knows to refuse it. */
+  /** The class name. `session()` of `web` uses it to reject a `TieredCache` as a session store. */
   get [Symbol.toStringTag](): string {
     return "TieredCache";
   }

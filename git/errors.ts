@@ -74,7 +74,7 @@ export type GitErrorReason =
  * @category Start here
  */
 export class GitError extends CodedError {
-  /** A stable word for programs. */
+  /** The kind of failure, as a stable code. */
   readonly code: GitErrorCode;
   /** The finer cause, if there is one. */
   readonly reason: GitErrorReason | undefined;

@@ -216,8 +216,8 @@ function outputOf(outcome: Outcome): ByteString {
 const READERS = new Set(["archive", "blame", "cat-file", "diff", "grep", "log", "show"]);
 
 /**
- * A repository, with text for names, paths and messages. Each method calls the same verb as the
- * command does, so settings, hooks, reflogs, submodules and LFS behave as they do there. Calls on
+ * A repository whose methods take and return ordinary strings. They run the same code as
+ * `groundwork git`, so settings, hooks, reflogs, submodules and LFS behave the same way. Calls on
  * one instance run in order. No editor or prompt opens, and nothing needs closing.
  *
  * Methods reject with {@linkcode GitError}, whose message is Git's.
@@ -235,7 +235,7 @@ const READERS = new Set(["archive", "blame", "cat-file", "diff", "grep", "log", 
  * child `deno`. That fails in a bundled or compiled application, and when the HTTP host runs in the
  * same thread.
  *
- * Below this class are `Repository`, `MemoryRepository` and functions such as `diffTrees()` and
+ * The lower-level API has `Repository`, `MemoryRepository` and functions such as `diffTrees()` and
  * `blame()`. They run no hooks, ignore the user's settings and return byte strings.
  *
  * @example
@@ -297,7 +297,7 @@ export class Git {
   }
 
   /**
-   * Makes a repository. One that exists keeps its history and its current branch.
+   * Creates a repository. An existing repository keeps its history and its current branch.
    *
    * @example
    * ```ts
@@ -604,8 +604,8 @@ export class Git {
   }
 
   /**
-   * Removes paths from the index and, unless `cached`, from the worktree; `force` even with
-   * changes.
+   * Removes paths from the index and, unless `cached`, from the worktree. Pass `force` to remove
+   * files with uncommitted changes.
    *
    * @example
    * ```ts
@@ -744,8 +744,8 @@ export class Git {
    * commit's id. `files` has the content of each path, or `null` to delete the file. Contents are
    * stored as they are given: no filter and no hook of `commit` runs.
    *
-   * Other writers, also in other processes, lose nothing: if the branch has moved, the commit is
-   * made on top of theirs. The later version of a file wins, unless you pass `base`.
+   * Concurrent commits are kept, even those of other processes: if the branch has moved, the commit
+   * is made on top of theirs. The later version of a file wins, unless you pass `base`.
    *
    * @throws {GitError} With the code `conflict` if a file has changed since `base`, or has the name
    * of a folder or a submodule; `unsafe` for a path such as `../a`; `usage` for a branch that is
@@ -1101,7 +1101,8 @@ export class Git {
   }
 
   /**
-   * Switches to a branch or commit. A branch that only a remote has is made from there.
+   * Switches to a branch or commit. If the branch exists only on a remote, a local branch is
+   * created from it.
    *
    * @example
    * ```ts
@@ -1462,7 +1463,8 @@ export class Git {
   }
 
   /**
-   * Finds the first commit after `good` for which `isGood`, called with it checked out, says no.
+   * Finds the first bad commit after `good` by binary search. It checks out each candidate, and
+   * then calls `isGood`.
    *
    * @example
    * ```ts
@@ -1599,10 +1601,10 @@ export class Git {
   }
 
   /**
-   * Pushes refspecs, by default to the remote that `git push` would choose. Without refspecs it follows
-   * `remote.<name>.push` and `push.default`; without those, it pushes the current branch under its own
-   * name. With `force`, a branch of a named remote is overwritten only if it is as last fetched.
-   * Tags, and the refs at a URL, are overwritten without that check.
+   * Pushes refspecs, by default to the remote that `git push` would choose. Without refspecs it
+   * follows `remote.<name>.push` and `push.default`; without those, it pushes the current branch
+   * under its own name. With `force`, a branch of a named remote is overwritten only if it has not
+   * moved since the last fetch. Tags, and the refs at a URL, are overwritten without that check.
    *
    * @example
    * ```ts

@@ -46,9 +46,14 @@ export type FileChange = "added" | "modified" | "deleted" | "type changed";
 export interface StatusEntry {
   /** The path, with one character for each byte. {@linkcode decodeText} makes text of it. */
   readonly path: ByteString;
-  /** The index against `HEAD`. */
+  /**
+   * The change from `HEAD` to the index; `undefined` if there is none, or the path is conflicted.
+   */
   readonly staged: FileChange | undefined;
-  /** The worktree against the index. */
+  /**
+   * The change from the index to the worktree; `undefined` if there is none, or the path is
+   * conflicted.
+   */
   readonly unstaged: FileChange | "untracked" | "ignored" | undefined;
   /** Whether a merge left it to be resolved. */
   readonly conflicted: boolean;

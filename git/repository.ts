@@ -80,7 +80,7 @@ export interface OpenOptions {
  * @category Start here
  */
 export class Repository {
-  /** Where its parts are. */
+  /** The paths of its directories. */
   readonly paths: RepositoryPaths;
   /** Its settings and those of the user. */
   readonly config: Config;
@@ -98,7 +98,10 @@ export class Repository {
   onWarning: ((message: ByteString) => void) | undefined;
   /** Receives the blobs that are checked out as LFS pointers because their objects are not here. */
   onMissingLfsObjects: ((pointerBlobs: readonly ObjectId[]) => void) | undefined;
-  /** The user's current folder, from the top and with a final slash. It is never removed. */
+  /**
+   * The user's current folder, relative to the top of the worktree and with a trailing slash. It is
+   * never removed.
+   */
   currentFolder: ByteString = "";
 
   private constructor(paths: RepositoryPaths, options: OpenOptions) {
@@ -207,12 +210,16 @@ export class Repository {
     return this.paths.workTree === undefined;
   }
 
-  /** Opens the repository whose parts are known. */
+  /** Opens a repository from explicit paths. */
   static at(paths: RepositoryPaths, options: OpenOptions = {}): Repository {
     return new Repository(paths, options);
   }
 
-  /** Opens another repository, such as a submodule's, in the same environment. @throws {GitError} Where there is none. */
+  /**
+   * Opens another repository, such as a submodule's, in the same environment.
+   *
+   * @throws {GitError} If the directory has no repository.
+   */
   openAt(directory: string): Repository {
     const get = (name: string) => name in OTHER_REPOSITORY ? undefined : this.environment.get(name);
     return Repository.open(directory, { environment: { get }, fsync: this.fsync });

@@ -305,23 +305,25 @@ function lockExisting(
 }
 
 /**
- * An ordered key-value store of bytes in LevelDB's format, which LevelDB itself can open.
- * Needs `--allow-read` and `--allow-write` for its directory. A write that fails is undone, and the next
- * one tries anew; after a failed sync it is read-only. Damage found in a file throws `CorruptionError`.
+ * An ordered key-value store of bytes in LevelDB's format, which LevelDB itself can open. Needs
+ * `--allow-read` and `--allow-write` for its directory. A failed write is rolled back, and later
+ * writes may still succeed. After a failed sync, the database is read-only. Damage found in a file
+ * throws `CorruptionError`.
  *
  * Asynchronous methods yield to the event loop every 8 ms, so a server keeps responding during a
  * long scan. The `Sync` methods do not yield.
  *
- * The folder's lock ends with the process. It works between Deno and Node.js, between workers, and
- * between containers that share a volume. On Linux, Node.js needs the `flock` program for that, and
- * Node.js 20 does not lock out LevelDB itself. The commands of `groundwork kv` that only read also
- * work while a program has the database open.
+ * The folder is locked while the database is open, and a process that dies releases the lock.
+ * Locking works between Deno and Node.js, between workers, and between containers that share a
+ * volume. On Linux, Node.js needs the `flock` program for that, and Node.js 20 does not lock out
+ * LevelDB itself. The commands of `groundwork kv` that only read also work while a program has the
+ * database open.
  *
  * Reads get many times slower if the indexes, about 1/30 of the data's size, do not fit in
- * `memoryBytes`. Under many small writes, a second core builds and merges the tables, unless you
- * set `memoryBytes` or `compaction: "thread"`; with `"worker"`, it always does. That needs an
- * unbundled library that the program may read. Until a worker has started, the main thread does its
- * work.
+ * `memoryBytes`. Under many small writes, a worker thread builds and merges the tables, unless you
+ * set `memoryBytes` or `compaction: "thread"`. Set `compaction: "worker"` to always use a worker.
+ * The worker needs read access to the library's unbundled files. Until a worker has started, the
+ * main thread does its work.
  *
  * @example
  * ```ts
@@ -364,9 +366,9 @@ export class Database implements AsyncDisposable {
    * say, `DatabaseOptionsError` when they contradict what it was created with, and
    * `CorruptionError` for a file that is damaged, cut short or missing.
    *
-   * A crash may have torn the end of the newest log. That end is cut, and {@linkcode
-   * Database.cuts} says so, unless something behind it proves that a batch was lost which had
-   * been acknowledged as durable.
+   * A crash may have torn the end of the newest log. Opening discards the torn end and reports it
+   * in {@linkcode Database.cuts}. It fails instead if later records show that a durable batch was
+   * lost.
    *
    * @example
    * ```ts
@@ -398,11 +400,12 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Saves what can be read of a damaged database that nobody has open: merges its tables and logs
-   * into new tables, past blocks and records that are damaged, and moves the old files to the
-   * folder `lost` in it. Without a readable manifest every table counts, so that keys deleted long
-   * ago may come back; `ttl` and `levelDbCompatible` must then be those of its creation. Throws
-   * `DatabaseLockedError`, `DatabaseNotFoundError`, the signal's reason, or the file system's error.
+   * Recovers the readable data of a damaged database, which must be closed. It merges the tables
+   * and logs into new tables, skips damaged blocks and records, and moves the old files to the
+   * subfolder `lost`. If the manifest is unreadable, all tables are used, so deleted keys may
+   * reappear. In that case, pass the `ttl` and `levelDbCompatible` that the database was created
+   * with. Throws `DatabaseLockedError`, `DatabaseNotFoundError`, the signal's reason, or the file
+   * system's error.
    */
   static async repair(
     folder: string | URL,
@@ -450,14 +453,15 @@ export class Database implements AsyncDisposable {
     return this.#engine.ttl;
   }
 
-  /** What opening cut off logs that a crash had torn. */
+  /** The incomplete log ends, left by a crash, that `open()` discarded. */
   get cuts(): readonly CutLog[] {
     return this.#engine.cuts;
   }
 
   /**
-   * Why the database takes no more writes until it is opened again, such as a failed sync or a folder
-   * that was deleted; undefined while it does. It is cheap enough for a health check.
+   * Why the database takes no more writes until it is opened again, such as a failed sync or a
+   * folder that was deleted. It is `undefined` while the database is writable. It is cheap enough
+   * for a health check.
    */
   get failure(): Error | undefined {
     const engine = this.#engine;
@@ -465,7 +469,10 @@ export class Database implements AsyncDisposable {
     return engine.poison === undefined ? undefined : new ReadOnlyError("a write", engine.poison);
   }
 
-  /** The value of a key, in a copy of its own, or undefined. Throws `CorruptionError`. */
+  /**
+   * Returns a copy of a key's value, or `undefined` if the key is missing. Throws
+   * `CorruptionError`.
+   */
   getSync(key: Uint8Array, options?: ReadOptions): Uint8Array | undefined {
     return this.#engine.get(key, options);
   }
@@ -500,8 +507,8 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * When an entry's life ends, in milliseconds since the epoch: `Infinity` for one that has no end,
-   * undefined where there is none.
+   * Returns a key's expiry time in epoch milliseconds: `Infinity` if it has no TTL, and `undefined`
+   * if the key is missing.
    */
   expiresSync(key: Uint8Array, options?: ReadOptions): number | undefined {
     return this.#engine.expires(key, options);
@@ -531,7 +538,10 @@ export class Database implements AsyncDisposable {
     return this.#write([{ type: "delete", key }], options);
   }
 
-  /** Removes the keys from `from` up to `to`, which stays. Errors as {@linkcode Database.write}. */
+  /**
+   * Removes the keys from `from` (inclusive) to `to` (exclusive). Errors as
+   * {@linkcode Database.write}.
+   */
   deleteRange(from: Uint8Array, to: Uint8Array, options?: WriteOptions): Promise<void>;
   /** Removes the keys of a range that has a bound; `{ gte: new Uint8Array() }` means all. */
   deleteRange(range: KeyRange, options?: WriteOptions): Promise<void>;
@@ -555,14 +565,15 @@ export class Database implements AsyncDisposable {
   /**
    * Writes operations all or not at all, in order. They are visible when the call returns; the
    * promise resolves once they are with the operating system, or with `sync` once they are durable.
-   * All who wait for that at one time share one fdatasync. When compaction falls behind, the
-   * promise takes longer: wait for it, and memory and level 0 stay bounded.
+   * Concurrent `sync` writes share one fdatasync. The promise resolves later when compaction falls
+   * behind, so await it to keep memory and level 0 bounded.
    *
-   * Keys hold up to 1 MiB, values up to 1 GiB and a batch up to 1 GiB and 1 MiB, each operation
-   * counting 16 bytes; else `LimitError`, and nothing is written. A `deleteRange` looks its keys up
-   * and is written as a deletion of each, which counts towards the batch: LevelDB's format has no
-   * other form. `WriteError` where it failed and was undone; `ReadOnlyError` after a sync that failed:
-   * reopening decides what became of the batch.
+   * The limits are 1 MiB for a key, 1 GiB for a value, and 1,025 MiB for a batch, including 16
+   * bytes for each operation. A larger write fails with `LimitError`, and nothing is written. A
+   * `deleteRange` looks its keys up and is written as a deletion of each, which counts towards the
+   * batch: LevelDB's format has no other form. Rejects with `WriteError` if the write failed and
+   * was rolled back, and with `ReadOnlyError` after a failed sync. In that case, reopen the
+   * database to see whether the batch was stored.
    *
    * @example
    * ```ts
@@ -630,7 +641,7 @@ export class Database implements AsyncDisposable {
 
   /**
    * Committed batches in order, first from the logs and then as they come. Throws
-   * `ChangesGoneError` when the batches behind `since` are no longer in a log (see
+   * `ChangesGoneError` when the batches after `since` are no longer in a log (see
    * `retainLogBytes`), or were ingested; reads of the logs throw `CorruptionError`. It ends when
    * the database is closed.
    *
@@ -713,11 +724,11 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Takes entries in as finished tables, past log and memtable, and shows them all at once; gives
-   * their number. They must ascend by key, each key once (`OrderError`). Later than a crash or
-   * failure they are there all or not at all, and durable once the promise resolves. They are newer
-   * than every write so far. `onCommit` and `changes` report the range and no operations, `watch`
-   * nothing. Others may write meanwhile.
+   * Bulk-loads entries straight into tables, bypassing the log and the memtable, and returns their
+   * number. They become visible together. They must ascend by key, each key once (`OrderError`).
+   * After a crash or failure, either all of them are stored or none. They are durable once the
+   * promise resolves. They are newer than every write so far. `onCommit` and `changes` report the
+   * range and no operations, `watch` nothing. Others may write meanwhile.
    *
    * @example
    * ```ts
@@ -749,8 +760,8 @@ export class Database implements AsyncDisposable {
 
   /**
    * Writes the memtable out and merges the levels over a range, which drops what was deleted,
-   * overwritten or has expired. Costs reading and writing all of it. `ReadOnlyError` as for a
-   * write, or the signal's reason; what was done by then stays done.
+   * overwritten or has expired. Costs reading and writing all of it. Rejects with `ReadOnlyError`
+   * as a write does, or with the signal's reason. Completed merges are kept.
    *
    * @example
    * ```ts
@@ -832,12 +843,11 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Runs a function as a transaction and commits what it wrote, all or nothing, once it has returned;
-   * when it throws, nothing is written and its error passes on. What the function writes is seen by
-   * its own reads alone before. Where somebody else has committed first, it is run again: let it do
-   * nothing but read and write the database. Write through the transaction only, and keep it short:
-   * it holds a snapshot, and one conflicts that outlives 65,536 keys, or
-   * 16 MiB of them, which others commit.
+   * Runs a function as a transaction and commits what it wrote, all or nothing, once it has
+   * returned; when it throws, nothing is written and its error passes on. Until the commit, only
+   * the function sees its writes. After a conflict it runs again, so it should have no other side
+   * effects. Write through the transaction only, and keep it short: it holds a snapshot, and it
+   * conflicts if others commit more than 65,536 keys, or 16 MiB of keys, while it runs.
    *
    * Throws `TransactionConflictError` when it still conflicts after `retries`, the reason of
    * `signal`, and what {@linkcode Database.write} throws. Costs little more than a write: the check is
@@ -902,8 +912,9 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * A sublevel of the packages around `level`, by its name: `sublevel("users")` reads and writes the entries that
-   * `db.sublevel("users")` has there, where `namespace("users")` has others. Texts by default, as there.
+   * Returns a sublevel that is compatible with `sublevel()` of the npm package `level`. Its entries
+   * are separate from those of a namespace with the same name. Keys and values are strings by
+   * default.
    *
    * @example
    * ```ts

@@ -218,8 +218,8 @@ export class Namespace<K, V> {
   #value: Codec<V>;
 
   /**
-   * Made by `Database.namespace()` and `Database.sublevel()`; `root` is what the keys of this namespace begin with, and `mark`
-   * what follows in those of its own entries.
+   * Made by `Database.namespace()` and `Database.sublevel()`; `root` is the prefix of all its keys.
+   * In its own entries, as opposed to those of nested namespaces, `mark` follows that prefix.
    */
   constructor(
     target: NamespaceTarget,
@@ -247,7 +247,7 @@ export class Namespace<K, V> {
     return namespaceOf("namespace", this.#target, name, options, this.path, this.#root);
   }
 
-  /** A sublevel inside this one, as the packages around `level` nest them. */
+  /** Returns a nested sublevel, compatible with the npm package `level`. */
   sublevel<KE extends Encoding<unknown> = "utf8", VE extends Encoding<unknown> = "utf8">(
     name: string,
     options: NamespaceOptions<KE, VE> = {},
@@ -255,7 +255,9 @@ export class Namespace<K, V> {
     return namespaceOf("sublevel", this.#target, name, options, this.path, this.#root);
   }
 
-  /** This namespace as a transaction, or another way to the same database, reads and writes it. */
+  /**
+   * Returns a view of this namespace that reads and writes through `target`, such as a transaction.
+   */
   within(target: NamespaceTarget): Namespace<K, V> {
     checkOwner(target, this.#target);
     return new Namespace(target, this.path, this.#root, this.#key, this.#value, this.#mark);
@@ -403,8 +405,8 @@ export class Namespace<K, V> {
   }
 
   /**
-   * Adds to a number, which counts as 0 where there is none, and gives the sum. Nobody else's write comes between. For values
-   * that are numbers or bigints; a lifetime stays what it was.
+   * Atomically adds to a stored number or bigint, and returns the sum. A missing key counts as 0.
+   * The key keeps its expiry time.
    *
    * @throws {EncodingError} For a value of another kind.
    * @throws {LimitError} Where whole numbers would grow beyond what a double holds exactly: take the encoding `bigint`.
@@ -481,8 +483,8 @@ export class Namespace<K, V> {
   }
 
   /**
-   * Removes the keys of a range, with `{}` all; those of namespaces inside stay. Bounds that are all
-   * undefined are refused.
+   * Removes the keys of a range, or all keys for `{}`. Nested namespaces are kept. A range whose
+   * given bounds are all `undefined` is an error.
    *
    * @example
    * ```ts
@@ -500,7 +502,10 @@ export class Namespace<K, V> {
     await this.#target.write([this.deleteRangeOperation(range)], options);
   }
 
-  /** Removes everything, the namespaces inside too, in one batch and within the limits of one. */
+  /**
+   * Removes all entries, including those of nested namespaces. It writes one batch, so the batch
+   * size limit applies.
+   */
   async clear(options?: WriteOptions): Promise<void> {
     await this.#target.write([
       { type: "deleteRange", from: this.#root, to: endOf(this.#root)! },

@@ -50,7 +50,8 @@ export interface TransactionOptions {
   readonly sync?: boolean | undefined;
   /**
    * How often to run again after a conflict. From the third retry on, other transactions wait with
-   * their commits, so only writes outside transactions can use up the retries.
+   * their commits, so only writes outside transactions can use up the retries. It gives up sooner
+   * if the function itself causes the conflict, by writing through the database.
    *
    * @default {16}
    */
@@ -84,8 +85,9 @@ export let hasWrites: (transaction: Transaction) => boolean;
  * began and its own writes on top; nobody else sees them before it commits. Made by
  * `Database.transaction()`, and of no use once that has returned.
  *
- * Iterators see the writes that came before they were made. Writes are bounded to 1 GiB with keys
- * and 64 bytes each, and single keys read to 2^20 where they are checked, else `LimitError`.
+ * Iterators see the writes that came before they were made. A transaction may write 1 GiB,
+ * including keys and 64 bytes for each write. If its reads are checked for conflicts, it may read
+ * 2^20 individual keys. Beyond either limit, it throws `LimitError`.
  *
  * @example
  * ```ts
@@ -106,7 +108,7 @@ export let hasWrites: (transaction: Transaction) => boolean;
  * @category Start here
  */
 export class Transaction {
-  /** What it is kept apart from. */
+  /** The isolation level. */
   readonly isolation: TransactionIsolation;
   /** Whether it refuses writes. */
   readonly readOnly: boolean;
@@ -149,7 +151,7 @@ export class Transaction {
     }
   }
 
-  /** The value of a key, in a copy of its own, or undefined. */
+  /** Returns a copy of a key's value, or `undefined` if the key is missing. */
   getSync(key: Uint8Array): Uint8Array | undefined {
     this.#usable();
     checkBytes("key", key);
@@ -186,7 +188,10 @@ export class Transaction {
     return this.getSync(key) !== undefined;
   }
 
-  /** When an entry's life ends, as `Database.expiresSync()`; a lifetime of the transaction's own counts from now. */
+  /**
+   * Returns a key's expiry time, like `Database.expiresSync()`. A TTL set in this transaction is
+   * counted from now.
+   */
   expiresSync(key: Uint8Array): number | undefined {
     if (this.getSync(key) === undefined) return undefined;
     const own = this.#writes.writes.get(textOf(key));
@@ -245,7 +250,10 @@ export class Transaction {
     });
   }
 
-  /** Removes the keys of a range, `to` not among them, also those that somebody else adds to it. */
+  /**
+   * Removes the keys from `from` (inclusive) to `to` (exclusive), including any that others add
+   * before the commit.
+   */
   deleteRange(from: Uint8Array, to: Uint8Array): void;
   /** Removes the keys of a range that has a bound. */
   deleteRange(range: KeyRange): void;

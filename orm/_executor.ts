@@ -16,11 +16,13 @@ export interface HookEvent {
   readonly operation: "select" | "insert" | "update" | "delete";
   /** The table's name. */
   readonly table: string;
-  /** The rows of an insert or the values of an update, before; a hook may change them. */
+  /**
+   * In a `before` hook, the rows of an insert or the values of an update. The hook may change them.
+   */
   readonly values: Record<string, unknown>[];
-  /** The rows that were read or returned, after. */
+  /** In an `after` hook, the rows that were read or returned. */
   readonly rows: readonly unknown[];
-  /** How many rows were changed or read, after. */
+  /** In an `after` hook, the number of rows that were changed or read. */
   readonly changes: number;
 }
 
@@ -44,7 +46,7 @@ export type HookMoment = "before" | "after";
  * @category Database
  */
 export interface Executor {
-  /** How the database spells things. */
+  /** The database's SQL dialect. */
   readonly dialect: Dialect;
   /** Whether the result of an awaited change gets the deprecated `run()`. */
   readonly legacyRun?: boolean;
@@ -60,6 +62,7 @@ export interface Executor {
     query: CompiledQuery,
     wide: boolean,
     options: {
+      /** The most rows in a batch. */
       batchRows: number;
       /** Cancels the operation. @default {none} */
       signal?: AbortSignal;
@@ -72,8 +75,8 @@ export interface Executor {
   /** Runs a function whose statements happen all or not at all. */
   atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T>;
   /**
-   * Finds those of the compared columns that hold values in another form than their own, and have to
-   * be compared by what they mean; a promise only where it has to look.
+   * Finds the columns that hold values in another program's format, which must be converted for
+   * comparisons. Returns a promise only if it has to query the database.
    */
   findForeign?(
     columns: readonly StoredColumn[],

@@ -111,8 +111,8 @@ export class Database extends Session implements AsyncDisposable {
   }
 
   /**
-   * Runs a function that has a driver's session to itself: for settings that no transaction may
-   * change. The function leaves the session as it found it.
+   * Runs a function with exclusive use of a connection, for settings that cannot change inside a
+   * transaction. The function must restore any setting that it changes.
    */
   async exclusive<T>(run: (connection: DriverConnection) => Promise<T>): Promise<T> {
     this.check();
@@ -129,8 +129,9 @@ export class Database extends Session implements AsyncDisposable {
   }
 
   /**
-   * Takes a driver's session, for settings and transactions that a program writes by hand. Until its
-   * `release()` the database does not close, and SQLite's has no other.
+   * Takes a driver's session, for settings and transactions that a program writes by hand. Until
+   * you call its `release()`, the database cannot close, and on SQLite no other session is
+   * available.
    */
   reserve(signal?: AbortSignal): Promise<DriverConnection> {
     this.check();

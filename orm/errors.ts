@@ -3,8 +3,13 @@ import { CodedError } from "../_internal/coded_error.ts";
 /**
  * The kind of failure, which is the same on every database:
  *
- * - `unique`, `foreign_key`, `not_null`, `check`: a constraint was violated;
- * - `missing_table`, `missing_column`, `syntax`: the statement does not fit the schema or the language;
+ * - `unique`: a unique constraint or a primary key was violated;
+ * - `foreign_key`: a foreign key constraint was violated;
+ * - `not_null`: a `NOT NULL` column would hold null;
+ * - `check`: a `CHECK` constraint was violated;
+ * - `missing_table`: the statement names a table that does not exist;
+ * - `missing_column`: the statement names a column that does not exist;
+ * - `syntax`: the statement is not valid SQL;
  * - `bad_value`: a value cannot be stored in or read from its column without loss;
  * - `bad_query`: the builder was asked for an invalid or unsafe statement;
  * - `busy`: the database is locked by another connection, or held by a transaction for too long;

@@ -16,8 +16,8 @@ import { PostgresDriver } from "./postgres_driver.ts";
 import { toPoolOptions } from "./postgres/pool_driver.ts";
 
 /**
- * Options of {@linkcode open}. Of those of SQLite, `readOnly`, `log` and `slowMs` count for PostgreSQL,
- * too.
+ * Options of {@linkcode open}. The inherited options `readOnly`, `log` and `slowMs` also apply to
+ * PostgreSQL.
  *
  * @category Database
  */
@@ -46,9 +46,9 @@ export interface OpenOptions extends SqliteDatabaseOptions {
    */
   postgres?: PoolOptions;
   /**
-   * The URLs of read replicas of a PostgreSQL server. They take turns at the builder's selects,
-   * except those in a transaction, with a lock or with `onPrimary()`. The primary stands in for one
-   * that is down.
+   * The URLs of read replicas of a PostgreSQL server. The builder's selects go to them in
+   * round-robin order, except those in a transaction, with a lock or with `onPrimary()`. The
+   * primary stands in for one that is down.
    *
    * @default {none}
    */
@@ -88,12 +88,11 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
 }
 
 /**
- * Opens the database that a URL names: `sqlite:PATH`, with `?mode=ro` to read only and `?mode=rw` for a
- * file that must exist, `sqlite::memory:`, or
- * `postgres://USER:PASSWORD@HOST:PORT/DATABASE` with the parameters of
- * {@linkcode PostgresDriver}'s URLs, which needs `--allow-net` for the server.
- * `engine::memory:` and `engine:PATH` are the PostgreSQL-compatible engine in this process.
- * A server is reached when it is first needed.
+ * Opens the database that a URL names: `sqlite:PATH`, with `?mode=ro` to read only and `?mode=rw`
+ * for a file that must exist, `sqlite::memory:`, or `postgres://USER:PASSWORD@HOST:PORT/DATABASE`
+ * with the parameters of {@linkcode PostgresDriver}'s URLs, which needs `--allow-net` for the
+ * server. `engine::memory:` and `engine:PATH` are the PostgreSQL-compatible engine in this process.
+ * The connection to a server opens on first use.
  *
  * `engine:PATH` runs the SQL engine in this process, so a bundle that uses this function includes
  * the engine. Where code generation is forbidden, as on Cloudflare Workers, rows are built by plain

@@ -30,7 +30,7 @@ import { copyInOf } from "./postgres/copy_in.ts";
  * @category Drivers
  */
 export class PostgresDriver implements Driver {
-  /** How the database spells things. */
+  /** The database's SQL dialect. */
   readonly dialect: Dialect;
   /** The pool. */
   readonly pool: PostgresPool;

@@ -352,8 +352,8 @@ interface Batch {
 /**
  * Tables with the relations between them.
  *
- * Relations are read in batches: one statement for each relation at each level, whatever the number
- * of rows (one for every 5,000 parents), so rows are never multiplied by each other.
+ * Relations are read in batches rather than by joins, so no row is duplicated. Each relation at
+ * each level takes one statement for every 5,000 parent rows.
  *
  * @example
  * ```ts
@@ -396,7 +396,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    * Checks and keeps the relations.
    *
    * @throws {DatabaseError} With code `bad_query` if a relation names a table or a property that
-   * does not exist, or is called like a column.
+   * does not exist, or has the same name as a column.
    */
   constructor(tables: T, relations: R) {
     this.#tables = new Map(Object.entries(tables));
@@ -524,8 +524,8 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   }
 
   /**
-   * A value of a row's related row, to order or filter by; null where there is none. Of a relation to
-   * many rows, take an aggregate such as `count()`.
+   * A value of a row's related row, to order or filter by; null where there is none. For a to-many
+   * relation, use an aggregate such as `count()`.
    *
    * @example
    * ```ts
@@ -738,9 +738,8 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   }
 
   /**
-   * Reads one relation of one row, lazily: calls for the same relation that are made before the
-   * caller next waits are read together, by one statement. The row stays as it is. A call with a
-   * `deadline` is read by itself.
+   * Reads one relation of one row, without changing the row. Calls for the same relation before
+   * your next `await` are batched into one statement. A call with a `deadline` is read by itself.
    */
   async related<
     K extends keyof T & string,

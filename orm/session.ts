@@ -70,7 +70,9 @@ export interface DatabaseOptions {
   checkStoredValues?: boolean;
   /**
    * Supports the deprecated `(await change).run()`, for which the first awaited change adds `run()`
-   * to `Number.prototype`. Set it to `false` on every database to prevent that. True by default.
+   * to `Number.prototype`. Set it to `false` on every database to prevent that.
+   *
+   * @default {true}
    */
   legacyRun?: boolean;
   /**
@@ -130,7 +132,7 @@ const SQLITE = { "db.system.name": "sqlite" };
  * @category Database
  */
 export abstract class Session implements Executor {
-  /** How the database spells things. */
+  /** The database's SQL dialect. */
   readonly dialect: Dialect;
   /** Whether the result of an awaited change gets the deprecated `run()`. */
   readonly legacyRun: boolean;
@@ -202,8 +204,8 @@ export abstract class Session implements Executor {
   /**
    * Runs a function whose statements happen all or not at all: it commits when the function
    * returns, and rolls back when it throws. Within a transaction it is a savepoint. On PostgreSQL a
-   * statement that fails spoils its transaction, even if the function catches the error: what may
-   * fail goes into a savepoint.
+   * failed statement aborts its transaction, even if you catch the error. To recover from a
+   * failure, run the statement in a nested `transaction()`.
    *
    * @throws {DatabaseError} With code `bad_query` if the function uses this session rather than
    * the one it is given.
@@ -306,7 +308,8 @@ export abstract class Session implements Executor {
   }
 
   /**
-   * Adds a hook on a table; returns what removes it. Hooks run in the order of their adding.
+   * Adds a hook on a table, and returns a function that removes it. Hooks run in the order in which
+   * they were added.
    *
    * An upsert runs the insert hooks, and the update hooks for its `set`. Hooks do not see raw SQL,
    * prepared changes, values that an expression computes, subqueries inside expressions, or the
@@ -373,7 +376,7 @@ export abstract class Session implements Executor {
   }
 
   /**
-   * Starts a select that may use named queries, each written once.
+   * Starts a select with common table expressions (`WITH`).
    *
    * @example
    * ```ts
@@ -655,8 +658,8 @@ export abstract class Session implements Executor {
   }
 
   /**
-   * Makes a self-numbering key go on after the greatest that is there. On PostgreSQL the numbers know
-   * nothing of rows that were inserted with a key of their own; on SQLite there is nothing to do.
+   * Advances an auto-increment key past the largest stored value. PostgreSQL needs this after you
+   * insert rows with explicit keys. On SQLite it does nothing.
    *
    * @example
    * ```ts

@@ -262,7 +262,7 @@ function checkName(what: string, name: string): void {
 }
 
 /**
- * Declares a table. Cost: one object a column, once.
+ * Declares a table. It allocates one object for each column.
  *
  * Other programs may write to a SQLite file, so there a table's checks, defaults and generated
  * columns are translated into SQLite's own functions.
@@ -277,15 +277,16 @@ function checkName(what: string, name: string): void {
  * - `add()` of intervals, the array functions, ordering arrays or JSON, and comparing times of
  *   different formats are refused when the table is created. Comparing a timestamp with an instant,
  *   and a `cast()` that SQLite does differently, get a warning.
- * - Other plain SQL with decimals, times, JSON, the clock or `LIKE` gets a warning if it is likely to
- *   differ. The option `exact` of `sqlite()` and `open()` refuses all that may.
+ * - Other plain SQL with decimals, times, JSON, the clock or `LIKE` gets a warning if it is likely
+ *   to differ. The option `exact` of `sqlite()` and `open()` refuses any SQL whose result could
+ *   differ.
  * - Even with `exact`, `cast()` from text neither checks nor normalizes it, and `jsonText()` prints
  *   objects, arrays and huge numbers as SQLite does. In a view, `exact` refuses `jsonText()` and a
  *   cast from text to a time or an interval.
  * - `gt()` and the like on intervals or on timestamps in different formats, `jsonContains()`, and
- *   `like()` with a computed pattern need functions of ours. Other programs can read such a table,
- *   but cannot write to it, run `VACUUM` or `PRAGMA integrity_check`, or restore it from a `.dump`.
- *   A check of intervals in plain SQL needs no function.
+ *   `like()` with a computed pattern need groundwork's own SQL functions. Other programs can read
+ *   such a table, but cannot write to it, run `VACUUM` or `PRAGMA integrity_check`, or restore it
+ *   from a `.dump`. A check of intervals in plain SQL needs no function.
  *
  * Release 0.3 compared decimals as text in a check such as `` sql`pct > 0` ``. The next `migrate
  * generate` corrects that check, and the migration fails if a stored row violates it.

@@ -132,7 +132,10 @@ export class TokenBuffer {
  * @category Start here
  */
 export class Lexer<K extends string = string> {
-  /** Name of every kind, by number; 0 is `error`, 1 is `end`, also where rules have these names for kinds of their own. */
+  /**
+   * The names of the token kinds, indexed by number. Kinds 0 and 1 are always the built-in `error`
+   * and `end`, even if your rules also use these names.
+   */
   readonly names: readonly string[];
   readonly #kinds: ReadonlyMap<string, number>;
   readonly #rules: readonly TokenRule<K>[];
@@ -171,7 +174,12 @@ export class Lexer<K extends string = string> {
     if (options.lazy !== true) this.#compiled = compile(rules, kinds, this.#allowUnreachable);
   }
 
-  /** Number of a kind; a rule's own, where its name is `error` or `end`. @throws {TypeError} If there is none. */
+  /**
+   * Returns the number of a token kind. A rule named `error` or `end` takes precedence over the
+   * built-in kind.
+   *
+   * @throws {TypeError} If no kind has this name.
+   */
   kind(name: K | "error" | "end"): number {
     const kind = this.#kinds.get(name);
     if (kind !== undefined) return kind;
@@ -198,8 +206,9 @@ export class Lexer<K extends string = string> {
   }
 
   /**
-   * Splits a text into tokens. A run of characters that no rule matches becomes one {@linkcode ERROR_TOKEN}; nothing is
-   * thrown. Tokens of rules with `skip` go to `skipped`, where it is given: comments for a formatter, say. O(length).
+   * Splits a text into tokens. A run of characters that no rule matches becomes one
+   * {@linkcode ERROR_TOKEN}; nothing is thrown. Pass `skipped` to collect the tokens of rules with
+   * `skip`, such as comments for a formatter. O(length).
    */
   tokenize(text: string, skipped?: TokenBuffer): TokenBuffer {
     const tokens = new TokenBuffer();

@@ -115,8 +115,8 @@ interface Frame<K extends string, N> {
 }
 
 /**
- * An operator-precedence parser (V. Pratt, "Top down operator precedence", 1973) that runs from tables on a stack of its
- * own: a million `-` or `(` in a row cost memory and not the host's stack.
+ * An operator-precedence parser (V. Pratt, "Top down operator precedence", 1973) driven by tables.
+ * It does not recurse, so even a million nested `-` or `(` cannot overflow the call stack.
  *
  * @example
  * ```ts
@@ -236,9 +236,9 @@ export class PrattParser<K extends string, N> {
   }
 
   /**
-   * Parses the longest expression whose operators bind tighter than `minimum` (default: any). Returns undefined after an
-   * error, which is reported to the stream and leaves it panicking. With `first`, an operand that is parsed already, it
-   * goes on behind that. O(tokens).
+   * Parses the longest expression whose operators bind tighter than `minimum` (default: any).
+   * Returns undefined after an error, which is reported to the stream and leaves it panicking. If
+   * you have already parsed the first operand, pass it as `first`. O(tokens).
    */
   parse(stream: TokenStream<K>, minimum = 0, first?: N): N | undefined {
     const frames: Frame<K, N>[] = [];

@@ -39,9 +39,10 @@ export interface ErrorDetails {
 /**
  * A cursor over the tokens of a text with the helpers of a recursive-descent parser: look, accept, expect, and recover.
  *
- * Recovery is panic mode: after {@linkcode TokenStream.error} nothing is reported until {@linkcode
- * TokenStream.synchronize} has found a place where the grammar can go on, so one mistake is one diagnostic.
- * `synchronize` always consumes at least one token since the last time, so a loop around it ends.
+ * Recovery is panic mode: after {@linkcode TokenStream.error} nothing is reported until
+ * {@linkcode TokenStream.synchronize} has found a place where the grammar can go on, so one mistake
+ * is one diagnostic. `synchronize` never stops twice at the same token before the end, so recovery
+ * cannot loop forever.
  *
  * Characters that no rule matched are reported once, when the stream is made, and are not in the stream; a parse error
  * right after them is treated as their consequence and not reported.
@@ -317,10 +318,11 @@ export class TokenStream<K extends string = string> {
   }
 
   /**
-   * Skips to a place where parsing can go on and stops panicking: before a token of `before`, after one of `after`, or
-   * before a closing bracket that was opened outside. Brackets opened on the way are skipped as a whole, and with `from`,
-   * the index of the token at which the construct began that failed, those that were opened since then. Consumes at least
-   * one token if it is called twice in the same place, unless the text is at its end.
+   * Skips to a place where parsing can go on and stops panicking: before a token of `before`, after
+   * one of `after`, or before a closing bracket that was opened outside. Bracketed groups are
+   * skipped whole. To also skip past the brackets that the failed construct left open, pass the
+   * index of its first token as `from`. Consumes at least one token if it is called twice in the
+   * same place, unless the text is at its end.
    *
    * @example
    * ```ts
@@ -371,8 +373,9 @@ export class TokenStream<K extends string = string> {
   }
 
   /**
-   * Runs a rule, such as that of a statement. Where it has failed, goes on as {@linkcode TokenStream.synchronize} does, with
-   * the brackets that the rule had opened: one mistake is one diagnostic.
+   * Runs a rule, such as that of a statement. If the rule fails, this calls
+   * {@linkcode TokenStream.synchronize} and skips past the brackets that the rule left open, so
+   * that the mistake is reported once.
    */
   recovering<T>(rule: () => T, before: readonly K[], after: readonly K[] = []): T {
     const from = this.index;
@@ -420,8 +423,8 @@ export class TokenStream<K extends string = string> {
   }
 
   /**
-   * Goes back to a token that was current before, to try something else: findings made from there on are forgotten, and so
-   * is a panic.
+   * Backtracks to an earlier token. Discards the diagnostics from that token on, and leaves panic
+   * mode.
    */
   rewind(index: number): void {
     if (index < 0 || index > this.index) {

@@ -273,8 +273,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Rejects with a `RaftError`: `corrupted` where files are damaged, `wrong_member` and `wrong_cluster`
    * where they belong to others, `locked` where another process has them, `invalid_argument`.
    *
-   * Some wrong data only show when the other members are reached. The node then stops, and `finished` rejects: with
-   * `wrong_member` if it has lost the data that it once had, with `wrong_cluster` if it has those of another cluster.
+   * Some problems with the data folder are detected only after contact with other members. The node
+   * then stops, and `finished` rejects: with `wrong_member` if it has lost the data that it once
+   * had, with `wrong_cluster` if it has those of another cluster.
    *
    * @example
    * ```ts
@@ -368,7 +369,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return this.#replica.reserve(sizeBytes);
   }
 
-  /** Starts an election without waiting for the timeout. A leader that has its quorum stays. */
+  /**
+   * Starts an election without waiting for the timeout. It does not depose a leader that still has
+   * a quorum.
+   */
   campaign(): void {
     this.#assertOpen();
     this.#replica.core.campaign();
@@ -731,12 +735,13 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Adds, promotes and removes members. Several changes take effect together. Give a new member its `address`,
    * and start it with `join`. `ConfChangeUpdateNode` with an `address` moves a member.
    *
-   * Resolves when the new members alone decide, so that those removed can be switched off. With several changes,
-   * that needs a majority of the old voters and a majority of the new ones.
+   * Resolves once the old configuration is no longer needed, so you can then stop the removed
+   * members. With several changes, that needs a majority of the old voters and a majority of the
+   * new ones.
    *
-   * Rejects like {@linkcode propose}; with `invalid_argument` for an unknown type, an id out of range or a new voter
-   * whose address the transport lacks; and with `invalid_change` where the change does not fit. After
-   * `outcome_unknown`, the old voters may still be needed.
+   * Rejects like {@linkcode propose}; with `invalid_argument` for an unknown type, an id out of
+   * range or a new voter whose address the transport lacks; and with `invalid_change` where the
+   * change does not fit.
    *
    * Start new voters first. After `outcome_unknown`, keep the old voters running until
    * `status().members` shows the new `voters` and no `votersOutgoing`.
@@ -924,8 +929,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Resolves when this member's state machine has all that was committed before the call, so that reads
-   * of it are linearizable. Gives the index up to which it has.
+   * Resolves when this member's state machine has all that was committed before the call, so that
+   * reads of it are linearizable. Returns the log index up to which the state is current.
    *
    * @example
    * ```ts
@@ -1104,7 +1109,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return checkValue("onRequest()", "result", answer, "bytes", POLICY);
   }
 
-  /** Tells this member alone, until it stops, where another is; `undefined` for one that has left. */
+  /**
+   * Sets another member's address, or forgets it for `undefined`. The change is neither replicated
+   * nor kept after a restart.
+   */
   setAddress(id: MemberId, address: string | undefined): void {
     this.#transport.setAddress(id, address);
   }

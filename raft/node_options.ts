@@ -57,12 +57,15 @@ export interface RaftNodeOptions<Result> {
   /** The member's id, from 1 to 2^64 - 3. */
   id: MemberId;
   /**
-   * All members of a new group, this one included, and where they are: `host:port`, or `unix:` and a
-   * path. Where there is a log already, it says who belongs to the group, and only the addresses count.
-   * An address that `changeMembership()` gave a member takes precedence.
+   * All members of a new group, this one included, and where they are: `host:port`, or `unix:` and
+   * a path. After a restart, the log determines the membership, and this option only supplies
+   * addresses. An address that `changeMembership()` gave a member takes precedence.
    */
   members: ReadonlyMap<MemberId, string>;
-  /** Waits for the leader of a group that runs already, which has added this member. Default: false. */
+  /**
+   * Joins an existing group instead of creating one. The group must add this member with
+   * `changeMembership()`. Default: false.
+   */
   join?: boolean;
   /** Members of other clusters are refused. Default: 1. */
   clusterId?: bigint;
@@ -76,11 +79,17 @@ export interface RaftNodeOptions<Result> {
   dataDir?: string;
   /** Milliseconds between a leader's heartbeats. Default: 50. */
   heartbeatMs?: number;
-  /** Milliseconds without a leader before an election, up to twice as many. Default: 150. */
+  /**
+   * The election timeout in milliseconds. Each wait is random, between this value and twice this
+   * value. Default: 150.
+   */
   electionMs?: number;
   /** Entries between snapshots. Default: 10,000. */
   snapshotEntries?: number;
-  /** Bytes of proposals between snapshots, if that comes first. Default: 64 MiB, and 8 for a `DurableStateMachine`. */
+  /**
+   * The bytes of proposals that trigger a snapshot, even before `snapshotEntries` is reached.
+   * Default: 64 MiB, or 8 MiB for a `DurableStateMachine`.
+   */
   snapshotBytes?: number;
   /** Bytes of proposals that wait to be committed before more are refused. Default: 256 MiB. */
   maxUncommittedBytes?: number;
@@ -93,21 +102,24 @@ export interface RaftNodeOptions<Result> {
    */
   leaseReads?: boolean;
   /**
-   * Whether a member should lead, by its region for example. A leader that should not hands over to an
-   * up-to-date voter that should. Default: all should.
+   * Selects the preferred leaders, for example by region. Any other leader hands over to a
+   * preferred voter that is up to date. Default: no preference.
    */
   isPreferredLeader?: (id: MemberId) => boolean;
   /** Carries messages. Default: an {@linkcode RpcTransport} at the member's own address. */
   transport?: Transport;
   /** Writes files. Default: the machine's disk. */
   disk?: Disk;
-  /** The data that the log of a new group has with each member. Default: that of etcd, with the address. */
+  /**
+   * Returns the bytes to store with each initial member in a new group's log. Default: that of
+   * etcd, with the address.
+   */
   memberContext?: (id: MemberId, address: string) => Uint8Array;
   /** Responds to other members' `ask()`. @default {requests are refused} */
   onRequest?: (data: Uint8Array, from: MemberId) => Uint8Array | Promise<Uint8Array>;
   /** Called when role, term or leader changed. @default {none} */
   onStatus?: (status: NodeStatus) => void;
-  /** Takes the log. @default {nothing is logged} */
+  /** Receives diagnostic log entries. @default {nothing is logged} */
   log?: (entry: NodeLogEntry) => void;
   /** Drives heartbeats, elections and timeouts, and dates the log. Default: the system's clock. */
   clock?: Clock;

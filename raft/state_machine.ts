@@ -16,7 +16,7 @@ export interface SnapshotPosition {
 
 /**
  * The replicated state. All members apply the same entries in the same order, so `apply` may depend
- * on nothing else: clocks and randomness belong into the proposal. Calls never overlap. An exception
+ * on nothing else: put times and random values in the proposal. Calls never overlap. An exception
  * stops the member, since it would differ from the others.
  *
  * @category Start here
@@ -31,9 +31,9 @@ export interface StateMachine<Result = unknown> {
   /** Called in the order of the log when a change of membership has come into force. */
   changeMembership?(change: ConfChange, at: SnapshotPosition): void;
   /**
-   * Encodes the whole state after the last `apply()`. What it returns at once must not change with
-   * later ones; a promise may take its time over a copy or a frozen view. It is also called for each member that
-   * the log no longer reaches.
+   * Encodes the whole state after the last `apply()`. Later calls of `apply()` must not affect the
+   * result, so an asynchronous implementation must first copy or freeze the state. It is also
+   * called for each member that is too far behind to catch up from the log.
    */
   snapshot(): Uint8Array | Promise<Uint8Array>;
   /** Replaces the whole state, at the start or when the member has fallen too far behind. */

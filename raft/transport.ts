@@ -43,7 +43,7 @@ export interface Transport {
 }
 
 /**
- * Connects members of one process, for tests. Its transports never lose anything, unless it is told to.
+ * Connects members of one process, for tests. It drops messages only for members that you isolate.
  *
  * @example
  * ```ts

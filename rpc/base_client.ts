@@ -50,8 +50,9 @@ export interface RpcClientStats {
 }
 
 /**
- * The part of a client that is the same on every transport. All calls share one connection; when that is lost, calls that run fail with
- * `unavailable`, and the next one connects again.
+ * The part of a client that is the same on every transport. All calls share one connection. If it
+ * is lost, calls in progress fail with `unavailable`, and the next call reconnects. To retry failed
+ * calls, use an interceptor or a `BalancedClient`.
  *
  * A call carries its arguments as they were when it was made, even if it waits or is sent again.
  * Interceptors get a copy too. Only the instances of classes are not copied for a codec of your

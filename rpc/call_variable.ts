@@ -6,9 +6,9 @@ import { RpcError } from "./rpc_error.ts";
 /**
  * A typed value that methods get from outside their arguments, such as the user who is logged in.
  *
- * It follows a call across `await`, through an `AsyncLocalStorage`. Calls pay for that only once the
- * program has made a `CallVariable`. On a host without that class, read it before the first `await`,
- * or pass the context to `get()`.
+ * It follows a call across `await`, through an `AsyncLocalStorage`. This adds no overhead until the
+ * program creates a `CallVariable`. On a runtime without `AsyncLocalStorage`, read the value before
+ * the first `await`, or pass the context to `get()`.
  *
  * Over a WebSocket or an `http://` connection, the value comes from the request that opened the
  * connection, even after a logout.
@@ -42,8 +42,9 @@ export class CallVariable<Value> {
   }
 
   /**
-   * Sets the value for one call, or for all calls of a request before the server is given that
-   * request. The value stays with the request through middleware and `mount()`.
+   * Sets the value for one call, or for all calls of a request. For a request, set it before you
+   * pass the request to the server. The value stays with the request through middleware and
+   * `mount()`.
    *
    * @example
    * ```ts

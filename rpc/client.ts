@@ -44,8 +44,9 @@ export interface RpcClientOptions extends BaseRpcClientOptions, DialOptions {
 type Open = (options: RpcClientOptions, signal: AbortSignal) => Promise<RpcStream>;
 
 /**
- * Calls the services of an {@linkcode RpcServer}. All calls share one connection; when that is lost, calls that run fail with
- * `unavailable`, and the next one connects again.
+ * Calls the services of an {@linkcode RpcServer}. All calls share one connection. If it is lost,
+ * calls in progress fail with `unavailable`, and the next call reconnects. To retry failed calls,
+ * use an interceptor or a `BalancedClient`.
  *
  * @see {@linkcode RpcServer} for an example.
  *

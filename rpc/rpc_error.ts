@@ -41,7 +41,8 @@ export interface RpcIssue {
 }
 
 /**
- * A call that failed for a reason other than its method, which throws a {@linkcode RemoteError}.
+ * A failure of the call itself, such as a timeout. An error that the remote method throws arrives
+ * as a {@linkcode RemoteError}.
  *
  * @example
  * ```ts
@@ -65,7 +66,7 @@ export interface RpcIssue {
 export class RpcError extends CodedError {
   /** `RpcError`. */
   override readonly name = "RpcError";
-  /** Why, for programs. */
+  /** The kind of failure, as a stable code. */
   readonly code: RpcErrorCode;
   /** Whether the call never reached its method, so that calling again does no harm. */
   readonly notStarted: boolean;

@@ -143,7 +143,8 @@ export class RpcServer implements AsyncDisposable {
    * Starts a server.
    *
    * @throws {ListenError} If the port cannot be bound.
-   * @throws {RpcError} With the code `unavailable` and a `ListenError` as its cause, if the path cannot.
+   * @throws {RpcError} With the code `unavailable` and a `ListenError` as its cause, if the Unix
+   * socket cannot be bound.
    *
    * @example
    * ```ts
@@ -163,11 +164,14 @@ export class RpcServer implements AsyncDisposable {
   }
 
   /**
-   * Adds a service. Clients can call the methods of its own class, or the functions of a plain object. Inherited methods and
-   * arrow-function fields must be listed in `methods`. Note that `private` in TypeScript hides nothing at run time: `#name` does, or a list of `methods`.
-   * A schema whose output does not fit its method's parameters is a type error.
+   * Adds a service. Clients can call the methods of its own class, or the functions of a plain
+   * object. Inherited methods and arrow-function fields must be listed in `methods`. Note that
+   * `private` in TypeScript hides nothing at run time. To hide a method, name it `#name` or pass a
+   * list of `methods` without it. A schema whose output does not fit its method's parameters is a
+   * type error.
    *
-   * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name one that is not there, or there is none at all.
+   * @throws {RpcError} With the code `not_found` if `methods` or `schemas` name an unknown method,
+   * or the service has no methods.
    *
    * @example
    * ```ts
@@ -205,7 +209,8 @@ export class RpcServer implements AsyncDisposable {
    * Listens on a port or Unix socket; may be called again for another one.
    *
    * @throws {ListenError} If the port cannot be bound.
-   * @throws {RpcError} With the code `unavailable` and a `ListenError` as its cause, if the path cannot.
+   * @throws {RpcError} With the code `unavailable` and a `ListenError` as its cause, if the Unix
+   * socket cannot be bound.
    */
   async listen(options: RpcListenOptions = {}): Promise<void> {
     const { signal, tls, ...address } = checkOptions("listen()", options, LISTEN_RULES);
@@ -289,11 +294,13 @@ export class RpcServer implements AsyncDisposable {
   }
 
   /**
-   * Serves HTTP requests beside a web application: mount it at `/_rpc_`. Clients that connect to `http://host/_rpc_` or
-   * `ws://host/_rpc_` leave HTTP there; everybody else gets a page with the services, their methods, calls and latencies, or the same as
-   * JSON. A page of another origin can't open a WebSocket.
+   * Serves HTTP requests beside a web application: mount it at `/_rpc_`. Clients that connect to
+   * `http://host/_rpc_` or `ws://host/_rpc_` upgrade to an RPC connection. Other requests get a
+   * page with the services, their methods, calls and latencies, or the same as JSON. A page of
+   * another origin can't open a WebSocket.
    *
-   * As a route of an `App` it is behind the app's middleware. As the `connect` handler of `serve()` it is not, and answers at any path.
+   * As a route of an `App` it is behind the app's middleware. As the `connect` handler of
+   * `serve()`, it bypasses middleware and answers at any path.
    *
    * Under `Deno.serve`, an `http://` connection uses a WebSocket.
    */

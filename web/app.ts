@@ -120,18 +120,20 @@ function featuresOf(
 /**
  * A web application: routes, middleware and error handling behind one fetch-style handler.
  *
- * `HEAD` is answered by `GET` routes without their body, `OPTIONS` with the methods of the path,
- * a method that a path has no route for with 405 and `Allow`, a path that is not valid
- * percent-encoding with 400. What a handler throws becomes its status if it is an
- * {@linkcode HttpError}, else a 500 whose trace goes to the log only.
+ * A `HEAD` request runs the `GET` route and omits the body. `OPTIONS` lists the path's methods. An
+ * unsupported method gets 405 with an `Allow` header, and invalid percent-encoding in the path gets
+ * 400.
+ *
+ * A thrown {@linkcode HttpError} sets the response's status. Any other error is logged with its
+ * stack trace, and the client gets 500 with the plain text `Internal Server Error`.
  *
  * Paths are normalized before routing: dot segments are resolved, and `//private/x` becomes
  * `/private/x`. `/a` and `/a/` differ, unless the option `trailingSlash` says otherwise.
  *
- * Middleware also runs around 404 responses. The variables that it provides are typed in the result
- * of `use()`, and in a route that lists it; that holds for your own `Middleware<{ user: User }>`
- * too. `some()` and `except()` may skip a middleware, so they add no types. Types do not follow the
- * pattern in `use("/admin/*", login)`, so prefer a group.
+ * Middleware also runs around 404 responses. A middleware's variables are typed on the app that
+ * `use()` returns, and in any route that lists the middleware. This includes your own, such as a
+ * `Middleware<{ user: User }>`. `some()` and `except()` may skip a middleware, so they add no
+ * types. Types do not follow the pattern in `use("/admin/*", login)`, so prefer a group.
  *
  * @example Usage
  * ```ts
@@ -206,7 +208,10 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   override use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   override use(pattern: string, ...middleware: Middleware<Variables>[]): this;
-  /** Adds Hono's middleware beside ours. The result's handlers know the variables that ours provides. */
+  /**
+   * Adds a mix of Hono's and groundwork's middleware. Only the variables of groundwork's middleware
+   * are typed.
+   */
   override use<
     List extends [string | EitherMiddleware<Variables>, ...EitherMiddleware<Variables>[]],
   >(

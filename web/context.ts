@@ -217,8 +217,8 @@ const NO_BINDINGS: Bindings = new Proxy(Object.freeze({}), {
 });
 
 /**
- * One request on its way through an {@linkcode App}: what was asked, what the route captured, the
- * variables that middleware left, and helpers that make answers.
+ * One request on its way through an {@linkcode App}: the request, its path parameters, the
+ * variables set by middleware, and helpers that build responses.
  *
  * @example Usage
  * ```ts
@@ -291,7 +291,7 @@ export class Context<
    */
   declaredJson: DeclaredJson | undefined;
 
-  /** Made by {@linkcode App.fetch}; made by hand, `path` is taken from the request. */
+  /** Made by {@linkcode App.fetch}. If you omit `path`, it is taken from the request. */
   constructor(
     host: ContextHost,
     request: Request,
@@ -353,8 +353,9 @@ export class Context<
   }
 
   /**
-   * The response, once there is one: what `next()` resolved to. Before that it is an empty draft, whose
-   * headers the response gets, as if {@linkcode Context.header} had set them.
+   * The response, once there is one: what `next()` resolved to. Until then it is an empty
+   * placeholder. Setting a header on the placeholder has the same effect as
+   * {@linkcode Context.header}.
    */
   get res(): Response {
     this.#takeAssigned();
@@ -553,8 +554,7 @@ export class Context<
 
   /**
    * Sets a cookie on the response, in place of one of the same name that was set before. By default
-   * scripts cannot read it, other sites' requests do not carry it, and one that came over HTTPS goes
-   * back over HTTPS only.
+   * it is `HttpOnly` and `SameSite=Lax`, and also `Secure` if the request came over HTTPS.
    *
    * @throws {TypeError} If browsers would drop it: see {@linkcode formatCookie}.
    *
@@ -659,7 +659,8 @@ export class Context<
   /** Replaces a variable of a built-in middleware, in an application that admits any variable. */
   set(name: string extends keyof Variables ? BuiltInVariable : never, value: unknown): void;
   /**
-   * Sets a variable for what runs after, and for what awaits `next()`.
+   * Sets a variable for this request. Later handlers see it, and so does earlier middleware once
+   * its `next()` returns.
    *
    * @example
    * ```ts
@@ -684,14 +685,14 @@ export class Context<
   }
 
   /**
-   * Sets a header of the response: of the one there is, or of the one to come, an error's included.
-   * One that is there is replaced (`"set"`), joined (`"append"` or `{ append: true }`) or kept
-   * (`"default"`). The value `undefined` removes it.
+   * Sets a header on the current or future response, even an error response. An existing header is
+   * replaced (`"set"`), joined (`"append"` or `{ append: true }`) or kept (`"default"`). The value
+   * `undefined` removes it.
    *
    * The later change wins: what a handler puts into its response beats what was set before, and a
-   * middleware that sets a header after `next()` beats the handler. Fields that several layers share
-   * (`Set-Cookie`, `Vary`, `Link`, `WWW-Authenticate` and the like) are always joined. An error's
-   * response has none of those that describe a body or let caches keep it.
+   * middleware that sets a header after `next()` beats the handler. Fields that several layers
+   * share (`Set-Cookie`, `Vary`, `Link`, `WWW-Authenticate` and the like) are always joined. An
+   * error response omits the headers that describe a body or allow caching.
    *
    * @throws {TypeError} If the name or the value is not allowed in a header, at the latest when the
    * answer is made.
@@ -945,8 +946,8 @@ export class Context<
 
   /**
    * A response whose body is made bit by bit: from a stream, an async iterable, or a function that
-   * writes. The source is first asked when the client reads, waits where the client is slow, and is
-   * stopped when it is gone. A failure breaks the connection and goes to the log.
+   * writes. The source starts when the client reads, pauses while the client is slow, and stops
+   * when the client disconnects. A failure breaks the connection and goes to the log.
    *
    * @example
    * ```ts
@@ -998,7 +999,7 @@ export class Context<
   }
 
   /**
-   * Answers with a file; see {@linkcode serveFile}. The path is the application's, not a URL's.
+   * Answers with a file; see {@linkcode serveFile}. `path` is a file system path, not a URL path.
    *
    * @example
    * ```ts
@@ -1061,8 +1062,9 @@ export class Context<
 
   /**
    * Gives the handlers below at most `timeoutMs` from now, and aborts {@linkcode signal} with a
-   * `TimeoutError` when it has passed. A deadline is only ever moved closer; it ends when the
-   * answer is made, so it does not cut a streamed body. Read {@linkcode signal} after it.
+   * `TimeoutError` when it has passed. A later call can only shorten the deadline. It is cleared
+   * once there is a response, so it does not interrupt a streamed body. Read `signal` after this
+   * call.
    */
   setDeadline(timeoutMs: number): void {
     const closer = this.features.closerDeadline ?? lacks("c.setDeadline()", "timeout");

@@ -39,8 +39,9 @@ export interface HttpErrorInit extends HttpErrorOptions {
 }
 
 /**
- * A failure that has an HTTP status. Thrown anywhere below an {@linkcode App}, it becomes the
- * answer: the message as plain text where it may be seen, else the status's usual text.
+ * A failure that has an HTTP status. Thrown anywhere below an {@linkcode App}, it becomes a
+ * plain-text response. The body is the message if `expose` is true, and otherwise the status's
+ * reason phrase.
  *
  * @example Usage
  * ```ts

@@ -243,7 +243,10 @@ export class RouteGroup<
   use(...middleware: Middleware<Variables>[]): this;
   /** Adds middleware around the routes whose path matches a pattern. */
   use(pattern: string, ...middleware: Middleware<Variables>[]): this;
-  /** Adds Hono's middleware beside ours. The result's handlers know the variables that ours provides. */
+  /**
+   * Adds a mix of Hono's and groundwork's middleware. Only the variables of groundwork's middleware
+   * are typed.
+   */
   use<List extends [string | EitherMiddleware<Variables>, ...EitherMiddleware<Variables>[]]>(
     this: UnlessGeneric<Variables>,
     ...middleware: List

@@ -543,18 +543,19 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
 }
 
 /**
- * Applies the migrations that are pending; returns their names. The database's option `exact` does
- * not check their SQL: give such a database to {@linkcode generateMigration}.
+ * Applies the migrations that are pending; returns their names. Their SQL is not checked by the
+ * option `exact`. For that check, pass a database opened with `exact` to
+ * {@linkcode generateMigration}.
  *
- * A generated migration keeps the changes of other branches, which it never saw. If two branches
- * conflict, nothing is applied; see {@linkcode findBranches}.
+ * A generated migration preserves schema changes that were merged from other branches after it was
+ * generated. If two branches conflict, nothing is applied; see {@linkcode findBranches}.
  *
  * Each migration runs in a transaction. If it adds a label to a native enum and uses it, the label
  * is committed first, and stays after a failure.
  *
  * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
- * conflict, or an applied migration's file was changed or is missing; whatever a statement reports.
- * The failed step is rolled back, or is dirty if it had committed something itself.
+ * conflict, or an applied migration's file was changed or is missing. A failed statement throws its
+ * own error. The failed step is rolled back, or marked dirty if it had already committed something.
  *
  * @example
  * ```ts

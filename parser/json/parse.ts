@@ -73,11 +73,12 @@ export interface ParseOptions {
 /**
  * Parses a JSON text, from a string or from bytes of UTF-8.
  *
- * Objects are plain objects and `__proto__` is a key like any other. Strings of 13 units and more may share memory
- * with the source text, which therefore lives as long as they do.
+ * Objects are plain objects and `__proto__` is a key like any other. A parsed string of 13 or more
+ * UTF-16 units may keep the whole source text in memory.
  *
- * Bytes are decoded once as a whole; invalid UTF-8 is an error at its first byte. More than 536,870,888 bytes are an error of code
- * `too-long`: that is the longest string, and a stream takes more.
+ * Bytes are decoded once as a whole; invalid UTF-8 is an error at its first byte. An input of more
+ * than 536,870,888 bytes may not fit in a string, and fails with the code `too-long`. Parse it as a
+ * stream instead.
  *
  * @param input The text.
  * @param options The dialect, limits and conversions.

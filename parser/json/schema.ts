@@ -142,11 +142,13 @@ type Instance<Source, Filled = false> = Source extends { const: infer Value } ? 
   : unknown;
 
 /**
- * A JSON Schema of draft 2020-12, with dynamic references, unevaluated members and vocabularies, or of draft-07. `format` asserts
- * nothing unless you set `checkFormats`, and `content…` never does. Patterns are ECMAScript's and run in the host: take schemas from
- * people you trust. Apart from patterns, the work is linear in the size of the value.
+ * A JSON Schema of draft 2020-12, with dynamic references, unevaluated members and vocabularies, or
+ * of draft-07. `format` is checked only if you set `checkFormats`, and the `content…` keywords are
+ * never checked. Patterns run as JavaScript regular expressions, which can be very slow, so use
+ * only trusted schemas. Apart from patterns, the work is linear in the size of the value.
  *
- * A member that is `undefined` counts as absent. A `Map`, a `Date` or an instance with only getters is not an object, and of an instance only the own properties count.
+ * A member that is `undefined` counts as absent. Only the own properties of a class instance are
+ * checked. A `Map`, a `Date` or an instance with only getters does not match the type `object`.
  *
  * @example
  * ```ts
@@ -203,8 +205,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * `items`, `enum`, `const`, `anyOf` and `oneOf`. In `parse()` and as a Standard Schema, it adds the `default` of each
    * absent property to a copy of a valid value.
    *
-   * Prefer {@linkcode JsonSchema.strict}: this form keeps undeclared properties, and only warns on the console of
-   * a misspelt keyword or a `format`, neither of which it checks.
+   * Prefer {@linkcode JsonSchema.strict}: `typed()` keeps undeclared properties, and ignores
+   * `format` and misspelt keywords with a warning on the console.
    *
    * @throws {JsonSchemaError} As the constructor.
    */
@@ -359,8 +361,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
   }
 
   /**
-   * Lists the problems of a value in order, at most 100; none if it is valid. @throws
-   * {JsonSchemaError} As `isValid()`.
+   * Lists the problems of a value in order, at most 100; none if it is valid.
+   *
+   * @throws {JsonSchemaError} As `isValid()`.
    *
    * @example
    * ```ts

@@ -84,7 +84,10 @@ export interface EtcdOptions {
   disk?: Disk;
   /** Milliseconds between a leader's heartbeats. Default: 50. */
   heartbeatMs?: number;
-  /** Milliseconds without a leader before an election, up to twice as many. Default: 150. */
+  /**
+   * The election timeout in milliseconds. Each wait is random, between this value and twice this
+   * value. Default: 150.
+   */
   electionMs?: number;
   /** Entries of the log between snapshots. Default: 10,000. */
   snapshotEntries?: number;
@@ -112,7 +115,7 @@ export interface EtcdOptions {
   interceptors?: readonly ServerInterceptor[];
   /** Called when role, term or leader changed. */
   onStatus?: (status: NodeStatus) => void;
-  /** Takes the log. */
+  /** Receives diagnostic log entries. */
   log?: (entry: NodeLogEntry) => void;
   /** Times leases, tokens, compaction, elections and timeouts. Default: the system's clock. */
   clock?: Clock;

@@ -25,7 +25,7 @@ export type ProtobufErrorCode =
 export class ProtobufError extends Error {
   /** `ProtobufError`. */
   override readonly name = "ProtobufError";
-  /** Why, for programs. */
+  /** The kind of failure, as a stable code. */
   readonly code: ProtobufErrorCode;
   /** Where in the input, in bytes or in characters of a text; absent where there is no such place. */
   declare readonly offset?: number;

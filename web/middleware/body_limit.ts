@@ -25,8 +25,8 @@ export interface BodyLimitOptions {
 }
 
 /**
- * Refuses larger request bodies with 413: at once where `Content-Length` tells, else when the
- * reading passes the limit, which makes `c.req.json()` and the like reject.
+ * Refuses larger request bodies with 413: immediately if `Content-Length` exceeds the limit, and
+ * otherwise while the body is read. In that case, `c.req.json()` and similar methods reject.
  *
  * @example Usage
  * ```ts

@@ -94,7 +94,7 @@ export function some(...middleware: MiddlewareOrCondition[]): Middleware {
 }
 
 /**
- * Makes one middleware of several, the first outermost: to be used in {@linkcode some} and
+ * Combines middleware into one that runs them in order, for use in {@linkcode some} and
  * {@linkcode except}.
  *
  * @throws {TypeError} If there is no middleware.
@@ -127,8 +127,8 @@ export function every<List extends MiddlewareOrCondition[]>(
 }
 
 /**
- * Runs middleware for all requests but some: those whose path matches one of the patterns, or for which
- * the function returns `true`.
+ * Runs middleware for all requests except those whose path matches one of the patterns, or for
+ * which the function returns `true`.
  *
  * @example
  * ```ts

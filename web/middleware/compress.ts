@@ -82,12 +82,12 @@ const COMPRESSIBLE =
   /^(?:text\/(?!event-stream)|application\/(?:[^;\s]+\+)?(?:json|xml|javascript|wasm|x-ndjson|manifest)|image\/(?:svg\+xml|bmp|x-icon|vnd\.microsoft\.icon)|font\/(?:ttf|otf))/i;
 
 /**
- * Compresses answers as the client likes it (`Accept-Encoding` with its weights, RFC 9110 section
- * 12.5.3). Left as they are: bodies that are small, of types that are compressed already or not
- * known to be text, coded already, partial (206), `no-transform`, and event streams. A strong
- * `ETag` becomes weak, and `Vary` tells caches. A slow stream is flushed chunk by chunk.
+ * Compresses responses with the encoding that the client prefers (`Accept-Encoding` with its
+ * weights, RFC 9110 section 12.5.3). It skips small bodies, types that are not known to be text,
+ * bodies that are already compressed, partial responses (206), `no-transform` responses and event
+ * streams. It makes a strong `ETag` weak, and sets `Vary`. A slow stream is flushed chunk by chunk.
  *
- * Do not compress responses that mix a secret with what a stranger chose (the BREACH attack).
+ * Do not compress responses that mix a secret with untrusted input (the BREACH attack).
  *
  * @example Usage
  * ```ts

@@ -30,8 +30,9 @@ const POLICY = {
  */
 export interface CorsOptions {
   /**
-   * The origins that may read the responses: `"*"`, one, several, or a function that returns `true`,
-   * that same origin or `"*"` for one that may. Origins are compared as text, scheme and port included.
+   * The origins that may read the responses: `"*"`, an origin, a list or a function. The function
+   * allows an origin by returning `true`, that origin or `"*"`. Origins are compared as text,
+   * scheme and port included.
    *
    * @default {"*"}
    */
@@ -74,8 +75,8 @@ const DEFAULT_METHODS = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH"];
 
 /**
  * Cross-origin resource sharing (the Fetch standard): answers preflights, and marks the responses,
- * errors included, that other origins may read. Put it before what authenticates: a preflight
- * carries no credentials.
+ * errors included, that other origins may read. Put it before any authentication middleware: a
+ * preflight carries no credentials.
  *
  * @example Usage
  * ```ts

@@ -31,11 +31,11 @@ export interface CsrfOptions {
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /**
- * Refuses with 403 what a page of another site makes a visitor's browser send, cookies and all
- * (cross-site request forgery). Browsers say where a request comes from, in `Sec-Fetch-Site` or
- * `Origin`, and pages cannot change that: no tokens are needed in forms. Clients that are not browsers
- * say neither, and pass, as they carry no visitor's cookies. `GET`, `HEAD` and `OPTIONS` always pass:
- * they must not change anything. The rule is that of Go's `http.CrossOriginProtection`.
+ * Blocks cross-site request forgery: a browser's request from another site's page gets 403.
+ * Browsers say where a request comes from, in `Sec-Fetch-Site` or `Origin`, and pages cannot change
+ * that: no tokens are needed in forms. Requests with neither header are allowed, since they do not
+ * come from a visitor's browser. `GET`, `HEAD` and `OPTIONS` always pass: they must not change
+ * anything. The rule is that of Go's `http.CrossOriginProtection`.
  *
  * @example Usage
  * ```ts
@@ -50,7 +50,7 @@ const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
  * assertEquals((await app.request("/pay", { method: "POST", headers })).status, 403);
  * ```
  *
- * @throws {TypeError} If an origin is not one, such as `https://example.com`.
+ * @throws {TypeError} If a trusted origin does not have the form `https://example.com`.
  *
  * @category Middleware
  */

@@ -37,7 +37,7 @@ export interface EtagOptions {
    */
   weak?: boolean;
   /**
-   * The largest body that is hashed, in bytes; it waits in memory until it is.
+   * The largest body that is hashed, in bytes. The body is buffered in memory for hashing.
    *
    * @default {1048576}
    */
@@ -45,10 +45,10 @@ export interface EtagOptions {
 }
 
 /**
- * Tags answers to `GET` and `HEAD` that have status 200 with a hash of their body, and answers 304
- * where the client has it already (`If-None-Match`, RFC 9110 section 13.1.2, compared weakly). A
- * tag that a handler set is used as it is. Larger bodies pass untagged, and so do streams that
- * neither end at once nor have a `Content-Length`.
+ * Adds an `ETag`, a hash of the body, to 200 responses to `GET` and `HEAD`. Responds with 304 if
+ * the client already has that version (`If-None-Match`, RFC 9110 section 13.1.2, compared weakly).
+ * A tag that a handler set is used as it is. Bodies over `maxBytes` pass untagged, and so do
+ * streams that neither end at once nor have a `Content-Length`.
  *
  * @example Usage
  * ```ts

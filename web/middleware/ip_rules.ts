@@ -26,8 +26,8 @@ export interface IpRulesOptions {
 }
 
 /**
- * Refuses clients by their address with 403. Behind a proxy all clients have its address, unless the
- * server or the application knows it as one of `trustedProxies`.
+ * Refuses clients by their address with 403. Behind a proxy, list it in `trustedProxies` of the
+ * server or the application. Otherwise every client appears to have the proxy's address.
  *
  * @example
  * ```ts

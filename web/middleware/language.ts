@@ -22,9 +22,9 @@ const POLICY = {
 export interface LanguageOptions {
   /** The languages that there are, such as `en` or `de-CH`, the default first. */
   supported: readonly string[];
-  /** A query parameter that chooses before all else. @default {none} */
+  /** A query parameter that overrides the cookie and `Accept-Language`. @default {none} */
   query?: string;
-  /** A cookie that chooses before the browser's setting. @default {none} */
+  /** A cookie that overrides `Accept-Language`. @default {none} */
   cookie?: string;
 }
 

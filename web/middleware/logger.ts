@@ -103,9 +103,9 @@ function formatAddress(address: Deno.Addr): string {
 }
 
 /**
- * Logs each request when its response begins, in the form of {@linkcode formatAccessLog}. What is
- * thrown below becomes the application's response here, so that the line tells the status that the
- * client sees: put it outermost.
+ * Logs each request when its response begins, in the form of {@linkcode formatAccessLog}. Register
+ * it first: it turns errors from later handlers into responses, so that it can log the status that
+ * the client sees.
  *
  * @example Usage
  * ```ts

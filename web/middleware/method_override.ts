@@ -38,9 +38,9 @@ const SHORT_FIELD =
 
 /**
  * Lets HTML forms, which know `GET` and `POST` only, send other methods: a `POST` with a field
- * `_method=DELETE` becomes a `DELETE`. It stands around the application, as the method decides which
- * route answers. Only `POST` is changed, into `PUT`, `PATCH` or `DELETE`. In a form with files, put the
- * field before them.
+ * `_method=DELETE` becomes a `DELETE`. It wraps the whole application, because the method must
+ * change before routing. Only `POST` is changed, into `PUT`, `PATCH` or `DELETE`. In a form with
+ * files, put the field before them.
  *
  * @example
  * ```ts

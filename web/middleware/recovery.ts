@@ -1,8 +1,8 @@
 import type { Middleware } from "../context.ts";
 
 /**
- * Turns what is thrown below it into the application's response (an {@linkcode HttpError}'s status,
- * else a 500 whose trace goes to the log only), so that the middleware outside of it sees a
+ * Turns an error from a later handler into the application's response (an {@linkcode HttpError}'s
+ * status, else a 500 whose trace goes to the log only), so that the middleware outside of it sees a
  * response. An {@linkcode App} does the same at its edge; without this, outer middleware sees the
  * exception pass.
  *

@@ -36,8 +36,8 @@ export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.f
 });
 
 /**
- * Sets headers that make browsers careful, on every answer, errors included. One that a handler
- * sets itself is kept.
+ * Sets security headers on every response, including errors. It keeps any header that a handler has
+ * set.
  *
  * @param headers Values in place of the defaults, more headers, or `false` to leave one out.
  *

@@ -26,8 +26,8 @@ export interface TimeoutOptions {
 }
 
 /**
- * Sets a deadline on {@linkcode Context.signal} and answers with 503 when it passes. The handler is
- * not stopped, as nothing can: what it awaits should have the signal. A body that is streamed is
+ * Sets a deadline on {@linkcode Context.signal} and answers with 503 when it passes. The handler
+ * keeps running, so pass the signal to the operations that it awaits. A body that is streamed is
  * not cut.
  *
  * @example Usage
@@ -44,7 +44,8 @@ export interface TimeoutOptions {
  * assertEquals((await app.request("/")).status, 503);
  * ```
  *
- * @param options The options, or the time alone as in Hono, which then answers with 504.
+ * @param options The options, or a number of milliseconds. With a number, the status is 504, as in
+ * Hono.
  * @throws {RangeError} If the time is not positive, or too long for a timer (about 24 days).
  *
  * @category Middleware

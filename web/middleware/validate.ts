@@ -394,9 +394,9 @@ function filterOf(
  * that is wrong goes back at once, as a {@linkcode ValidationError}. `openApi()` describes the route by
  * the same schemas.
  *
- * Up to 100 issues are reported for each part. The client gets the message of what a validating
- * function throws, unless that is a failure of the network, a file or a database. To hide any other
- * error, catch it and throw `new HttpError(500)`.
+ * Up to 100 issues are reported for each part. If a validating function throws, the client sees the
+ * error's message, unless the error is a failure of the network, a file or a database. To hide any
+ * other error, catch it and throw `new HttpError(500)`.
  *
  * The schema's library decides what a handler gets: zod and Valibot remove undeclared properties,
  * while ArkType needs `"+": "delete"`.
@@ -432,7 +432,8 @@ function filterOf(
  * new App().post("/users", validate({ json: User }, (c, { json }) => c.json({ hello: json.name })));
  * ```
  *
- * @throws {TypeError} If a part is not one, or has no validator, or if `strict` has no `responses`.
+ * @throws {TypeError} If a request part is unknown or has no validator, or if `strict` has no
+ * `responses`.
  *
  * @category Start here
  */

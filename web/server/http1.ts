@@ -215,7 +215,7 @@ const POLICY = { guards: ["path"] };
 /**
  * Starts an HTTP/1.1 server (RFC 9110 and 9112). The port is bound when this returns.
  *
- * The handler is fetch-style. Its request is made as far as it is looked at; requests of one
+ * The handler is fetch-style. The parts of its `Request` are built on first use. Requests of one
  * connection are handled one after another, in order. Bodies stream both ways with backpressure.
  * Clients are bounded by {@linkcode Http1Limits}.
  *
@@ -224,8 +224,8 @@ const POLICY = { guards: ["path"] };
  * The workers of `node:cluster` and PM2 share a port, which is bound after this returns. `onListen`
  * is called then. If it cannot be bound, the {@linkcode ListenError} is an unhandled rejection.
  *
- * One forgotten promise of a handler that rejects ends the program, and no server can prevent that:
- * see {@linkcode drainOnUnhandled}.
+ * An unhandled promise rejection in a handler ends the program. To shut down gracefully in that
+ * case, see {@linkcode drainOnUnhandled}.
  *
  * @example On all cores
  * ```ts ignore
