@@ -7,7 +7,7 @@ import { factor, readsAny } from "./conditions.ts";
 import type { Planner } from "./planner.ts";
 import { constantSlots, neededInputs, subqueriesOf } from "./removable.ts";
 
-const COMPARISON = /^(?:=|<>|[<>]=?)(?: ANY| ALL)?$/;
+const COMPARISON = /^(?:=|<>|[<>]=?|IS DISTINCT)(?: ANY| ALL)?$/;
 
 function slotsOf(expr: Expr): Slot[] {
   if (expr.kind === "slot") return [expr];
@@ -26,7 +26,8 @@ function isStableValue(expr: Expr): boolean {
 
 /** The stable values that a condition compares with one of the `columns` of a table. */
 function operandsIn(test: Expr, columns: readonly number[]): Expr[] {
-  if (test.kind === "and" || test.kind === "or") {
+  const isNegation = test.kind === "call" && test.id === "not";
+  if (test.kind === "and" || test.kind === "or" || isNegation) {
     return test.args.flatMap((arg) => operandsIn(arg, columns));
   }
   if (test.kind !== "call" || test.routine !== undefined || !COMPARISON.test(test.id)) return [];
