@@ -41,11 +41,13 @@ function writeScripts(folder: string, settings: MachineSettings): void {
  * Writes the scripts, and returns a `PATH` that has them last, so that the machine's own programs win.
  *
  * @param parent The folder in which theirs is made.
+ * @param areFirst Whether they replace the machine's own programs instead.
  */
 export function addClientsToPath(
   path: string | undefined,
   settings: MachineSettings,
   parent: string = tmpdir(),
+  areFirst = false,
 ): ClientsInPath {
   let folder: string | undefined;
   let guard: Disposable | undefined;
@@ -60,9 +62,10 @@ export function addClientsToPath(
     writeScripts(folder, settings);
   } catch (error) {
     // Most commands need none of them, so a temporary folder that is full or read-only stops no run.
-    if ((error as { code?: string }).code === undefined) throw error;
+    if (areFirst || (error as { code?: string }).code === undefined) throw error;
     return { env: {}, [Symbol.dispose]: remove };
   }
-  const env = { PATH: `${path || DEFAULT_PATH}${delimiter}${folder}` };
+  const others = path || DEFAULT_PATH;
+  const env = { PATH: (areFirst ? [folder, others] : [others, folder]).join(delimiter) };
   return { env, [Symbol.dispose]: remove };
 }

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { isWindows } from "../../_internal/platform.ts";
-import { withWrapper } from "./preload/node_wrapper.ts";
+import { withFolderAccess, withWrapper } from "./preload/node_wrapper.ts";
 import { withPreload } from "./preload/variables.ts";
 import type { PreloadSettings } from "./preload/main.ts";
 import { preloadScript } from "./_preload_script.ts";
@@ -36,6 +36,11 @@ export class Preload {
     if (path === undefined) return nodeOptions;
     const settings = { folder: this.#folder, nodeOption: this.nodeOption };
     return { ...nodeOptions, PATH: withWrapper(path, settings) };
+  }
+
+  /** Returns a command that may read it, even if that is Node.js under its permission model. */
+  commandFor([program = "", ...args]: readonly string[], env: Env): string[] {
+    return [program, ...withFolderAccess(program, args, env["NODE_OPTIONS"], this.#folder)];
   }
 
   /** Loads it into this thread. */

@@ -22,7 +22,8 @@ export class DetourTable implements Disposable {
   /** A preload that does nothing else. That of a parallel run can read the file too. */
   get preload(): Preload {
     const pipes = globalThis.process.env[PIPES_VARIABLE];
-    return this.#preload ??= new Preload(this.#folder, { detours: this.path, pipes });
+    const detoursCopy = [...this.#detours.values()].flat();
+    return this.#preload ??= new Preload(this.#folder, { detours: this.path, detoursCopy, pipes });
   }
 
   /** Has the folder deleted after a kill too. That takes a child process, which `Deno.test()` calls a leak. */

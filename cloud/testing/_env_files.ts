@@ -1,7 +1,13 @@
 /** The addresses that tests may find in their variables, and in the env files that they load. */
 import { existsSync } from "node:fs";
 import { basename, join, relative } from "node:path";
-import { type Address, findAddresses, isLocalHost, type Variables } from "../compose/addresses.ts";
+import {
+  type Address,
+  findAddresses,
+  isLocalHost,
+  usualPortOf,
+  type Variables,
+} from "../compose/addresses.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { Files } from "../compose_file/files.ts";
 import { readEnvFile, VariableError } from "../compose_file/variables.ts";
@@ -13,6 +19,9 @@ const ENV_FILE = /^\.env(?:[.-].+)?$|.\.env$/;
 const NOT_LOADED = /example|sample|template|dist|prod|staging|backup|\.bak$|\.old$/i;
 /** Folders that have env files without being packages. */
 const SETTINGS_FOLDER = /^(?:tests?|e2e|prisma|config|env)$/;
+/** The endings of variables that name a kind of database, as in `DB_CONNECTION=mysql`. */
+const DIALECT_WORDS = ["CONNECTION", "DIALECT", "TYPE", "CLIENT", "DRIVER", "ENGINE"];
+const OTHER_DIALECT = /^(?:mysql2?|mariadb|mssql|mongodb)$/i;
 const MAX_DEPTH = 2;
 const MAX_FOLDERS = 500;
 
@@ -23,6 +32,15 @@ export interface Mention extends Address {
   readonly source: string;
   /** Whether it is in an env file, whose loader would have to replace a variable that is set. */
   readonly isHidden?: boolean;
+}
+
+/** Lists the addresses in variables. A bare port gets the protocol that its neighbour names. */
+export function listAddresses(variables: Variables): Address[] {
+  return findAddresses(variables).map((address) => {
+    const dialect = DIALECT_WORDS.map((word) => variables[address.name.replace(/PORT$/, word)])
+      .find((value) => OTHER_DIALECT.test(value ?? ""));
+    return dialect === undefined ? address : { ...address, usualPort: usualPortOf(dialect) };
+  });
 }
 
 /** Returns the packages of a workspace, and the usual folders of settings. */
@@ -71,13 +89,13 @@ export function listMentions(
   const sourceOf = (name: string) =>
     Object.keys(overriding).findLast((source) => name in overriding[source]!) ?? USER_SOURCE;
   // npm passes the texts of scripts on, and groundwork its own settings.
-  const mentions: Mention[] = findAddresses(env)
+  const mentions: Mention[] = listAddresses(env)
     .filter(({ name }) => !/^(?:npm_|GROUNDWORK_)/.test(name))
     .map((address) => ({ ...address, source: sourceOf(address.name) }));
 
   for (const { env, assigned, source } of steps) {
     if (Object.keys(assigned).length === 0) continue;
-    const addresses = findAddresses(env).filter(({ name }) => name in assigned);
+    const addresses = listAddresses(env).filter(({ name }) => name in assigned);
     mentions.push(...addresses.map((address) => ({ ...address, source })));
   }
 
@@ -87,8 +105,8 @@ export function listMentions(
     .flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name)));
   for (const source of new Set([...nearby.filter(isLoadedEnvFile), ...named])) {
     const variables = readVariables(source);
-    const added = findAddresses({ ...variables, ...env }).filter(({ name }) => !(name in env));
-    const hidden = findAddresses({ ...env, ...variables })
+    const added = listAddresses({ ...variables, ...env }).filter(({ name }) => !(name in env));
+    const hidden = listAddresses({ ...env, ...variables })
       .filter(({ name }) => name in env && name in variables);
     mentions.push(
       ...added.map((address) => ({ ...address, source })),

@@ -4,11 +4,17 @@
  */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type Address, findAddresses, isLocalHost, usualPortOf } from "../compose/addresses.ts";
+import { type Address, isLocalHost, usualPortOf } from "../compose/addresses.ts";
 import type { DeclaredPort, ServerPorts } from "../compose/declared_ports.ts";
 import type { ProjectPorts } from "../compose/workflows/project_ports.ts";
 import { secondPortOf } from "../host/second_port.ts";
-import { isLoadedEnvFile, type Mention, readVariables, USER_SOURCE } from "./_env_files.ts";
+import {
+  isLoadedEnvFile,
+  listAddresses,
+  type Mention,
+  readVariables,
+  USER_SOURCE,
+} from "./_env_files.ts";
 import { clientNamed } from "./_programs.ts";
 import type { Step } from "./_steps.ts";
 import { foldersAbove, textOf } from "./_project_files.ts";
@@ -34,6 +40,8 @@ const HTTP_PROTOCOLS: readonly (readonly [name: RegExp, port: number])[] = [
 const SMTP_PORT = 1_025;
 /** The variables of a tool that is named after the server which it manages. */
 const TOOL_NAME = /PGADMIN|PGWEB|PGRST|POSTGREST|INSIGHT|_(?:UI|CONSOLE|COMMANDER|EXPORTER|REST)_/i;
+/** The variables of a port at which a server speaks another protocol than its main one. */
+const SIDE_PORT = /(?:REDIS|POSTGRES|KAFKA).*_(?:HTTP|METRICS|JMX|SENTINEL|REGISTRY)_PORT/i;
 const OTHER_DATABASES = ["mysql", "mongo", "mssql", "redis"].map(usualPortOf);
 
 export interface KnownPort {
@@ -69,7 +77,7 @@ export function protocolOf({ name, port, usualPort }: Address): number | undefin
   const overHttp = HTTP_PROTOCOLS.find(([pattern]) => pattern.test(name))?.[1];
   if (isHttp || overHttp !== undefined) return overHttp;
   if (/SMTP|MAIL_PORT/i.test(name)) return SMTP_PORT;
-  if (OTHER_DATABASES.includes(port)) return port;
+  if (OTHER_DATABASES.includes(port) || SIDE_PORT.test(name)) return port;
   return usualPortOf(name) ??
     usualPortOf(/(?:^|_)(?:DB|DATABASE|PG)_?(?:PORT|HOST|TEST_)/i.test(name) ? "pg" : "");
 }
@@ -144,7 +152,7 @@ export async function listKnownPorts(
     [path, readVariables(path)] as const
   );
   const addresses = [...envFiles, ...variables]
-    .flatMap(([source, values]) => findAddresses(values).map((address) => ({ ...address, source })))
+    .flatMap(([source, values]) => listAddresses(values).map((address) => ({ ...address, source })))
     .concat(mentions);
   const withSchemes = addresses.filter((address) => protocolOf(address) === address.usualPort);
   const served = [...published, ...assignMentions(wanted, withSchemes)]

@@ -18,8 +18,11 @@ const UTILITIES = [
   "pwd", "rm", "sed", "seq", "set", "sleep", "sort", "tail", "tee", "test", "touch", "tr", "true",
   "wait", "wc", "which", "pg_isready", "wait-on", "rimraf", "tsc", "tsd", "tstyche", "tsup",
   "tsdown", "esbuild", "swc", "babel", "rollup", "webpack", "eslint", "oxlint", "prettier", "biome",
-  "standard", "xo", "depcheck", "knip",
+  "standard", "xo", "depcheck", "knip", "type", "hash",
 ];
+/** The subcommands of other runtimes that only work on files. */
+const OFFLINE_COMMAND =
+  /^(?:prisma (?:generate|format|validate)|deno (?:fmt|lint|check)|go (?:build|fmt|vet))$/;
 
 /** A command-line client of a server. */
 export interface Client {
@@ -81,6 +84,13 @@ export function clientNamed(program: string): Client | undefined {
 /** Returns the pattern of the files that a runtime reads. */
 export function filesOfRuntime(program: string): RegExp | undefined {
   return RUNTIMES.find(([names]) => names.test(program))?.[1];
+}
+
+/** Tells whether a program's arguments show that it connects to nothing. */
+export function isOffline(program: string, args: readonly string[]): boolean {
+  if (args.length === 1 && /^--(?:version|help)$/.test(args[0]!)) return true;
+  // Prisma asks the database for the types of SQL files.
+  return OFFLINE_COMMAND.test(`${program} ${args[0]}`) && !args.includes("--sql");
 }
 
 export function kindOf(program: string): ProgramKind {

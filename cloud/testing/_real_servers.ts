@@ -8,6 +8,8 @@ import { findAddresses, type Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { probePort } from "../host/probe_port.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
+import { isRestricted } from "../parallel/preload/variables.ts";
+import type { RunArguments } from "./_advice.ts";
 import { listMentions, type Mention } from "./_env_files.ts";
 import {
   type KnownPort,
@@ -18,8 +20,9 @@ import {
   usualPortsOf,
 } from "./_known_ports.ts";
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
+import { adviseFreePort, adviseOwnClients, adviseTakingOver } from "./_port_advice.ts";
 import { listProjectFiles } from "./_project_files.ts";
-import { findRisk, findUnled } from "./_step_risks.ts";
+import { findRisk, findUnled, listReplaceable } from "./_step_risks.ts";
 import { listSteps, type Step } from "./_steps.ts";
 import { readShared } from "./shared.ts";
 import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../runtime/allowed_ports.ts";
@@ -38,6 +41,10 @@ export interface Intent extends PortSources {
   readonly overriding: Readonly<Record<string, Variables>>;
   /** The command, as a line for a shell. */
   readonly command?: string;
+  /** The arguments of `run`, from which a stop makes the command that it advises. */
+  readonly args?: RunArguments;
+  /** Whether our database clients come first in `PATH`. */
+  readonly hasOwnClients?: boolean | undefined;
 }
 
 /** A way in which tests could come to use a port. */
@@ -134,7 +141,12 @@ function isServed({ servers }: KnownPort): boolean {
   return servers.length > 0;
 }
 
-function refusalOf(leads: readonly Lead[], isCommand: boolean, unled?: string): TestServiceError {
+function refusalOf(
+  leads: readonly Lead[],
+  isCommand: boolean,
+  unled: string | undefined,
+  advice: readonly string[],
+): TestServiceError {
   const ports = [...new Set(leads.map(({ known }) => known.port))];
   const reasons = [...new Set(leads.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS);
 
@@ -147,16 +159,27 @@ function refusalOf(leads: readonly Lead[], isCommand: boolean, unled?: string): 
       : [],
     "Stop that program, or let the tests read the service's address from its variables.",
     `If they never connect to it, or are meant to, ${adviseAllowing(ports, isCommand)}`,
+    ...advice,
   ];
   return new TestServiceError("failed", lines.join("\n"));
 }
 
 /** A server could start beside a program on ::1, and `localhost` would then lead to that one. */
-async function checkFixedPorts(wanted: readonly Wanted[]): Promise<void> {
+async function checkFixedPorts({ wanted, args }: Intent, isAllLed: () => boolean): Promise<void> {
   for (const port of fixedPortsOf(wanted)) {
     if (!port || await probePort(port) !== "in_use") continue;
-    throw new TestServiceError("failed", `Cannot listen on localhost:${port}: it is in use`);
+
+    // The tests have that port in their code, so only a detour makes another one safe.
+    const isUsual = wanted.flatMap(usualPortsOf).includes(port);
+    const advice = args && isUsual && isAllLed() ? adviseFreePort(args, port) : [];
+    const lines = [`Cannot listen on localhost:${port}: it is in use`, ...advice];
+    throw new TestServiceError("failed", lines.join("\n"));
   }
+}
+
+/** Tells whether a step bypasses our `node` under the permission model. Version 20 then fails. */
+function mayRefusePreload({ words: [program = "", ...args], env }: Step): boolean {
+  return /[\\/$]/.test(program) && isRestricted(args, env["NODE_OPTIONS"]);
 }
 
 /**
@@ -169,14 +192,15 @@ export async function guardPorts(
   intent: Intent,
   findTaken: typeof findTakenPorts = findTakenPorts,
 ): Promise<LostPorts> {
-  const { wanted, overriding, command, needsDocker = false } = intent;
+  const { wanted, overriding, command, args, needsDocker = false } = intent;
   const isCommand = command !== undefined;
   const harmless = listHarmlessPorts(wanted);
-  await checkFixedPorts(wanted);
 
   const env = Object.assign({}, process.env, ownVariablesOf(wanted), ...Object.values(overriding));
   const files = listProjectFiles();
   const steps = listSteps(command ?? "", env, files);
+  await checkFixedPorts(intent, () => findUnled(steps, files) === undefined);
+
   const mentions = listMentions(env, overriding, steps);
   const all = (await listKnownPorts(intent, files, mentions, steps)).filter(({ port }) =>
     !harmless.has(port)
@@ -184,20 +208,37 @@ export async function guardPorts(
   const takenPorts = await findTaken(all.map(({ port }) => port));
   const taken = all.filter(({ port }) => takenPorts.includes(port));
 
-  // A client's words show where it connects, unless a variable could bring it a taken port.
-  const isMentioned = mentions.some(({ port }) => takenPorts.includes(port!));
-  const opaque = steps.filter(({ kind, words }) =>
-    kind !== "client" || isMentioned || /[$`]/.test(words.join())
-  );
   const leads = taken.flatMap((known) => listLeads(known, intent, mentions));
-  const unled = leads.some(({ known }) => isServed(known)) ? findUnled(opaque, files) : undefined;
   // Tests that are set up for one of the developer's servers would use the others too.
   const guarded = leads.length > 0 ? taken : taken.filter(isServed);
-  const reasons = [
-    ...guarded.flatMap((known) => listRisks(known, intent, steps, files)),
-    ...leads.filter(({ known }) => unled !== undefined || !isServed(known)),
-  ];
-  if (reasons.length > 0) throw refusalOf(reasons, isCommand, unled);
+  const isMentioned = mentions.some(({ port }) => takenPorts.includes(port!));
+
+  const judge = (steps: readonly Step[]) => {
+    // A client's words show where it connects, unless a variable could bring it a taken port.
+    const opaque = steps.filter(({ kind, words }) =>
+      kind !== "client" || isMentioned || /[$`]/.test(words.join())
+    );
+    const unled = leads.some(({ known }) => isServed(known)) ? findUnled(opaque, files) : undefined;
+    const reasons = [
+      ...guarded.flatMap((known) => listRisks(known, intent, steps, files)),
+      ...leads.filter(({ known }) => unled !== undefined || !isServed(known)),
+    ];
+    return { reasons, unled };
+  };
+
+  // Our own clients follow detours, as Node.js does.
+  const replaceable = listReplaceable(steps, env["PATH"]);
+  const withOwnClients = steps.map((step): Step =>
+    replaceable.includes(step) ? { ...step, kind: "node" } : step
+  );
+  const { reasons, unled } = judge(intent.hasOwnClients ? withOwnClients : steps);
+  if (reasons.length > 0) {
+    const ports = [...new Set(reasons.map(({ known }) => known))];
+    const isOfClients = ports.every(({ servers }) => servers.length === 1) &&
+      judge(withOwnClients).reasons.length === 0;
+    const advice = args && (isOfClients ? adviseOwnClients(args) : adviseTakingOver(args, ports));
+    throw refusalOf(reasons, isCommand, unled, advice ?? []);
+  }
 
   const isClosed = (known: KnownPort) =>
     guarded.includes(known) || needsDocker && taken.includes(known) && known.isOfNearest === true;
@@ -206,9 +247,11 @@ export async function guardPorts(
 
   // A global set-up has no steps. It cannot unload the preload, so free ports alone do not load it.
   const mayStartNode = steps.some(({ kind }) => kind !== "utility" && kind !== "client");
+  const isByShell = steps.length > 1;
+  const leadsFreePorts = mayStartNode && !(isByShell && steps.some(mayRefusePreload));
   return {
     detours,
-    needsPreload: detours.some(({ isFree }) => mayStartNode || !isFree),
+    needsPreload: detours.some(({ isFree }) => leadsFreePorts || !isFree),
     warnings: taken.map((known) => describeTaken(known, isClosed(known), isCommand)),
   };
 }

@@ -227,6 +227,37 @@ ifAllowed.test("a step outside Node.js stops the run unless it gets our address"
   }
 });
 
+ifAllowed.test("code that cannot connect does not stop the run", async (t) => {
+  const Makefile = ".PHONY: test reset\ntest:\n\tjest\nreset:\n\tpgcli -p 5432\n" +
+    "all: reset test\nci:\n\t$(MAKE) all\n";
+  const cases: Record<string, Record<string, string>> = {
+    "/usr/bin/redis-cli --version; type redis-benchmark": {
+      "compose.yaml": "services: { db: { image: redis } }",
+    },
+    "turbo test": scriptsOf({ test: "prisma generate && jest" }, "api"),
+    "deno lint && jest": { "db.js": "connect(5432)" },
+    "go test": { "vendor/driver/defaults.go": "const port = 5432" },
+    "pytest": { "models.py": "# The server is usually on 5432." },
+    "make test": { Makefile },
+    "make": { Makefile },
+  };
+  for (const [command, files] of Object.entries(cases)) {
+    await t.step(command, async () => assertEquals((await fates(files, {}, command)).length, 1));
+  }
+
+  for (const command of ["make reset", "make all", "make -j 2 ci", "make $GOAL"]) {
+    await assertStops("has port 5432 in Makefile", { Makefile }, {}, command);
+  }
+});
+
+ifAllowed.test("a port of another protocol is named, and not redirected", async (t) => {
+  for (const text of ["DB_CONNECTION=mysql\nDB_PORT=3307", "POSTGRES_HTTP_PORT=3307"]) {
+    await t.step(text, async () => {
+      assertEquals(await fates({ ".env": text }, {}, "jest"), ["3307 -", "5432 postgres"]);
+    });
+  }
+});
+
 ifAllowed.test("tests may use a taken port only if every step is known to be safe", async () => {
   const cases: Record<string, Record<string, string>> = {
     "bun in test.sh": { ...scriptsOf({ test: "sh test.sh" }), "test.sh": "bun test" },

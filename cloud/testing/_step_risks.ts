@@ -1,9 +1,10 @@
 /** Finds the steps of a command that no detour keeps away from another program's port. */
 import { existsSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
-import { readManifest } from "../compose/package_scripts.ts";
+import { readManifest, SHELL } from "../compose/package_scripts.ts";
 import { DATABASE_CLIENTS } from "../exec/names.ts";
 import type { KnownPort } from "./_known_ports.ts";
+import { withoutUnusedRules } from "./_makefile.ts";
 import { clientNamed, filesOfRuntime } from "./_programs.ts";
 import { textOf } from "./_project_files.ts";
 import type { Step } from "./_steps.ts";
@@ -17,6 +18,10 @@ const WRITTEN_PORT = /(?:\s-p ?|port[ =]|(?:localhost|\.\d+|\]):)\d+\b/g;
 /** The option of psql before a statement, which may mention any port. */
 const SQL_OPTION = /^(?:-[a-zA-Z]*c|--command)$/;
 const INLINE_CODE = /^(?:deno eval|(?:bun|ruby|perl) -e|python[\d.]* -c)$/;
+/** The folders of other languages' packages, whose drivers all have the usual port. */
+const DEPENDENCY_PATH = /(?:^|[\\/])(?:vendor|deps|site-packages)[\\/]/;
+const COMMENT_LINE = /^[ \t]*(?:#+ |\/\/).*/gm;
+const LOGIN_OPTION = /^(?:-[a-z]*[li][a-z]*|--login)$/;
 
 function hasWord(text: string, word: string | number): boolean {
   return new RegExp(`(?:\\b|-p)${word}\\b`, "i").test(text);
@@ -29,6 +34,20 @@ function isOurClient({ program, words, env }: Step): boolean {
     ["", ".exe"].some((end) => existsSync(join(folder, program + end)));
   return (DATABASE_CLIENTS as readonly string[]).includes(program) && words.includes(program) &&
     folders !== undefined && !folders.some(isIn);
+}
+
+/** Returns the steps that would run our clients if those came first in the command's `PATH`. */
+export function listReplaceable(steps: readonly Step[], path: string | undefined): Step[] {
+  // A shell's profile may set another PATH.
+  const readsProfile = steps.some(({ program, words }) =>
+    SHELL.test(program) && words.some((word) => LOGIN_OPTION.test(word))
+  );
+  if (readsProfile || path === undefined) return [];
+
+  return steps.filter(({ program, words, env }) =>
+    (DATABASE_CLIENTS as readonly string[]).includes(program) && words.includes(program) &&
+    env["PATH"] === path
+  );
 }
 
 function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
@@ -58,10 +77,17 @@ function riskOfRuntime(
   }
 
   const isInline = INLINE_CODE.test(`${program} ${words[1]}`);
-  const paths = isInline ? [] : files.filter((path) => filesOfRuntime(program)!.test(path));
+  const paths = isInline
+    ? []
+    : files.filter((path) => filesOfRuntime(program)!.test(path) && !DEPENDENCY_PATH.test(path));
+  const codeOf = (path: string): string => {
+    const code = textOf(path).replace(COMMENT_LINE, "");
+    // Several Makefiles may call each other's targets.
+    return program === "make" && paths.length === 1 ? withoutUnusedRules(code, words) : code;
+  };
   const texts = [
     { place: "its arguments", text: words.join(" ") },
-    ...paths.map((path) => ({ place: path, text: textOf(path) })),
+    ...paths.map((path) => ({ place: path, text: codeOf(path) })),
   ];
   const unaware = texts.filter(({ text }) => !given.some((name) => hasWord(text, name)));
   const fixed = unaware.find(({ text }) => hasWord(text, port));

@@ -11,7 +11,7 @@ import {
 } from "../compose/package_scripts.ts";
 import { type ShellCommand, splitCommands } from "../compose/shell_commands.ts";
 import { shellWord } from "../stack/program.ts";
-import { kindOf, type ProgramKind } from "./_programs.ts";
+import { isOffline, kindOf, type ProgramKind } from "./_programs.ts";
 import { textOf } from "./_project_files.ts";
 
 const TASK_RUNNER = /^(?:turbo|lerna|nx)$/;
@@ -162,6 +162,7 @@ class StepReader {
     if (isFile) return this.#readFile(own[0]!, shell);
 
     const kind = isManaged && program === "test" ? "node" : kindOf(program);
+    if ((kind === "client" || kind === "runtime") && isOffline(program, args)) return "utility";
     if (kind !== "unknown" || REMOTE.test(program)) return kind;
     return this.#readWrapped(program, args, shell);
   }

@@ -352,6 +352,8 @@ async function runServices(
     declared: plan?.ports,
     overriding: { [owner]: planned, "your environment": kept },
     command: lineOf(child),
+    args: { own, child },
+    hasOwnClients: given.flags["own-clients"],
     needsDocker: needsDocker && plan === undefined,
   });
   for (const line of [...describeReplaced(planned, kept), ...lost.warnings]) {
@@ -386,14 +388,14 @@ async function runServices(
         detours,
       },
       docker?.folder,
+      given.flags["own-clients"],
     );
     const env = { ...variables, ...clients.env, ...clock && { GROUNDWORK_CLOCK_URL: clock.url } };
-    const preload = (parallel ?? table)?.preload.variablesFor({
-      ...globalThis.process.env,
-      ...env,
-    });
+    const preload = (parallel ?? table)?.preload;
+    const wholeEnv = { ...globalThis.process.env, ...env };
+    const argv = preload?.commandFor(child, wholeEnv) ?? child;
     parallel?.warnOfUnforked(lineOf(child));
-    const code = await runChild(child, { ...env, ...preload }, docker);
+    const code = await runChild(argv, { ...env, ...preload?.variablesFor(wholeEnv) }, docker);
 
     const ending = {
       hasFailed: code !== 0 && !isInterruption(code),
@@ -435,6 +437,7 @@ export const COMMANDS: Command<void> = command<void, Options>({
     "--keep-env <name>...":
       "Keep your value of this variable, in place of the job's or a service's.",
     "--allow-port <port>...": "Let the tests reach another program that has a service's port.",
+    "--own-clients": "Prefer our psql, pg_dump and redis-cli, which are redirected like Node.js.",
     "--docker": "Stand in for Docker: docker, docker compose and Testcontainers use our servers.",
     "--parallel[=N]": "Run test files in N workers (one for each core), each with its own forks.",
     "--isolate <unit>":

@@ -167,6 +167,65 @@ ifAllowed.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux
   assertEquals(project.visits(), 0);
 });
 
+/** Starts Node.js by its path under the permission model, in each way that a test might. */
+const RESTRICTED = `const children = require("node:child_process");
+  const has = (flag) => process.allowedNodeEnvironmentFlags.has(flag);
+  const execArgv = [
+    has("--permission") ? "--permission" : "--experimental-permission",
+    "--allow-fs-read=" + process.cwd() + "/*",
+    ...["--allow-net"].filter(has),
+  ];
+  const args = [process.argv[2], "127.0.0.1"];
+  children.spawnSync(process.execPath, [...execArgv, "ping.cjs", ...args], { stdio: "inherit" });
+  children.fork("ping.cjs", args, { execArgv });`;
+
+ifAllowed.test("Node.js can be started by its path under --permission", { ignore }, async () => {
+  await using project = await projectBesideServer(() => ({
+    "ping.cjs": PING,
+    "restricted.cjs": RESTRICTED,
+  }));
+  const { stdout, stderr } = await project.run(
+    ["--job", "ci.yml:test", "--", "node", "restricted.cjs", `${project.port}`],
+  );
+  assertEquals([stdout, project.visits()], ["+PONG\n+PONG\n", 0], stderr);
+});
+
+ifAllowed.test("a shell can start Node.js by its path under --permission", { ignore }, async () => {
+  using folder = folderWith({
+    "test.sh": `NODE=$(node -p process.execPath)
+      if node --permission -e 0; then "$NODE" --permission -p 42
+      else "$NODE" --experimental-permission -p 42; fi`,
+  });
+  const { stdout, stderr } = await run(
+    ["run", "etcd", "--", "sh", "test.sh"],
+    {},
+    ENTRY,
+    folder.path,
+  );
+  assertEquals(stdout, "42\n", stderr);
+});
+
+ifAllowed.test("a stop for a taken port gives a command that works", { ignore }, async () => {
+  await using project = await projectBesideServer((port) => ({
+    "test.sh": `redis-cli -p ${port} FLUSHALL`,
+    "other.sh": `PATH=/opt/bin:$PATH redis-cli -p ${port} FLUSHALL`,
+  }));
+  using installed = folderWith({ "redis-cli": "#!/bin/sh\necho installed" });
+  chmodSync(join(installed.path, "redis-cli"), 0o700);
+  const env = { PATH: `${installed.path}:${Deno.env.get("PATH")}` };
+  const advisedFor = async (script: string) => {
+    const { stderr } = await project.run(["redis", "--", "sh", script], env);
+    return / run (?<args>redis .*)\n$/.exec(stderr)?.[1];
+  };
+
+  const advised = await advisedFor("test.sh");
+  assertEquals(advised, "redis --own-clients -- sh test.sh");
+  const { code, stdout } = await project.run(advised!.split(" "), env);
+  assertEquals([code, stdout, project.visits()], [0, "OK\n", 0]);
+
+  assertEquals(await advisedFor("other.sh"), `redis --redis-port ${project.port} -- sh other.sh`);
+});
+
 ifAllowed.test("a project that uses Testcontainers is told of --docker", async () => {
   const manifest = { devDependencies: { "@testcontainers/postgresql": "11" } };
   using folder = folderWith({ ".git": "", "package.json": JSON.stringify(manifest) });

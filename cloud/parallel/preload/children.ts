@@ -3,6 +3,7 @@ import childProcess, { ChildProcess } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import { constants } from "node:os";
 import threads, { type WorkerOptions } from "node:worker_threads";
+import { withFolderAccess } from "./node_wrapper.ts";
 import type { Slot, Slots } from "./slots.ts";
 import { withPreload, WORKER_VARIABLE } from "./variables.ts";
 
@@ -15,12 +16,15 @@ type Env = Record<string, string | undefined>;
 
 /** The arguments of the method through which every asynchronous start of a process goes. */
 interface SpawnOptions {
-  readonly args?: readonly string[];
+  readonly file: string;
+  args?: readonly string[];
   envPairs?: string[];
 }
 
 /** The things that this thread hands down. */
 export interface Heritage {
+  /** The preload's folder. */
+  readonly folder: string;
   /** The words of `NODE_OPTIONS` that load the preload. */
   readonly nodeOption: string;
   /** Returns a `PATH` whose first `node` adds those words again. */
@@ -75,7 +79,7 @@ function releaseAtEnd(slot: Slot, child: NodeJS.EventEmitter, kill: string, send
   }
 }
 
-function followProcesses({ nodeOption, rewrap, worker, slots }: Heritage): void {
+function followProcesses({ folder, nodeOption, rewrap, worker, slots }: Heritage): void {
   const prototype = ChildProcess.prototype as ChildProcess & {
     spawn(options: SpawnOptions): unknown;
   };
@@ -93,6 +97,9 @@ function followProcesses({ nodeOption, rewrap, worker, slots }: Heritage): void 
     const env = handDown(withRewrapped(given, rewrap), nodeOption, slot?.worker ?? worker);
     options.envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
 
+    const [name = options.file, ...args] = options.args ?? [];
+    options.args = [name, ...withFolderAccess(options.file, args, env["NODE_OPTIONS"], folder)];
+
     const result = spawn.call(this, options);
     if (slot !== undefined) releaseAtEnd(slot, this, "kill", "send");
     if (slot !== undefined || hasPlace) workers.add(this.once("exit", () => workers.delete(this)));
@@ -100,7 +107,7 @@ function followProcesses({ nodeOption, rewrap, worker, slots }: Heritage): void 
   };
 }
 
-function followSyncProcesses({ nodeOption, rewrap, worker }: Heritage): void {
+function followSyncProcesses({ folder, nodeOption, rewrap, worker }: Heritage): void {
   for (const name of SYNC_FUNCTIONS) {
     const run = childProcess[name] as (...args: unknown[]) => never;
     const withHeritage = (arg: unknown): unknown => {
@@ -109,6 +116,12 @@ function followSyncProcesses({ nodeOption, rewrap, worker }: Heritage): void {
       return { ...arg as object, env: handDown(withRewrapped(env, rewrap), nodeOption, worker) };
     };
     childProcess[name] = (...args: unknown[]) => {
+      const [program, words, options] = args;
+      if (typeof program === "string" && Array.isArray(words)) {
+        const env = (options as { env?: Env } | undefined)?.env ?? process.env;
+        args[1] = withFolderAccess(program, words, env["NODE_OPTIONS"] ?? "", folder);
+      }
+
       // Options may be absent, and this process may have lost or replaced the preload's option.
       const { NODE_OPTIONS: given } = process.env;
       process.env["NODE_OPTIONS"] = withPreload(given, nodeOption);

@@ -1,5 +1,6 @@
 import { Socket } from "node:net";
 import type { Target } from "./connect_arguments.ts";
+import type { Detour } from "./detours.ts";
 
 /** Jest hides the real `globalThis` and `process.env` from tests, but not the built-in modules. */
 const KEY: unique symbol = Symbol.for("groundwork.detours") as never;
@@ -12,8 +13,8 @@ export type PortsByKey = Readonly<
 
 /** The detours of all runs that have preloaded this thread. */
 export interface CurrentDetours {
-  /** Adds the file of a further run. */
-  add(path: string): void;
+  /** Adds the file of a further run, with a copy of its list in case it may not be read. */
+  add(path: string, copy?: readonly Detour[]): void;
   /** Returns where a connection goes instead, or why it is refused. */
   follow(target: Target): Target | Error | undefined;
   /** Leads this thread to the forks that it has claimed. */

@@ -54,8 +54,8 @@ class Detours implements CurrentDetours {
   readonly #isOwnServer = watchListeners();
   #forks: PortsByKey = {};
 
-  add(path: string): void {
-    this.#files.set(path, []);
+  add(path: string, copy: readonly Detour[] = []): void {
+    this.#files.set(path, copy);
     this.#list();
   }
 
@@ -103,12 +103,13 @@ class Detours implements CurrentDetours {
   }
 
   #list(): Detour[] {
-    for (const path of this.#files.keys()) {
+    for (const [path, known] of this.#files) {
       try {
         this.#files.set(path, JSON.parse(readFileSync(path, "utf8")));
       } catch (error) {
         // Under the permission model, the process must not go on without its detours.
-        if ((error as { code?: string }).code === "ERR_ACCESS_DENIED") throw error;
+        const isDenied = (error as { code?: string }).code === "ERR_ACCESS_DENIED";
+        if (isDenied && known.length === 0) throw error;
         // The run has ended, or Windows is replacing the file.
       }
     }
@@ -141,11 +142,11 @@ function install(detours: Detours): void {
 }
 
 /** Makes this thread's connections follow the detours in a file. */
-export function followDetours(path: string): void {
+export function followDetours(path: string, copy?: readonly Detour[]): void {
   if (currentDetours() === undefined) {
     const detours = new Detours();
     announceDetours(detours);
     install(detours);
   }
-  currentDetours()!.add(path);
+  currentDetours()!.add(path, copy);
 }

@@ -8,7 +8,7 @@ import { followChildren, type Heritage } from "./children.ts";
 import { keepResultsCache, runLast } from "./check_order.ts";
 import { Connections } from "./connections.ts";
 import { announceRun, type CurrentRun, currentRun } from "./current_run.ts";
-import { followDetours } from "./detours.ts";
+import { type Detour, followDetours } from "./detours.ts";
 import { prepareForksEarly } from "./early_forks.ts";
 import { honourEnvFiles, restoreTaskVariables } from "./env_files.ts";
 import { findPackage, findRunner, type FoundRunner, type Package } from "./find_runner.ts";
@@ -119,12 +119,18 @@ export interface PreloadSettings extends WrapperSettings {
   readonly pipes?: string | undefined;
   /** The file with the detours, if the services do not have all of their known ports. */
   readonly detours?: string | undefined;
+  /** A copy of that file's list, for a process that may not read it. */
+  readonly detoursCopy?: readonly Detour[] | undefined;
 }
 
 /** Without the preload, a process beside a taken port would reach the other program. */
-function heritageOf(preload: PreloadSettings): Pick<Heritage, "nodeOption" | "rewrap"> {
-  const { nodeOption, detours } = preload;
-  return { nodeOption, rewrap: detours === undefined ? undefined : createRewrapper(preload) };
+function heritageOf(preload: PreloadSettings): Pick<Heritage, "folder" | "nodeOption" | "rewrap"> {
+  const { folder, nodeOption, detours } = preload;
+  return {
+    folder,
+    nodeOption,
+    rewrap: detours === undefined ? undefined : createRewrapper(preload),
+  };
 }
 
 function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package | undefined): void {
@@ -195,7 +201,7 @@ export function install(settings: PreloadSettings): void {
   }
 
   if (pipes !== undefined) usePipes(pipes);
-  if (detours !== undefined) followDetours(detours);
+  if (detours !== undefined) followDetours(detours, settings.detoursCopy);
   if (parallel !== undefined) joinRun(parallel, settings, own);
   else followChildren({ ...heritageOf(settings), worker: undefined, slots: undefined });
 }

@@ -1,6 +1,7 @@
 /** Many scripts set `NODE_OPTIONS` themselves. A `node` of ours, first on the `PATH`, adds the preload again. */
-import { delimiter, dirname, isAbsolute, join } from "node:path";
+import { basename, delimiter, dirname, isAbsolute, join } from "node:path";
 import { accessSync, mkdtempSync, writeFileSync } from "./real_files.ts";
+import { isRestricted } from "./variables.ts";
 
 const { process } = globalThis;
 
@@ -125,4 +126,19 @@ export function restoreVariables({ folder }: WrapperSettings): void {
     if (sign <= 0) continue;
     process.env[line.slice(0, sign)] ??= line.slice(sign + 1).replaceAll(RECORD_SEPARATOR, "\n");
   }
+}
+
+/** Returns the arguments with which a restricted Node.js may read the preload without a wrapper. */
+export function withFolderAccess(
+  program: string,
+  args: readonly string[],
+  nodeOptions: string | undefined,
+  folder: string,
+): readonly string[] {
+  const flag = `--allow-fs-read=${join(folder, "*")}`;
+  // Our wrapper adds the flag itself.
+  const isWrapper = program.startsWith(folder) ||
+    program === "node" && process.platform !== "win32";
+  const isNode = /^node(?:js|\.exe)?$/.test(basename(program)) && !isWrapper;
+  return isNode && isRestricted(args, nodeOptions) && !args.includes(flag) ? [flag, ...args] : args;
 }

@@ -19,6 +19,16 @@ export const PIPES_VARIABLE = "GROUNDWORK_PIPES";
 /** The file beside the detours that has the variables of the run. */
 export const VARIABLES_FILE = "variables.json";
 
+const PERMISSION_FLAG = /^--(?:experimental-)?permission$/;
+
+/** Tells whether Node.js's arguments or options turn the permission model on. */
+export function isRestricted(args: readonly string[], nodeOptions = ""): boolean {
+  // What follows the first other word may belong to the script.
+  const end = args.findIndex((arg) => arg === "--" || !/^-/.test(arg));
+  const flags = [...nodeOptions.split(" "), ...end < 0 ? args : args.slice(0, end)];
+  return flags.some((flag) => PERMISSION_FLAG.test(flag));
+}
+
 /** Puts the preload first in `NODE_OPTIONS`, so that it redirects other preloads' connections. */
 export function withPreload(nodeOptions: string | undefined, nodeOption: string): string {
   if (nodeOptions?.includes(nodeOption)) return nodeOptions;
