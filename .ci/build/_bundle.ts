@@ -80,7 +80,8 @@ function chunkName(moduleIds: string[], scripts: ReadonlyMap<string, string>): s
   const marked = paths.filter((path) => OWN_FOLDER.test(path));
   const [largest = "_internal/bundler.js"] = (marked.length > 0 ? marked : paths)
     .sort((one, other) => scripts.get(other)!.length - scripts.get(one)!.length);
-  return largest.replace(/js$/, "chunk.js");
+  // For each import of a `.js` file, Node.js 24 parses all `exports` of `package.json` again.
+  return largest.replace(/js$/, "chunk.mjs");
 }
 
 /** A script gets the values of its imports once, so they must be complete by then. */

@@ -96,7 +96,7 @@ export async function findUncovered(node: string, tree: string): Promise<string[
   const defined = new Set<string>();
   const uses = new Set<string>();
   for (const path of readdirSync(tree, { recursive: true, encoding: "utf8" })) {
-    if (!/(?<!\.refusal)\.js$/.test(path)) continue;
+    if (!/(?<!\.refusal)\.m?js$/.test(path)) continue;
     const code = Deno.readTextFileSync(join(tree, path));
     // A comment begins each module of a chunk.
     const starts = [...code.matchAll(/^\/\/ (\S+)\.js$/gm)];
