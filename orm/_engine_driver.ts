@@ -5,7 +5,6 @@ import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
 import type { Engine, EngineIdentity } from "./postgres/engine_types.ts";
-import { type EngineOffer, offerEngine } from "./migrations/engine_offer.ts";
 
 function toServerSocket(stream: Duplex): ServerSocket {
   const chunks = stream[Symbol.asyncIterator]();
@@ -66,9 +65,3 @@ export class EngineDriver extends PostgresDriver {
     return toServerSocket((await this.#engine).socket());
   }
 }
-
-/** Marked as pure despite its effect, so that a bundler drops the engine together with `open()`. */
-export const ENGINE: EngineOffer = /* @__PURE__ */ offerEngine({
-  Driver: EngineDriver,
-  open: openEngine,
-});

@@ -1,5 +1,5 @@
 import { checkOptions, integer, pickOptions } from "../_internal/options.ts";
-import { ENGINE } from "./_engine_driver.ts";
+import { EngineDriver } from "./_engine_driver.ts";
 import {
   DATABASE_RULES,
   GUARDS_READ_ONLY,
@@ -129,7 +129,7 @@ export function open(url: string, options: OpenOptions = {}): Database {
     const pool = toPoolOptions({ maxConnections, prepare, postgres, readOnly: own.readOnly });
     const driverOf = (target: string) =>
       target.startsWith("engine:")
-        ? new ENGINE.Driver(target, pool)
+        ? new EngineDriver(target, pool)
         : new PostgresDriver(target, postgresDialect, pool);
     const driver = withReplicas(driverOf(url), replicas.map(driverOf));
     return new Database(driver, pickOptions(own, DATABASE_RULES));

@@ -1,5 +1,5 @@
 /** Runs the table of `cases/` on each runtime, from the installed package. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { deadline } from "@std/async";
 import { join } from "@std/path";
 import { cpSync } from "node:fs";
@@ -162,11 +162,11 @@ async function migrateAs(role: string, folder: string, program: string): Promise
   await run(folder, ["node", program, urlOf(role)]);
 }
 
-/** A bundle has no engine, so it tries branches in the database, or refuses them. */
+/** A bundle tries branches in the engine, so its role needs no `CREATE` on the database. */
 async function checkMigrations(folder: string): Promise<void> {
   const bundled = await bundle(folder, "migrations.mjs", "--platform=node");
   await migrateAs("postgres", folder, bundled);
-  await assertRejects(() => migrateAs("app", folder, bundled), Error, "has no SQL engine");
+  await migrateAs("app", folder, bundled);
   await migrateAs("app", folder, "cases/migrations.mjs");
   console.log("ok     migrations, bundled and unbundled");
 }

@@ -28,7 +28,7 @@ export const PROGRAMS = {
       export default (url) => postgres(url).select().from(users);`,
   },
   "`migrateUp()` on PostgreSQL": {
-    sizeBytes: 348_141,
+    sizeBytes: 2_621_912,
     code: `import { migrateUp } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,

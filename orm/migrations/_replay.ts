@@ -12,7 +12,6 @@ import { runStatement } from "./_run_statement.ts";
 import { withServerCatalogs } from "./_server_catalogs.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
-import type { EngineOffer } from "./engine_offer.ts";
 import { quote } from "../_sql_tokens.ts";
 import { type ScriptStatement, statementsIn } from "../_statements.ts";
 import type { Database } from "../database.ts";
@@ -229,9 +228,10 @@ async function sessionOf(connection: DriverConnection) {
 let empty: { key: string; engine: Promise<Engine> } | undefined;
 
 /** Makes an empty engine. Forks share their plans, so that reading the catalog takes a tenth as long. */
-async function forkEmpty(offer: EngineOffer, identity: EngineIdentity): Promise<Engine> {
+async function forkEmpty(identity: EngineIdentity): Promise<Engine> {
+  const { openEngine } = await import("../_engine_driver.ts");
   const key = JSON.stringify(identity);
-  if (empty?.key !== key) empty = { key, engine: offer.open(undefined, identity) };
+  if (empty?.key !== key) empty = { key, engine: openEngine(undefined, identity) };
   return (await empty.engine).fork();
 }
 
@@ -241,7 +241,6 @@ async function forkEmpty(offer: EngineOffer, identity: EngineIdentity): Promise<
  * @throws {EngineLimit} If the engine lacks something that a script needs.
  */
 export async function replayInEngine<T>(
-  offer: EngineOffer,
   live: DriverConnection,
   history: History,
   run: (trial: DriverConnection) => Promise<T>,
@@ -249,11 +248,9 @@ export async function replayInEngine<T>(
   const { version, user, database, path } = await sessionOf(live);
   const { oldest, newest } = ENGINE_VERSIONS;
   const identity = { version: Math.min(Math.max(version, oldest), newest), user, database };
-  const driver = new offer.Driver(
-    "engine::memory:",
-    { user, database },
-    () => forkEmpty(offer, identity),
-  );
+  // A program that migrates SQLite need not load PostgreSQL's pool.
+  const { EngineDriver } = await import("../_engine_driver.ts");
+  const driver = new EngineDriver("engine::memory:", { user, database }, () => forkEmpty(identity));
   let connection: DriverConnection | undefined;
   try {
     connection = await driver.acquire().catch((cause) => {

@@ -5,13 +5,12 @@
  * @module
  */
 import type { Rule } from "../../_internal/options.ts";
-import { findOutsideTables, type OutsideTables } from "./_outside_tables.ts";
+import { findOutsideTables } from "./_outside_tables.ts";
 import { createdIn } from "./_postgres_names.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
 import { EngineLimit, replayInEngine, replayInShadow, ShadowRefusal } from "./_replay.ts";
 import { postgresSchema } from "./postgres_schema.ts";
 import { read } from "./schema_diff.ts";
-import { offeredEngine } from "./engine_offer.ts";
 import type { Database } from "../database.ts";
 import type { Dialect, SchemaDialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -55,12 +54,9 @@ export async function withTrialDialect<T>(
     }
   }
 
-  const offer = offeredEngine();
-  if (offer === undefined) return await withoutEngine(dialect, outside, run);
-
   const failures = new Set<unknown>();
   const inEngine: SchemaDialect["scratch"] = (live, trial) =>
-    replayInEngine(offer, live, history(), trial).catch((error) => {
+    replayInEngine(live, history(), trial).catch((error) => {
       failures.add(error);
       throw error;
     });
@@ -69,32 +65,6 @@ export async function withTrialDialect<T>(
   } catch (error) {
     if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
     return await run(dialectWith(dialect, (live, trial) => liveScratch(live, trial, outside())));
-  }
-}
-
-const MAY_CREATE_SCHEMA = "SELECT 1 WHERE has_database_privilege(current_database(), 'CREATE')";
-
-/** Runs trials in the live database. If its role may not, it fails rather than miss a conflict. */
-async function withoutEngine<T>(
-  dialect: Dialect,
-  outside: () => OutsideTables,
-  run: (dialect: Dialect) => Promise<T>,
-): Promise<T> {
-  const scratch: SchemaDialect["scratch"] = async (live, trial) => {
-    // A `DatabaseError` would be taken for the failure of a migration.
-    if ((await read(live, MAY_CREATE_SCHEMA)).length === 0) throw new EngineLimit();
-    return await liveScratch(live, trial, outside());
-  };
-
-  try {
-    return await run(dialectWith(dialect, scratch));
-  } catch (error) {
-    if (!(error instanceof EngineLimit)) throw error;
-    throw new DatabaseError(
-      "bad_query",
-      "Cannot try the migrations: this bundle has no SQL engine, and the role may not create a " +
-        "schema. Connect with open(), give a shadowDatabase, or grant CREATE on the database",
-    );
   }
 }
 
