@@ -63,7 +63,8 @@ function copyPlatformResponse(response: Response): Response {
 
   const { status, statusText, fields, memo } = readResponse(response);
   if (memo !== undefined) {
-    return new Response(body as BodyInit, { status, headers: { "content-type": fields[0]![1] } });
+    // Deno's `clone()` loses a JSON or text type that was given in an object, but not in a list.
+    return new Response(body as BodyInit, { status, headers: [["content-type", fields[0]![1]]] });
   }
 
   const copy = new Response(body as BodyInit, { status, statusText });

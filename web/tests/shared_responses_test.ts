@@ -96,3 +96,18 @@ Deno.test("middleware sees the class of a handler's response", async () => {
   const response = await app.request("/");
   assertEquals([response.headers.get("x-heading"), await response.text()], ["# Tea", "Green"]);
 });
+
+for (
+  const [name, handler, type] of [
+    ["c.text()", (c) => c.text("a"), "text/plain;charset=UTF-8"],
+    ["c.json()", (c) => c.json(1), "application/json"],
+    ["new Response()", () => new Response("a"), "text/plain;charset=UTF-8"],
+    ["Response.json()", () => Response.json(1), "application/json"],
+  ]
+) {
+  Deno.test(`a middleware's clone of \`${name}\` keeps its content type`, async () => {
+    const app = new App().use(async (_, next) => (await next()).clone()).get("/", handler);
+
+    assertEquals((await app.request("/")).headers.get("content-type"), type);
+  });
+}
