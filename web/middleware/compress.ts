@@ -99,7 +99,7 @@ const COMPRESSIBLE =
  * app.get("/", (c) => c.text("hello ".repeat(1000)));
  *
  * const response = await app.request("/", { headers: { "accept-encoding": "gzip" } });
- * assertEquals(fieldsOf(response).get("content-encoding"), "gzip");
+ * assertEquals(response.headers.get("content-encoding"), "gzip");
  * const body = response.body!.pipeThrough(new DecompressionStream("gzip"));
  * assertEquals((await new Response(body).text()).length, 6000);
  * ```

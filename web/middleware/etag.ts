@@ -62,7 +62,7 @@ export interface EtagOptions {
  * const tag = (await app.request("/")).headers.get("etag")!;
  * const response = await app.request("/", { headers: { "if-none-match": tag } });
  * assertEquals(response.status, 304);
- * assertEquals(fieldsOf(response).get("etag"), tag);
+ * assertEquals(response.headers.get("etag"), tag);
  * ```
  *
  * @category Middleware
