@@ -4,7 +4,7 @@ import { authorityOf } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { escapeControls, formatTime } from "../../_internal/log_text.ts";
-import { writeFrequentLine } from "../../_internal/line_writer.ts";
+import { writeLine } from "../../_internal/line_writer.ts";
 import { finalResponse, requestIds } from "../_request_labels.ts";
 import type { Middleware } from "../context.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
@@ -159,7 +159,7 @@ export function logger(options: LoggerOptions | ((line: string) => void) = {}): 
         requestId,
       });
       // A server of ours waits for the last lines when it ends; others have console.log.
-      const print = write ?? (info.closing === undefined ? console.log : writeFrequentLine);
+      const print = write ?? (info.closing === undefined ? console.log : writeLine);
       callSafely(() => print(line), reportWrite);
     }
     return response;
