@@ -23,8 +23,6 @@ export interface RecorderSettings {
   stallMs?: number | undefined;
   /** `deno bench` alone ends without waiting for its inspector. */
   isBench?: boolean;
-  /** `deno serve` ignores `--preload`, so only its wait for the inspector holds it back. */
-  isServe?: boolean;
 }
 
 /** A process. Unless its target is `self`, it waits for {@linkcode agent.BEGIN}, and may be hooked into. */
@@ -62,11 +60,12 @@ function ignoreEnd(error: unknown): void {
   if (!(error instanceof InspectorError)) throw error;
 }
 
-/** Waits until Deno has started up, and holds the program back. */
-async function untilDenoWaits(inspector: Inspector): Promise<void> {
+/** Waits until Deno has started up, and either holds the program back or serves it. */
+async function untilDenoWaits(inspector: Inspector, isServing: () => boolean): Promise<void> {
   await inspector.post("Runtime.runIfWaitingForDebugger");
   for (let polls = 0; polls < MAX_START_POLLS; polls++) {
     if (await inspector.evaluate<boolean>(agent.IS_WAITING)) return;
+    if (isServing()) return await inspector.evaluate(agent.LOAD_VM);
     await sleep(START_POLL_MS);
   }
 }
@@ -207,6 +206,11 @@ function fetchAll(threads: readonly RecordedThread[], isLast: boolean): Promise<
 }
 
 export class Recorder {
+  /**
+   * Whether `deno serve` listens. It ignores `--preload`, so it cannot be held back, and it can panic
+   * if a recording begins while it loads.
+   */
+  isServing = false;
   readonly #settings: RecorderSettings;
   readonly #builder = new ProfileBuilder(DEFAULT_PROFILE_LIMITS);
   readonly #positions = new SourcePositions();
@@ -226,10 +230,7 @@ export class Recorder {
     const number = this.#families.push(family) - 1;
     const name = number === 0 ? "main" : `child ${number} (${basename(process.script || "node")})`;
     if (process.target === "deno") {
-      const { isServe } = this.#settings;
-      await (isServe ? inspector.evaluate(agent.LOAD_VM) : untilDenoWaits(inspector)).catch(
-        ignoreEnd,
-      );
+      await untilDenoWaits(inspector, () => this.isServing).catch(ignoreEnd);
     }
     await Promise.all([
       inspector.followWorkers(process.target !== "self", (worker, detachWorker) => {

@@ -290,12 +290,29 @@ Deno.test("`compareCommits()` runs a commit and the working tree in turns", OPTI
   assertEquals([sort!.name, sort!.ratio, sort!.interval, sort!.runs], ["Sort", 0.5, [0.5, 0.5], 4]);
 });
 
-Deno.test("`deno serve` is recorded from its start", async () => {
+Deno.test("`deno serve` is recorded as soon as it listens", async () => {
   using folder = temporaryFolder();
   const path = `${folder.path}/a.ts`;
-  Deno.writeTextFileSync(path, `${SPIN}spin(); Deno.exit(3); export default { fetch() {} };`);
+  // The program gives up after a number of the recorder's polls, however long those take.
+  const source = `${SPIN}let polls = 0;
+    const state = globalThis[Symbol.for("groundwork.profiler")] ??= {
+      get isWaiting() { polls++; },
+    };
+    setInterval(() => {
+      if (polls > 1_000) Deno.kill(Deno.pid, "SIGKILL");
+      if (state.hasBegun) Deno.exit(spin() && 3);
+    }, 20);
+    export default { fetch() {} };`;
+  Deno.writeTextFileSync(path, source);
 
-  const { profile, exit } = await record(["deno", "serve", "--host=127.0.0.1", "--port=0", path]);
+  const { profile, exit } = await record([
+    "deno",
+    "serve",
+    "-A",
+    "--host=127.0.0.1",
+    "--port=0",
+    path,
+  ]);
   const spin = analyze(profile).lines.find(({ name }) => name === "spin");
   assertEquals([exit, spin?.startLine], [3, 4]);
 });

@@ -110,7 +110,6 @@ export async function record(
     kind,
     ...settings,
     isBench: isDeno && args[0] === "bench",
-    isServe: isDeno && args[0] === "serve",
   });
   const env = isDeno ? process.env : { ...process.env, NODE_OPTIONS: nodeOptions };
   // In a process group of its own, Ctrl-C reaches the program only after its samples are fetched.
@@ -143,6 +142,13 @@ export async function record(
   let failure: unknown;
   const onLine = (line: string) => {
     if (line.startsWith("Waiting for the debugger")) recorder.releaseEnded();
+    if (args[0] === "serve" && !recorder.isServing && line.includes("Listening on")) {
+      recorder.isServing = true;
+      process.stderr.write(
+        "The profile begins now, without the loading of the server's modules.\n",
+      );
+    }
+
     const url = LISTENING.exec(line)?.[1];
     if (url === undefined) return void (REMARK.test(line) || process.stderr.write(line, "latin1"));
     sessions.push(
