@@ -1,12 +1,14 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: it opens a store again after each of many faults.
 /** Power cuts, full disks and damaged files. */
-import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertStringIncludes, equal } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { FIELDS, makeDocument, randomFrom } from "./_test_corpus.ts";
 import { SearchError, SearchIndex } from "./mod.ts";
 
@@ -209,6 +211,12 @@ async function stateOf(index) {
   return [hits.map(({ id, version, document }) => [id, version, document]), index.schema()];
 }
 
+/** Returns the operations that have taken effect. */
+async function storedAmong(operations, index) {
+  const found = await Promise.all(operations.map(({ id }) => index.get(id)));
+  return operations.filter(({ document }, at) => equal(found[at]?.document, document));
+}
+
 Deno.test("on a disk that fills at any call, exactly the writes that are reported take effect", async () => {
   const operations = (name) =>
     Array.from(
@@ -256,13 +264,37 @@ Deno.test("on a disk that fills at any call, exactly the writes that are reporte
     assertEquals(await stateOf(index), expected, `call ${from}`);
     for (const choose of [() => 0, () => 1]) {
       await using crashed = await SearchIndex.open("/i", { fileSystem: fileSystem.crash(choose) });
-      assertEquals(await stateOf(crashed), expected, `a crash after call ${from}`);
+      // An fsync may have been under way, as in the next test. The error then says so.
+      const isPowerCut = choose() === 0;
+      const doubtful = bulks.flat().filter((_, at) => isPowerCut && results[at].isOutcomeUnknown);
+      await using recovered = await start();
+      await recovered.bulk([...done, ...await storedAmong(doubtful, crashed)]);
+      assertEquals(await stateOf(crashed), await stateOf(recovered), `a crash after call ${from}`);
     }
     fileSystem.fail = undefined;
     await index.flush();
     assertEquals(await stateOf(index), expected, `with room after call ${from}`);
   }
   assert(mixed > 0);
+});
+
+Deno.test("a write whose fsync overlaps another's failure has an unknown outcome", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using index = await SearchIndex.open("/i", { fileSystem });
+  using _clock = stub(systemClock, "monotonic", () => 0);
+
+  let second;
+  fileSystem.fail = ({ name }) => {
+    if (name !== "syncLater") return undefined;
+    fileSystem.fail = ({ name }) => /^(append|create|sync)/.test(name) ? "ENOSPC" : undefined;
+    second = assertRejects(() => index.put("2", {}));
+  };
+  const first = await assertRejects(() => index.put("1", {}));
+  await second;
+
+  await using crashed = await SearchIndex.open("/i", { fileSystem: fileSystem.crash(() => 0) });
+  assertEquals([first.isOutcomeUnknown, await crashed.count(), await index.count()], [true, 1, 0]);
+  fileSystem.fail = undefined;
 });
 
 Deno.test("a refused write leaves nothing in searches, versions or the schema", async () => {
