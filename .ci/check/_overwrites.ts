@@ -76,7 +76,6 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "commands/remote/edits.ts": { "path": OURS },
   "commands/repack.ts": { "file": OURS },
   "commands/unpack_file.ts": { "name": SCRATCH },
-  "commands/update_server_info.ts": { "path": OURS },
   "commands/worktree.ts": {
     "path": "a whole worktree that `refuseObstacles()` has let go, or its Git directory",
     "gitDir": OURS,

@@ -67,9 +67,10 @@ ifAllowed.test("every option that a command takes is read, or is marked as not r
 });
 
 ifAllowed.test("every command is named in a test", () => {
-  const tests = ["./", "../", "../objects/", "../refs/", "../transport/", "../lfs/"].flatMap((
-    folder,
-  ) => [...sources(new URL(folder, HERE))]).filter(([name]) => name.endsWith("_test.ts")).join();
+  const tests = ["./", "../", "../tests/", "../objects/", "../refs/", "../transport/", "../lfs/"]
+    .flatMap((
+      folder,
+    ) => [...sources(new URL(folder, HERE))]).filter(([name]) => name.endsWith("_test.ts")).join();
   assertEquals(
     Object.keys(COMMANDS).filter((name) => !new RegExp(`["\`]${name}[ "]`).test(tests)),
     [],
