@@ -7,15 +7,6 @@ import type { Correction } from "./_correct.ts";
 
 export const CORRECTIONS: readonly Correction[] = [
   {
-    file: "orm/migrations/awkward_input_test.ts",
-    line: 152,
-    was: `as it is.",
-    "No model for the table __proto__, whose name starts with an underscore; " +
-    "migrations leave it as it is.",`,
-    now: 'as it is.",',
-    reason: "Tables that start with an underscore, such as Prisma's join tables, got no model.",
-  },
-  {
     file: "parser/json/cli_test.ts",
     line: 128,
     was: '"b":2,"a":[1e2]',
