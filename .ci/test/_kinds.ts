@@ -11,6 +11,8 @@ export const CONFORMANCE_FILE = /_conformance_test\.ts$/;
 
 /** In the name of a test that only `soak` runs, unless its file is named. */
 export const SOAK_MARK = "(soak)";
+/** In the name of a generator: a test that loops over `drawSeeds()`. */
+export const SEEDED_MARK = "(seeded)";
 /** In the name of a test that runs, and starts its commands, only on Deno. */
 export const DENO_MARK = "(Deno)";
 /** The comment that says so for a whole file. */

@@ -1,5 +1,5 @@
 /** The results of `deno test`, from its JUnit report. */
-import { DENO_MARK, E2E_MARK, QUICK_MARK, SOAK_MARK } from "./_kinds.ts";
+import { DENO_MARK, E2E_MARK, QUICK_MARK, SEEDED_MARK, SOAK_MARK } from "./_kinds.ts";
 
 export interface Counts {
   passed: number;
@@ -59,7 +59,8 @@ const SKIP_REASON = / \((?:ignored: |skipped: )?(?<reason>(?:[^()]|\([^()]*\))+)
 
 export function reasonForSkipping({ name }: Pick<Case, "name">): string {
   if (name.includes(SOAK_MARK)) return "only `deno task soak` runs it";
-  const unmarked = name.replace(E2E_MARK, "").replace(DENO_MARK, "").replace(QUICK_MARK, "");
+  const unmarked = [E2E_MARK, DENO_MARK, QUICK_MARK, SEEDED_MARK]
+    .reduce((rest, mark) => rest.replace(mark, ""), name);
   return SKIP_REASON.exec(unmarked)?.groups?.["reason"] ?? "its name gives no reason";
 }
 

@@ -22,6 +22,7 @@ import {
   QUICK_MARK,
   SOAK_MARK,
 } from "./_kinds.ts";
+import { watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";
 
 const [kind, scratch, ...files] = Deno.args as [Kind, string, ...string[]];
@@ -68,7 +69,7 @@ function add(file: string, { name, fn, ...options }: Deno.TestDefinition): void 
       Object.defineProperty(Deno, "mainModule", { value: urlOf(file) });
       useExecutable(executable);
       using _timing = stopwatch.start(file, name);
-      await fn(context);
+      await watchSeeds(name, () => fn(context), () => {});
     },
   });
 }

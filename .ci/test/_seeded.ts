@@ -1,0 +1,27 @@
+/** Watches a test's loop over seeds, inside its process. */
+import { observeSeeds, type Progress } from "../../_internal/testing/seeds.ts";
+import { SEEDED_MARK } from "./_kinds.ts";
+
+/**
+ * Runs a test, and fails it unless its mark and its loop agree. `soak` finds generators by the mark,
+ * and gives each the time for one loop.
+ */
+export async function watchSeeds(
+  name: string,
+  run: () => void | Promise<void>,
+  onProgress: (progress: Progress) => void,
+): Promise<void> {
+  let loops = 0;
+  observeSeeds((progress) => {
+    if (progress.state === "running") loops++;
+    onProgress(progress);
+  });
+  await run();
+
+  if (loops !== (name.includes(SEEDED_MARK) ? 1 : 0)) {
+    throw new Error(
+      `The test has ${loops} loops over drawSeeds(). A test with ${SEEDED_MARK} in its name ` +
+        "needs exactly one, and no other test may have any.",
+    );
+  }
+}
