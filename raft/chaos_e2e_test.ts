@@ -1,7 +1,7 @@
 /**
  * Three processes of `raft node` are killed, stopped and cut off, under gRPC clients: what they saw must
  * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
- * With a checkout of the latest release in `GROUNDWORK_LATEST`, a second cluster mixes the two versions.
+ * With a checkout of the latest release in `GROUNDWORK_V0_1_0`, a second cluster mixes the two versions.
  */
 import { assert, assertEquals } from "@std/assert";
 import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
@@ -18,7 +18,7 @@ const ROUNDS = IS_SOAK ? 200 : 3;
 /** Six are one client of each kind for each member. */
 const CLIENTS = IS_SOAK ? 20 : 6;
 const KEYS = 5;
-const LATEST = setting("GROUNDWORK_LATEST");
+const LATEST = setting("GROUNDWORK_V0_1_0");
 
 type CommandLine = readonly string[];
 
@@ -279,7 +279,7 @@ ifAllowed.test(
 );
 
 ifAllowed.test(
-  `members of this version and of GROUNDWORK_LATEST keep them together through ${ROUNDS} rounds (soak)`,
+  `members of this version and of GROUNDWORK_V0_1_0 keep them together through ${ROUNDS} rounds (soak)`,
   { ignore: !CAN_STOP || LATEST === undefined },
   () => {
     // One member changes sides whenever it is killed.

@@ -4,8 +4,8 @@ import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { setting } from "../_internal/testing/settings.ts";
 
-const RELEASED = setting("GROUNDWORK_RELEASED");
-const reason = RELEASED ? "" : " (ignored: needs GROUNDWORK_RELEASED)";
+const RELEASED = setting("GROUNDWORK_V0_1_0_BUILD_2");
+const reason = RELEASED ? "" : " (ignored: needs GROUNDWORK_V0_1_0_BUILD_2)";
 
 ifAllowed.test(
   `the release and this version take turns on the folders of a broker, etcd and a sharded store${reason}`,

@@ -12,11 +12,11 @@ import { freePort } from "../_internal/testing/free_port.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 
 const UPGRADES = [
-  ["GROUNDWORK_LAST_RELEASE", 20],
-  ["GROUNDWORK_LATEST", 20],
-  ["GROUNDWORK_LATEST", 100_000],
-  ["GROUNDWORK_PREVIOUS", 20],
-  ["GROUNDWORK_PREVIOUS", 100_000],
+  ["GROUNDWORK_V0_4_0", 20],
+  ["GROUNDWORK_V0_1_0", 20],
+  ["GROUNDWORK_V0_1_0", 100_000],
+  ["GROUNDWORK_V0_1_0_BUILD_1", 20],
+  ["GROUNDWORK_V0_1_0_BUILD_1", 100_000],
 ] as const;
 
 /** So many that a member which misses them needs a snapshot, with a count of 20. */

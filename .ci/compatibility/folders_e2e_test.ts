@@ -1,5 +1,5 @@
 // Needs Deno: it loads the source of a release.
-/** Every store of the release in `GROUNDWORK_LAST_RELEASE` writes its folder, and this version opens it. */
+/** Every store of the release in `GROUNDWORK_V0_4_0` writes its folder, and this version opens it. */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { existsSync } from "node:fs";
@@ -9,7 +9,7 @@ import { setting } from "../../_internal/testing/settings.ts";
 import { execute, inSandbox, obstacle } from "../../cloud/container/_test_sandbox.ts";
 import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
 
-const RELEASE = setting("GROUNDWORK_LAST_RELEASE");
+const RELEASE = setting("GROUNDWORK_V0_4_0");
 const MAP = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "deno.json";
 /** Without it, Deno reads every module that a store could import, which doubles the cost of loading. */
 const LAZY_FLAG = "--unstable-lazy-dynamic-imports";
@@ -60,7 +60,7 @@ async function useStores(
 for (const isSandboxed of [false, true]) {
   const stores = isSandboxed ? "the container engine" : "every store";
   const name = `${stores} opens the previous release's folder, after a close and after a kill`;
-  const reason = RELEASE ? isSandboxed && await obstacle() : "needs GROUNDWORK_LAST_RELEASE";
+  const reason = RELEASE ? isSandboxed && await obstacle() : "needs GROUNDWORK_V0_4_0";
 
   Deno.test(reason ? `${name} (${reason})` : name, { ignore: Boolean(reason) }, async () => {
     using folder = temporaryFolder();

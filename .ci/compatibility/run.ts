@@ -23,6 +23,25 @@ const EXAMPLE = /^ *```(?:[jt]s|typescript|javascript)$/m;
 /** The runner counts a run without tests as one failure, but a file need not have tests of each part. */
 const NO_TESTS = "No matching tests were found";
 
+/** The names under which the release's tests look for earlier releases, and the current names. */
+const RENAMED_VARIABLES = {
+  GROUNDWORK_PREVIOUS: "GROUNDWORK_V0_1_0_BUILD_1",
+  GROUNDWORK_RELEASED: "GROUNDWORK_V0_1_0_BUILD_2",
+  GROUNDWORK_LATEST: "GROUNDWORK_V0_1_0",
+  GROUNDWORK_WITHOUT_BIN: "GROUNDWORK_V0_2_0",
+  GROUNDWORK_FIRST_BIN: "GROUNDWORK_V0_3_0",
+  GROUNDWORK_LAST_RELEASE: "GROUNDWORK_V0_3_0",
+};
+
+function releasedVariables(): Record<string, string> {
+  const variables: Record<string, string> = {};
+  for (const [released, current] of Object.entries(RENAMED_VARIABLES)) {
+    const folder = Deno.env.get(current);
+    if (folder !== undefined) variables[released] = folder;
+  }
+  return variables;
+}
+
 function isWithin(path: string, target: string): boolean {
   const folder = normalize(`${target}/`);
   return folder === "./" || `${path}/`.startsWith(folder);
@@ -62,7 +81,7 @@ async function runPart(folder: string, part: Part, files: readonly string[]): Pr
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", ...STD, ".ci/test/run_tests.ts", ...selection, ...STD],
     cwd: folder,
-    env: { NO_COLOR: "1" },
+    env: { NO_COLOR: "1", ...releasedVariables() },
     stdin: "null",
     stdout: "piped",
     stderr: "piped",

@@ -61,7 +61,7 @@ Deno.test(
     await run(clone.path, ["git", "fetch", "--no-tags", "--no-write-fetch-head", old.path]);
     const { code, out } = await runScript(clone.path, [".ci/releases", "out"]);
     assertEquals(code, 0);
-    const folder = /^GROUNDWORK_LAST_RELEASE=(.*)/m.exec(out)![1]!;
+    const folder = /^GROUNDWORK_V0_4_0=(.*)/m.exec(out)![1]!;
     assert(existsSync(join(folder, ".ci", "run")), out);
     assertEquals((await run(clone.path, ["git", "rev-list", "--all", "--count"])).trim(), "1");
   },

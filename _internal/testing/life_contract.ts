@@ -5,7 +5,7 @@
  * - `GROUNDWORK_SEED`: the seed of the first life. Each further life takes the next number.
  * - `GROUNDWORK_RESTARTS`: the number of restarts in all.
  * - `GROUNDWORK_TRACE`: how many lines of its history a failure shows.
- * - `GROUNDWORK_LAST_RELEASE`: the source of the release whose folders this version must open.
+ * - `GROUNDWORK_V0_4_0`: the source of the release whose folders this version must open.
  * - `GROUNDWORK_LIFE_SOURCE`: the source of a release to test instead of this version.
  */
 import { assertEquals } from "@std/assert";
@@ -117,7 +117,7 @@ async function checkGrowth<Store, Model>(subject: LifeSubject<Store, Model>, wor
 }
 
 function upgradeObstacle(): string | undefined {
-  if (!setting("GROUNDWORK_LAST_RELEASE")) return "needs GROUNDWORK_LAST_RELEASE";
+  if (!setting("GROUNDWORK_V0_4_0")) return "needs GROUNDWORK_V0_4_0";
   return globalThis.navigator?.userAgent.startsWith("Deno") ? undefined : "needs Deno";
 }
 

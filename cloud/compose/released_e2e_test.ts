@@ -1,4 +1,4 @@
-/** Beside the latest release, which `GROUNDWORK_LATEST` names a checkout of. */
+/** Beside the earlier releases that `.ci/releases` unpacks. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,21 +6,21 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
-const LATEST = setting("GROUNDWORK_LATEST");
-const ignore = LATEST === undefined;
-const NEEDS = ignore ? " (needs GROUNDWORK_LATEST)" : "";
+const V0_1_0 = setting("GROUNDWORK_V0_1_0");
+const ignore = V0_1_0 === undefined;
+const NEEDS = ignore ? " (needs GROUNDWORK_V0_1_0)" : "";
 /** The last release without a bin, which has forks. */
-const WITHOUT_BIN = setting("GROUNDWORK_WITHOUT_BIN");
+const V0_2_0 = setting("GROUNDWORK_V0_2_0");
 /** The release whose bin deletes entries to make room. */
-const FIRST_BIN = setting("GROUNDWORK_FIRST_BIN");
-const NEEDS_FIRST_BIN = FIRST_BIN === undefined ? " (needs GROUNDWORK_FIRST_BIN)" : "";
+const V0_3_0 = setting("GROUNDWORK_V0_3_0");
+const NEEDS_V0_3_0 = V0_3_0 === undefined ? " (needs GROUNDWORK_V0_3_0)" : "";
 /** The latest release that keeps all data in `.groundwork`. */
-const LOCAL_ONLY = [LATEST, setting("GROUNDWORK_RELEASED")]
+const LOCAL_ONLY = [V0_1_0, setting("GROUNDWORK_V0_1_0_BUILD_2")]
   .find((path) => path !== undefined && !existsSync(`${path}/cloud/stack/user_folder.ts`));
 const REDIS = 'image: redis, command: --appendonly yes, ports: ["6379"]';
 
 /** Runs a command of the release, which must succeed, and returns its standard output. */
-async function released(project: TestProject, words: string, release = LATEST): Promise<string> {
+async function released(project: TestProject, words: string, release = V0_1_0): Promise<string> {
   const map = `--import-map=${release}/.ci/std_npm.json`;
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "--no-check", map, `${release}/cloud/groundwork.ts`, ...words.split(" ")],
@@ -71,10 +71,10 @@ volumes: { data: , shared: { external: true } }`,
 
 ifAllowed.test(
   `\`undo\` brings back the data and forks of the release's host${
-    WITHOUT_BIN ? "" : " (needs GROUNDWORK_WITHOUT_BIN)"
+    V0_2_0 ? "" : " (needs GROUNDWORK_V0_2_0)"
   }`,
   {
-    ignore: WITHOUT_BIN === undefined,
+    ignore: V0_2_0 === undefined,
   },
   async () => {
     await using project = projectWith({
@@ -84,8 +84,8 @@ services:
   plain: { ${REDIS} }
 volumes: { data: }`,
     });
-    assertEquals(await visitAll(await released(project, "up -d", WITHOUT_BIN)), [1, 1]);
-    const fork = await released(project, "fork db scratch", WITHOUT_BIN);
+    assertEquals(await visitAll(await released(project, "up -d", V0_2_0)), [1, 1]);
+    const fork = await released(project, "fork db scratch", V0_2_0);
     assertEquals(await countVisit(fork.trim()), 2);
 
     // Two clones have the same build, which two installations have not.
@@ -121,16 +121,16 @@ ifAllowed.test(`a release without a user's folder hides no data in it${NEEDS}`, 
 });
 
 ifAllowed.test(
-  `the release's bin comes back, and its services cannot touch ours${NEEDS_FIRST_BIN} (Deno)`,
+  `the release's bin comes back, and its services cannot touch ours${NEEDS_V0_3_0} (Deno)`,
   {
-    ignore: FIRST_BIN === undefined,
+    ignore: V0_3_0 === undefined,
   },
   async () => {
     const file =
       `name: shop\nservices:\n  db: { ${REDIS}, volumes: ["data:/data"] }\nvolumes: { data: }`;
     await using project = projectWith({ "compose.yaml": file });
-    assertEquals(await visitAll(await released(project, "up -d", FIRST_BIN)), [1]);
-    await released(project, "reset --yes", FIRST_BIN);
+    assertEquals(await visitAll(await released(project, "up -d", V0_3_0)), [1]);
+    await released(project, "reset --yes", V0_3_0);
 
     assertStringIncludes((await project.gw("reset --yes")).stderr, "runs these services");
     await project.ok("down");
@@ -139,7 +139,7 @@ ifAllowed.test(
 
     // This is what its host does every minute on a disk that is nearly full.
     await project.ok("down -v");
-    const { BIN_LIMITS, expire } = await import(`${FIRST_BIN}/cloud/stack/bin.ts`);
+    const { BIN_LIMITS, expire } = await import(`${V0_3_0}/cloud/stack/bin.ts`);
     expire(project.store, undefined, { ...BIN_LIMITS, maxBytes: -Infinity });
     await project.ok("undo");
     assertEquals(await visitAll(await project.ok("up -d")), [3]);

@@ -32,7 +32,7 @@ volumes: { data: }`,
 };
 
 Deno.test("A rolling upgrade", async () => {
-  const released = setting("GROUNDWORK_RELEASED")!;
+  const released = setting("GROUNDWORK_V0_1_0_BUILD_2")!;
   const { NODE_LEVEL: releasedLevel = 1 } = await import(
     `${released}/cloud/platform/control/state.ts`
   );

@@ -7,11 +7,11 @@ import { until } from "../../_internal/testing/until.ts";
 import { sandboxedTest } from "../container/_test_sandbox.ts";
 import { CLI, execute, FREE_PORTS, output, releasedCli } from "./cluster/_test_commands.ts";
 
-const RELEASED = Deno.build.os === "linux" ? setting("GROUNDWORK_RELEASED") : undefined;
+const RELEASED = Deno.build.os === "linux" ? setting("GROUNDWORK_V0_1_0_BUILD_2") : undefined;
 
 ifAllowed.test({
   name: `A cluster of version 0.1 keeps its replicas, volumes and projects${
-    RELEASED ? "" : " (needs GROUNDWORK_RELEASED)"
+    RELEASED ? "" : " (needs GROUNDWORK_V0_1_0_BUILD_2)"
   }`,
   ignore: !RELEASED,
 }, async () => {
@@ -50,7 +50,7 @@ const UPGRADE =
 if (RELEASED && IS_SOAK) {
   await sandboxedTest(UPGRADE, new URL("./_test_upgrade.ts", import.meta.url));
 } else {ifAllowed.test(
-    `${UPGRADE} (needs GROUNDWORK_RELEASED and GROUNDWORK_SOAK)`,
+    `${UPGRADE} (needs GROUNDWORK_V0_1_0_BUILD_2 and GROUNDWORK_SOAK)`,
     { ignore: true },
     () => {},
   );}

@@ -17,7 +17,7 @@ import { folderWith } from "../testing/_test_folder.ts";
 import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy_projects.ts";
 
 const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
-const RELEASES = ["GROUNDWORK_FIRST_BIN", "GROUNDWORK_LAST_RELEASE"].map(setting).filter(Boolean);
+const RELEASES = ["GROUNDWORK_V0_3_0", "GROUNDWORK_V0_4_0"].map(setting).filter(Boolean);
 const SHORT_COUNT = 6;
 const MODULES = "DECOYS_MODULES";
 const REFUSAL = /^.*Cannot run the tests: they could reach/m;

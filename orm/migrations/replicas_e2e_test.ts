@@ -8,7 +8,7 @@ import { until } from "../../_internal/testing/until.ts";
 import { migrateUp, open, sql } from "../mod.ts";
 import { directAndPooledTest, pooledTest } from "../postgres/_test_pooled.ts";
 
-const RELEASE = setting("GROUNDWORK_LAST_RELEASE");
+const RELEASE = setting("GROUNDWORK_V0_4_0");
 const MIGRATIONS = Object.entries({
   "0001_table": "CREATE TYPE mood AS ENUM ('a'); CREATE TABLE t (a int, m mood);",
   "0002_index": "-- no transaction\nCREATE INDEX CONCURRENTLY i ON t (a);",
@@ -124,7 +124,7 @@ pooledTest("A migration leaves its URL's schema in no shared session", async (ur
 
 const BESIDE_RELEASE = "A replica of the previous release is excluded, and does not fail an index";
 if (RELEASE === undefined) {
-  Deno.test.ignore(`${BESIDE_RELEASE} (needs GROUNDWORK_LAST_RELEASE)`, () => {});
+  Deno.test.ignore(`${BESIDE_RELEASE} (needs GROUNDWORK_V0_4_0)`, () => {});
 } else {
   directAndPooledTest(BESIDE_RELEASE, async (url, directUrl) => {
     const previous = await import(toFileUrl(`${RELEASE}/orm/mod.ts`).href);

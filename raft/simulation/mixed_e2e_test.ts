@@ -1,6 +1,6 @@
 /**
  * The simulator with two cores: at each start, a member draws whether it runs this one or that of
- * the latest release. `GROUNDWORK_LATEST` names a checkout of that release.
+ * the latest release. `GROUNDWORK_V0_1_0` names a checkout of that release.
  */
 import { assertEquals } from "@std/assert";
 import { toFileUrl } from "@std/path";
@@ -11,13 +11,13 @@ import { RaftError } from "../errors.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { FAULT_KINDS } from "./simulate.ts";
 
-const LATEST = setting("GROUNDWORK_LATEST");
+const LATEST = setting("GROUNDWORK_V0_1_0");
 const SEEDS = IS_SOAK ? 1000 : 6;
 /** The released core trusts the commit index that a power cut leaves, and so fails this fault even alone. */
 const KINDS = FAULT_KINDS.filter((kind) => kind !== "membership_power");
 
 ifAllowed.test(
-  `simulate() finds no violation in ${SEEDS} runs beside the core of GROUNDWORK_LATEST`,
+  `simulate() finds no violation in ${SEEDS} runs beside the core of GROUNDWORK_V0_1_0`,
   { ignore: LATEST === undefined },
   async () => {
     using folder = temporaryFolder();

@@ -31,7 +31,7 @@ export class Life<Store, Model> implements Disposable {
 
   /** Returns `current`, or the module at that path from the root of the release that must run. */
   async load<Module>(path: string, current: Module): Promise<Module> {
-    const root = setting(this.isPrevious ? "GROUNDWORK_LAST_RELEASE" : "GROUNDWORK_LIFE_SOURCE");
+    const root = setting(this.isPrevious ? "GROUNDWORK_V0_4_0" : "GROUNDWORK_LIFE_SOURCE");
     return root ? await import(pathToFileURL(join(root, path)).href) : current;
   }
 

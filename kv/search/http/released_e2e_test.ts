@@ -9,7 +9,7 @@ import { setting } from "../../../_internal/testing/settings.ts";
 import { check } from "../_test_store.ts";
 import { open } from "./_test_client.ts";
 
-const RELEASED = setting("GROUNDWORK_RELEASED");
+const RELEASED = setting("GROUNDWORK_V0_1_0_BUILD_2");
 const BIG = "1234567890123456789";
 
 /** The search that the manual gives. */
@@ -22,7 +22,7 @@ function searchOfManual(): string {
 
 ifAllowed.test(
   `a released folder opens, takes 64-bit longs, and shows what was rounded${
-    RELEASED ? "" : " (needs GROUNDWORK_RELEASED)"
+    RELEASED ? "" : " (needs GROUNDWORK_V0_1_0_BUILD_2)"
   }`,
   { ignore: !RELEASED },
   async () => {

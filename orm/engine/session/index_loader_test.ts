@@ -6,7 +6,7 @@ import { setting } from "../../../_internal/testing/settings.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
-const RELEASED = setting("GROUNDWORK_RELEASED");
+const RELEASED = setting("GROUNDWORK_V0_1_0_BUILD_2");
 const DAY =
   `create function day(timestamptz) returns date language sql immutable as 'select $1::date';
   create table t (id int, ts timestamptz)`;
@@ -33,7 +33,7 @@ async function usesIndex(db: Engine, query: string): Promise<boolean> {
 /** Runs a test on a folder that the release has written. */
 function releasedTest(name: string, sql: string, run: (path: string) => Promise<void>): void {
   const title = `${name}, in a folder of the release (e2e)${
-    RELEASED ? "" : " (needs GROUNDWORK_RELEASED)"
+    RELEASED ? "" : " (needs GROUNDWORK_V0_1_0_BUILD_2)"
   }`;
   Deno.test(title, { ignore: !RELEASED }, async () => {
     using folder = temporaryFolder();
