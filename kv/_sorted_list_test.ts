@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { SortedList } from "./_sorted_list.ts";
 
-Deno.test("`SortedList` agrees with a sorted array, and its cursors with the state that they had", () => {
-  const next = randomIntegers(7);
+function compareWithArray(seed: number): void {
+  const next = randomIntegers(seed);
   const name = () => String(next(5000)).padStart(4, "0");
   const list = new SortedList<{ text: string; value: number }>();
   const model = new Map<string, number>();
@@ -44,4 +45,8 @@ Deno.test("`SortedList` agrees with a sorted array, and its cursors with the sta
     const back = read(() => cursor.seekBefore(undefined), () => cursor.previous());
     assertEquals(back.reverse(), expected);
   }
+}
+
+Deno.test("`SortedList` agrees with a sorted array, and its cursors with the state that they had (seeded)", () => {
+  for (const seed of drawSeeds([7])) compareWithArray(seed);
 });

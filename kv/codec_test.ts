@@ -1,5 +1,6 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertGreater, assertThrows } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { compareBytes } from "./_bytes.ts";
 import { codecOf, codecs, type Tuple, type TupleElement } from "./codec.ts";
 import { EncodingError } from "./errors.ts";
@@ -52,17 +53,19 @@ Deno.test("`codecs.number` refuses NaN, in both directions, and what is no numbe
   assertThrows(() => codecs.number.decode(new Uint8Array(7)), EncodingError, "eight");
 });
 
-Deno.test("`codecs.number` agrees with the order of 20,000 random doubles", () => {
-  const next = randomIntegers(7);
-  const view = new DataView(new ArrayBuffer(8));
-  const values: number[] = [];
-  while (values.length < 20_000) {
-    for (let i = 0; i < 8; i++) view.setUint8(i, next(256));
-    const value = view.getFloat64(0);
-    if (!Number.isNaN(value)) values.push(value);
+Deno.test("`codecs.number` agrees with the order of 20,000 random doubles (seeded)", () => {
+  for (const seed of drawSeeds([7])) {
+    const next = randomIntegers(seed);
+    const view = new DataView(new ArrayBuffer(8));
+    const values: number[] = [];
+    while (values.length < 20_000) {
+      for (let i = 0; i < 8; i++) view.setUint8(i, next(256));
+      const value = view.getFloat64(0);
+      if (!Number.isNaN(value)) values.push(value);
+    }
+    const sorted = [...new Set(values)].sort((a, b) => a - b);
+    inOrder(codecs.number, sorted);
   }
-  const sorted = [...new Set(values)].sort((a, b) => a - b);
-  inOrder(codecs.number, sorted);
 });
 
 Deno.test("`codecs.bigint` sorts integers of any length", () => {
@@ -202,8 +205,8 @@ function compareTuples(a: Tuple, b: Tuple): number {
   return a.length - b.length;
 }
 
-Deno.test("`codecs.tuple` agrees with the order of random tuples, pair by pair", () => {
-  for (const seed of [1, 2, 3]) {
+Deno.test("`codecs.tuple` agrees with the order of random tuples, pair by pair (seeded)", () => {
+  for (const seed of drawSeeds(3)) {
     const next = randomIntegers(seed);
     const element = (depth: number): TupleElement => {
       switch (next(depth > 3 ? 6 : 7)) {
@@ -261,18 +264,26 @@ Deno.test("`codecs.tuple` refuses hostile bytes and elements with its own error"
   for (const bytes of hostile) {
     assertThrows(() => codecs.tuple.decode(new Uint8Array(bytes)), EncodingError);
   }
-  const next = randomIntegers(11);
-  for (let i = 0; i < 5000; i++) {
-    const bytes = Uint8Array.from(
-      { length: next(20) },
-      () => [0, 5, 0x10, 0x20, 0x30, 0x40, 0x50, 0x60, 0x61, 0xff, next(256)][next(11)]!,
-    );
-    try {
-      codecs.tuple.decode(bytes);
-    } catch (error) {
-      if (!(error instanceof EncodingError)) throw error;
+});
+
+Deno.test("`codecs.tuple` decodes random bytes or throws its own error (seeded)", () => {
+  let decoded = 0;
+  for (const seed of drawSeeds([11])) {
+    const next = randomIntegers(seed);
+    for (let i = 0; i < 5000; i++) {
+      const bytes = Uint8Array.from(
+        { length: next(20) },
+        () => [0, 5, 0x10, 0x20, 0x30, 0x40, 0x50, 0x60, 0x61, 0xff, next(256)][next(11)]!,
+      );
+      try {
+        codecs.tuple.decode(bytes);
+        if (bytes.length > 0) decoded++;
+      } catch (error) {
+        if (!(error instanceof EncodingError)) throw error;
+      }
     }
   }
+  if (IS_SHORT_FORM) assertGreater(decoded, 50);
 });
 
 Deno.test("`codecOf()` takes a name or a codec, and names those that there are", () => {

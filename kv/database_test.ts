@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import {
   CorruptionError,
   Database,
@@ -22,8 +23,8 @@ function same(db: Database, model: Map<string, string>): void {
   assertEquals(read(true), sorted.reverse());
 }
 
-for (const seed of [1, 2, 3]) {
-  ifAllowed.test(`\`Database\` agrees with a sorted map over reopening, seed ${seed}`, async () => {
+ifAllowed.test("`Database` agrees with a sorted map over reopening (seeded)", async () => {
+  for (const seed of drawSeeds(3)) {
     const path = await Deno.makeTempDir();
     const next = randomIntegers(seed);
     const model = new Map<string, string>();
@@ -46,10 +47,11 @@ for (const seed of [1, 2, 3]) {
         const value = db.getSync(bytes(`k${i}`));
         assertEquals(value && text(value), model.get(`k${i}`));
       }
+      if (round > 0) assert(db.stats().levels.some(({ tables }) => tables > 0), "no tables");
     }
     await Deno.remove(path, { recursive: true });
-  });
-}
+  }
+});
 
 ifAllowed.test("`Database.open()` cuts a torn tail and refuses damage in the middle", async () => {
   const path = await Deno.makeTempDir();

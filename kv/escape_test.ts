@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { EncodingError, escapeBytes, unescapeBytes } from "./mod.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -12,16 +13,18 @@ Deno.test("`escapeBytes()` leaves printable text and escapes what could do harm"
   assertEquals(escapeBytes(Uint8Array.of(97, 0xc3, 0x5c, 0xff)), "a\\xc3\\\\\\xff");
 });
 
-Deno.test("`unescapeBytes()` takes back what `escapeBytes()` gave, for any bytes", () => {
-  const random = randomIntegers(3);
-  for (let round = 0; round < 2000; round++) {
-    const value = Uint8Array.from({ length: round % 40 }, () => {
-      return [random(256), 0x5c, 0x78, 0x61, 0xc3, 0xbc][random(6)]!;
-    });
-    const text = escapeBytes(value);
-    assertEquals(unescapeBytes(text), value);
-    // deno-lint-ignore no-control-regex -- none of these is left
-    assertEquals(/[\0-\x1f\x7f]/.test(text), false);
+Deno.test("`unescapeBytes()` takes back what `escapeBytes()` gave, for any bytes (seeded)", () => {
+  for (const seed of drawSeeds([3])) {
+    const random = randomIntegers(seed);
+    for (let round = 0; round < 2000; round++) {
+      const value = Uint8Array.from({ length: round % 40 }, () => {
+        return [random(256), 0x5c, 0x78, 0x61, 0xc3, 0xbc][random(6)]!;
+      });
+      const text = escapeBytes(value);
+      assertEquals(unescapeBytes(text), value);
+      // deno-lint-ignore no-control-regex -- none of these is left
+      assertEquals(/[\0-\x1f\x7f]/.test(text), false);
+    }
   }
 });
 

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import {
   type Codec,
   codecs,
@@ -200,11 +201,11 @@ ifAllowed.test("`Database.namespace()` refuses names that could meet another's, 
     await assertRejects(() => json.put("b", undefined), EncodingError);
   }));
 
-ifAllowed.test("`Namespace` shares no entry with others under random operations", () =>
+ifAllowed.test("`Namespace` shares no entry with others under random operations (seeded)", () =>
   withDatabase(async (db) => {
-    for (const first of [1, 2, 3]) {
-      const next = randomIntegers(first);
-      const names = ["a", "a=", "ab", `${first}`];
+    for (const seed of drawSeeds(3)) {
+      const next = randomIntegers(seed);
+      const names = ["a", "a=", "ab", `${seed}`];
       const open = (parent: Database | Namespace<Uint8Array, Uint8Array>, name: string) =>
         parent.namespace(name);
       const spaces = names.flatMap((name) => {
@@ -237,7 +238,7 @@ ifAllowed.test("`Namespace` shares no entry with others under random operations"
           text(value),
         ]);
         const expected = [...models[index]!].sort(([a], [b]) => a < b ? -1 : 1);
-        assertEquals(found, expected, `seed ${first}, namespace ${space.path}`);
+        assertEquals(found, expected, `seed ${seed}, namespace ${space.path}`);
       });
       await db.deleteRange(bytes(""), Uint8Array.of(255));
     }

@@ -1,7 +1,8 @@
 // Slow: it reaches limits with large inputs.
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
 import {
@@ -569,111 +570,114 @@ function replay(map: Map<string, string>, step: Step): string | undefined {
 }
 
 for (const isolation of ["serializable", "snapshot"] as const) {
-  ifAllowed.test(`\`Database.transaction()\` (${isolation}) gives random transactions that interleave what it promises`, () =>
-    withDatabase(async (db) => {
-      const rounds = IS_SOAK ? 500 : 60;
-      for (let seed = 1; seed <= rounds; seed++) {
-        await db.deleteRange(bytes(""), bytes("~"));
-        const next = randomIntegers(seed * 7919);
-        const key = () => `k${next(12).toString(16)}`;
-        const attempts = new Map<string, { steps: Step[]; begin: number }>();
-        /** States by the sequence number at which they began, the commits' marks left out. */
-        const states = new Map([[db.sequence, new Map<string, string>()]]);
-        const order: { mark: string; keys: string[]; at: number }[] = [];
-        let current = new Map<string, string>();
-        using _listener = db.onCommit(({ sequence, operations }) => {
-          current = new Map(current);
-          let mark = "";
-          const keys: string[] = [];
-          for (const operation of operations) {
-            const name = text(operation.key);
-            if (name.startsWith("m")) {
-              mark = name;
-              continue;
-            }
-            keys.push(name);
-            if (operation.type === "put") current.set(name, text(operation.value));
-            else current.delete(name);
+  ifAllowed.test(`\`Database.transaction()\` (${isolation}) gives random transactions that interleave what it promises (seeded)`, async () => {
+    let commits = 0;
+    let refusals = 0;
+    for (const seed of drawSeeds(60)) {
+      await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+      const next = randomIntegers(seed * 7919);
+      const key = () => `k${next(12).toString(16)}`;
+      const attempts = new Map<string, { steps: Step[]; begin: number }>();
+      /** States by the sequence number at which they began, the commits' marks left out. */
+      const states = new Map([[db.sequence, new Map<string, string>()]]);
+      const order: { mark: string; keys: string[]; at: number }[] = [];
+      let current = new Map<string, string>();
+      using _listener = db.onCommit(({ sequence, operations }) => {
+        current = new Map(current);
+        let mark = "";
+        const keys: string[] = [];
+        for (const operation of operations) {
+          const name = text(operation.key);
+          if (name.startsWith("m")) {
+            mark = name;
+            continue;
           }
-          const at = sequence + operations.length - 1;
-          states.set(at, current);
-          order.push({ mark, keys, at });
-        });
-        let conflicts = 0;
-        let marks = 0;
-        const worker = async () => {
-          for (let i = 0; i < 5; i++) {
-            const run = db.transaction({ isolation, retries: 0 }, async (tx) => {
-              const mark = `m${marks++}`;
-              const steps: Step[] = [];
-              attempts.set(mark, { steps, begin: tx.sequence });
-              tx.put(bytes(mark), bytes(""));
-              for (let count = 1 + next(5); count > 0; count--) {
-                for (let ticks = next(4); ticks > 0; ticks--) await undefined;
-                const [a, b] = [key(), key()].sort() as [string, string];
-                switch (next(8)) {
-                  case 0:
-                  case 1:
-                  case 2: {
-                    const found = tx.getSync(bytes(a));
-                    steps.push({ type: "get", key: a, found: found && text(found) });
-                    break;
-                  }
-                  case 3: {
-                    const reverse = next(2) === 0;
-                    const limit = 1 + next(4);
-                    const found = list(tx, { gte: bytes(a), lt: bytes(b), reverse, limit });
-                    steps.push({ type: "scan", from: a, to: b, reverse, limit, found });
-                    break;
-                  }
-                  case 4:
-                    tx.delete(bytes(a));
-                    steps.push({ type: "delete", key: a });
-                    break;
-                  case 5:
-                    if (next(3) > 0) break;
-                    tx.deleteRange(bytes(a), bytes(b));
-                    steps.push({ type: "deleteRange", from: a, to: b });
-                    break;
-                  default: {
-                    const value = `${marks}.${count}`;
-                    tx.put(bytes(a), bytes(value));
-                    steps.push({ type: "put", key: a, value });
-                  }
+          keys.push(name);
+          if (operation.type === "put") current.set(name, text(operation.value));
+          else current.delete(name);
+        }
+        const at = sequence + operations.length - 1;
+        states.set(at, current);
+        order.push({ mark, keys, at });
+      });
+      let conflicts = 0;
+      let marks = 0;
+      const worker = async () => {
+        for (let i = 0; i < 5; i++) {
+          const run = db.transaction({ isolation, retries: 0 }, async (tx) => {
+            const mark = `m${marks++}`;
+            const steps: Step[] = [];
+            attempts.set(mark, { steps, begin: tx.sequence });
+            tx.put(bytes(mark), bytes(""));
+            for (let count = 1 + next(5); count > 0; count--) {
+              for (let ticks = next(4); ticks > 0; ticks--) await undefined;
+              const [a, b] = [key(), key()].sort() as [string, string];
+              switch (next(8)) {
+                case 0:
+                case 1:
+                case 2: {
+                  const found = tx.getSync(bytes(a));
+                  steps.push({ type: "get", key: a, found: found && text(found) });
+                  break;
+                }
+                case 3: {
+                  const reverse = next(2) === 0;
+                  const limit = 1 + next(4);
+                  const found = list(tx, { gte: bytes(a), lt: bytes(b), reverse, limit });
+                  steps.push({ type: "scan", from: a, to: b, reverse, limit, found });
+                  break;
+                }
+                case 4:
+                  tx.delete(bytes(a));
+                  steps.push({ type: "delete", key: a });
+                  break;
+                case 5:
+                  if (next(3) > 0) break;
+                  tx.deleteRange(bytes(a), bytes(b));
+                  steps.push({ type: "deleteRange", from: a, to: b });
+                  break;
+                default: {
+                  const value = `${marks}.${count}`;
+                  tx.put(bytes(a), bytes(value));
+                  steps.push({ type: "put", key: a, value });
                 }
               }
-            });
-            await run.catch((error) => {
-              if (!(error instanceof TransactionConflictError)) throw error;
-              conflicts++;
-            });
-            if (next(10) === 0) await db.put(bytes(key()), bytes(`plain${marks}`));
-          }
-        };
-        await Promise.all(Array.from({ length: 4 }, worker));
-        const name = `seed ${seed}`;
-        assertEquals(order.filter(({ mark }) => mark).length + conflicts, 20, name);
-        // Serializable: every read is what it had been, had the transactions run in the order of
-        // their commits. Snapshot: it is that of the state at which the transaction began.
-        let last = new Map<string, string>();
-        for (const { mark, keys, at } of order) {
-          const attempt = attempts.get(mark);
-          if (attempt) {
-            const map = new Map(isolation === "serializable" ? last : states.get(attempt.begin)!);
-            for (const step of attempt.steps) {
-              const found = replay(map, step);
-              if ("found" in step) assertEquals(found, step.found, `${name}, ${mark}`);
             }
-            for (const other of order) {
-              if (other.at <= attempt.begin || other.at >= at) continue;
-              const shared = other.keys.filter((key) => keys.includes(key));
-              assertEquals(shared, [], `${name}: ${mark} and ${other.mark} both wrote`);
-            }
-          }
-          last = states.get(at)!;
+          });
+          await run.catch((error) => {
+            if (!(error instanceof TransactionConflictError)) throw error;
+            conflicts++;
+          });
+          if (next(10) === 0) await db.put(bytes(key()), bytes(`plain${marks}`));
         }
+      };
+      await Promise.all(Array.from({ length: 4 }, worker));
+      const name = `seed ${seed}`;
+      assertEquals(order.filter(({ mark }) => mark).length + conflicts, 20, name);
+      // Serializable: every read is what it had been, had the transactions run in the order of
+      // their commits. Snapshot: it is that of the state at which the transaction began.
+      let last = new Map<string, string>();
+      for (const { mark, keys, at } of order) {
+        const attempt = attempts.get(mark);
+        if (attempt) {
+          const map = new Map(isolation === "serializable" ? last : states.get(attempt.begin)!);
+          for (const step of attempt.steps) {
+            const found = replay(map, step);
+            if ("found" in step) assertEquals(found, step.found, `${name}, ${mark}`);
+          }
+          for (const other of order) {
+            if (other.at <= attempt.begin || other.at >= at) continue;
+            const shared = other.keys.filter((key) => keys.includes(key));
+            assertEquals(shared, [], `${name}: ${mark} and ${other.mark} both wrote`);
+          }
+        }
+        last = states.get(at)!;
       }
-    }));
+      commits += marks - conflicts;
+      refusals += conflicts;
+    }
+    if (IS_SHORT_FORM) assertGreater(Math.min(commits, refusals), 100);
+  });
 }
 
 Deno.test("`Database.transaction()` gives nobody up when 50 tasks wait inside 5,000 transactions", async () => {

@@ -1,16 +1,12 @@
 /** Helpers of the log store's tests. */
 import type { LogEntry } from "../../_internal/log.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { LogStore } from "./log_store.ts";
 import type { LogStoreOptions } from "./options.ts";
 import type { LogLine, LogWarning, SearchOptions, TailEvent } from "./protocol.ts";
 
 /** The time at which the tests' clocks start. */
 export const NOW = Date.UTC(2025, 0, 10, 15);
-
-/** Multiplies the rounds of random tests. */
-export const EFFORT: number = IS_SOAK ? 20 : 1;
 
 /** Options with a manual clock, and a log that can be read. */
 export function surroundings(): {

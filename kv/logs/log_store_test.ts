@@ -1,13 +1,15 @@
 import {
   assert,
   assertEquals,
+  assertGreater,
   assertRejects,
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
-  EFFORT,
   found,
   linesIn,
   NOW,
@@ -50,7 +52,7 @@ Deno.test("`LogStore.search()` merges sources by time, late lines included", asy
   });
 });
 
-Deno.test("`LogStore` agrees with a list under random writes, flushes, deletions and searches", async () => {
+Deno.test("`LogStore` agrees with a list under random writes, flushes, deletions and searches (seeded)", async () => {
   const words = [
     "alpha",
     "Beta",
@@ -83,14 +85,16 @@ Deno.test("`LogStore` agrees with a list under random writes, flushes, deletions
     "1 1 a",
     "😀{2}",
   ];
-  for (let seed = 1; seed <= 2 * EFFORT; seed++) {
+  let linesFound = 0;
+  let chunksRead = 0;
+  for (const seed of drawSeeds(2)) {
     const random = randomIntegers(seed), message = `seed ${seed}`;
     await using logs = await openStore({
       limits: { maxHeadBytes: 6_000 },
       compression: seed % 2 ? undefined : "deflate",
     });
     let model: { source: string; time: number; line: string }[] = [];
-    for (let step = 0; step < (EFFORT > 1 ? 30 : 12); step++) {
+    for (let step = 0; step < (IS_SOAK ? 30 : 12); step++) {
       const source = `s${random(3)}`,
         pattern = patterns[random(patterns.length)]!,
         from = NOW - random(60),
@@ -128,12 +132,18 @@ Deno.test("`LogStore` agrees with a list under random writes, flushes, deletions
         message,
       );
       assert(all.every(({ fields, line }) => !fields || fields.of === `${line}!`), message);
+      linesFound += all.length;
       if (random(10) > 0) continue;
       assertEquals(await logs.delete({ pattern, from, to }), { lines: all.length }, message);
       model = model.filter((it) => !isChosen(it));
     }
     assertEquals(await texts(logs), model.map(({ line }) => line), message);
     assertEquals(logs.stats().lines, model.length);
+    chunksRead += logs.stats().chunksRead;
+  }
+  if (IS_SHORT_FORM) {
+    assertGreater(linesFound, 20);
+    assertGreater(chunksRead, 0);
   }
 });
 

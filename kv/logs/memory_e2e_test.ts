@@ -1,10 +1,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { EFFORT } from "./_test_helpers.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 /** Each has 2 MB. The soak test writes more than the heap holds. */
-const BATCHES = EFFORT > 1 ? 80 : 14;
+const BATCHES = IS_SOAK ? 80 : 14;
 const SET_UP = `import { createHandler, LogStore } from "${import.meta.resolve("./mod.ts")}";
   await using logs = await LogStore.open(undefined, { limits: { maxSourceBytesPerSecond: Infinity } });`;
 

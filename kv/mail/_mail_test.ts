@@ -1,7 +1,7 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { Random } from "../../_internal/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { decodeCharset, decodeTransfer, decodeWords } from "./_decode.ts";
 import { parseAddresses, parseDate, parseParameterized } from "./_fields.ts";
 import { formatAddresses, isInline, Mail } from "./_mail.ts";
@@ -123,9 +123,10 @@ Deno.test("`Mail` names the ways in which a message is malformed or too large", 
   for (const [source, defect] of cases) assertEquals(read(source!).defects.at(-1), defect);
 });
 
-Deno.test("`Mail` reads any damaged copy of a message", () => {
+Deno.test("`Mail` reads any damaged copy of a message (seeded)", () => {
   const marks = Buffer.from('\n\r"(\\<>=?;:*%-\xff', "latin1");
-  for (let seed = 0; seed < (IS_SOAK ? 50_000 : 300); seed++) {
+  let files = 0;
+  for (const seed of drawSeeds(300, { first: 0 })) {
     const random = new Random(seed);
     const source = Buffer.from(RICH_MESSAGE);
     for (let count = 0; count < 12; count++) {
@@ -144,7 +145,9 @@ Deno.test("`Mail` reads any damaged copy of a message", () => {
       [...texts.map(({ length }) => length), ...sizes].every((size) => size <= source.length),
       `seed ${seed}`,
     );
+    files += sizes.length;
   }
+  if (IS_SHORT_FORM) assertGreater(files, 100);
 });
 
 Deno.test("`Mail` does not repeat work for each reference or each line like a boundary", () => {

@@ -3,6 +3,7 @@
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { hasTorch, runTorch } from "./_test_torch.ts";
 import * as ml from "./mod.ts";
@@ -152,10 +153,10 @@ const difference = (ours, theirs) =>
     0,
   );
 
-Deno.test(`every operation's value and gradient is PyTorch's${note}`, { ignore }, async () => {
+async function compareOperations(seed) {
   using folder = temporaryFolder();
-  ml.setSeed(SEED);
-  const random = new Random(SEED), plain = (tensor) => [tensor.shape, tensor.toArray()];
+  ml.setSeed(seed);
+  const random = new Random(seed), plain = (tensor) => [tensor.shape, tensor.toArray()];
   const runs = Array.from({ length: ROUNDS }, () => cases(random)).flat().map(
     ([code, compute, ...shapes]) => {
       const inputs = shapes.map((shape) => Tensor.normal(shape).requireGrad());
@@ -170,17 +171,27 @@ Deno.test(`every operation's value and gradient is PyTorch's${note}`, { ignore }
     JSON.stringify(runs.map(({ request }) => request)),
   );
   let largest = 0;
-  for (const [index, theirs] of (await runTorch(FILES + OPERATIONS, folder.path)).entries()) {
+  const results = await runTorch(FILES + OPERATIONS, folder.path);
+  assertEquals(results.length, runs.length);
+  for (const [index, theirs] of results.entries()) {
     const { code, ours } = runs[index];
     for (const [part, [shape, values]] of theirs.entries()) {
-      const label = `${code}, ${part ? `gradient ${part}` : "value"}, seed ${SEED}, case ${index}`;
+      const label = `${code}, ${part ? `gradient ${part}` : "value"}, seed ${seed}, case ${index}`;
       assertEquals(ours[part][0], shape, label);
       largest = Math.max(largest, difference(ours[part][1], values));
       assert(largest <= TOLERANCE, `${label}: ${largest}`);
     }
   }
   console.log(`${runs.length} cases, largest difference ${largest.toExponential(1)}`);
-});
+}
+
+Deno.test(
+  `every operation's value and gradient is PyTorch's (seeded)${note}`,
+  { ignore },
+  async () => {
+    for (const seed of drawSeeds([SEED])) await compareOperations(seed);
+  },
+);
 
 class Text extends ml.Layer {
   embedding = new ml.Embedding(9, 8);

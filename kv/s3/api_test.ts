@@ -1,8 +1,8 @@
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { encodePath } from "./_signing.ts";
 import { exchange, TestS3, textsIn } from "./_test_client.ts";
 import { withAnonymousLevel } from "./anonymous_access.ts";
@@ -126,9 +126,10 @@ const VERSION_MARKERS = {
   "version-id-marker": "NextVersionIdMarker",
 };
 
-Deno.test("versions and listings agree with a model", async () => {
+Deno.test("versions and listings agree with a model (seeded)", async () => {
   const keys = ["a", "a.", "a/b", "a/c/d", "a0", "b/c"];
-  for (let seed = 0; seed < (IS_SOAK ? 200 : 3); seed++) {
+  let mostVersions = 0;
+  for (const seed of drawSeeds(3, { first: 0 })) {
     const random = new Random(seed);
     await using s3 = await TestS3.open();
     const model = new Map(keys.map((key) => [key, [] as { id: string; text?: string }[]]));
@@ -154,6 +155,7 @@ Deno.test("versions and listings agree with a model", async () => {
       }
       const expected = model.get(key)![0]?.text ?? "NoSuchKey";
       assertEquals(await s3.read(`/box/${key}`), expected, `seed ${seed}, step ${step}`);
+      mostVersions = Math.max(mostVersions, versions.length);
     }
 
     const ids = [...model.values()].flat().map(({ id }) => id);
@@ -167,6 +169,7 @@ Deno.test("versions and listings agree with a model", async () => {
       rolledUp,
     );
   }
+  if (IS_SHORT_FORM) assertGreater(mostVersions, 2);
 });
 
 Deno.test("a batch deletes its keys, and a bucket goes only when it is empty", async () => {

@@ -4,6 +4,7 @@ import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database } from "../mod.ts";
 import { repairFolder } from "./_folder.ts";
@@ -43,8 +44,8 @@ ifAllowed.test("an interrupted upload leaves the old object, and no file", async
   assertEquals([await s3.read("/box/a"), blobsIn(folder.path)], ["old", []]);
 });
 
-Deno.test("a power cut keeps each acknowledged upload, and nothing of a running one", async () => {
-  for (let seed = 0; seed < 5; seed++) {
+Deno.test("a power cut keeps each acknowledged upload, and nothing of a running one (seeded)", async () => {
+  for (const seed of drawSeeds(5, { first: 0 })) {
     const fileSystem = new MemoryFileSystem({ record: true });
     await using s3 = await TestS3.open({ fileSystem }, "/data");
     await s3.send("PUT /box/large", large("o"));

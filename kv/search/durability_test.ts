@@ -1,11 +1,19 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: it opens a store again after each of many faults.
 /** Power cuts, full disks and damaged files. */
-import { assert, assertEquals, assertRejects, assertStringIncludes, equal } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertRejects,
+  assertStringIncludes,
+  equal,
+} from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -31,8 +39,8 @@ function overwrite(fileSystem, path, bytes) {
   file.close();
 }
 
-Deno.test("a power cut at any write leaves every acknowledged document, and at most one more write", async () => {
-  for (let seed = 0; seed < (IS_SOAK ? 40 : 1); seed++) {
+Deno.test("a power cut at any write leaves every acknowledged document, and at most one more write (seeded)", async () => {
+  for (const seed of drawSeeds([0])) {
     const random = randomFrom(seed);
     const fileSystem = new MemoryFileSystem();
     const index = await SearchIndex.open("/i", { fields: FIELDS, fileSystem, limits: SMALL });
@@ -40,15 +48,18 @@ Deno.test("a power cut at any write leaves every acknowledged document, and at m
     const states = [{ changes: 0, documents: [] }];
     for (let step = 0; step < (IS_SOAK ? 50 : 20); step++) {
       const id = `d${random.below(20)}`;
-      if (random.below(5) === 0) model.delete(id), await index.delete(id);
-      else {await index.put(
-          id,
-          model.set(id, { ...makeDocument(random), [`new${step % 7}`]: step }).get(id),
-        );}
+      if (random.below(5) === 0) {
+        model.delete(id);
+        await index.delete(id);
+      } else {
+        model.set(id, { ...makeDocument(random), [`new${step % 7}`]: step });
+        await index.put(id, model.get(id));
+      }
       states.push({ changes: fileSystem.changes, documents: sorted(model) });
       if (random.below(2) === 0) index.refresh();
       if (random.below(15) === 0) await index.merge();
     }
+    if (IS_SHORT_FORM) assertGreater(index.stats().segments.length, 0);
     await index.close();
     for (let at = 0; at <= fileSystem.changes; at++) {
       await using reopened = await SearchIndex.open("/i", {

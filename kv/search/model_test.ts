@@ -1,12 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: it compares many generated steps with a model.
 /** The index against a plain list of documents, and its shortcuts against its own full search. */
-import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { assert, assertAlmostEquals, assertEquals, assertGreater } from "@std/assert";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { FIELDS, makeDocument, makeQuery, randomFrom } from "./_test_corpus.ts";
 import { SearchIndex } from "./mod.ts";
-
-const SEED = Number(setting("SEED") ?? 34);
 
 /** Fills an index with puts, updates and deletes, in many segments. The map has the order of writing. */
 async function build(random, index, model, count) {
@@ -58,13 +57,14 @@ function matches(query, document) {
 
 const pairs = ({ hits }) => hits.map(({ id, score }) => [id, score]);
 
-Deno.test("the best hits by block maxima are those of the full search, with deletes and after merges", async () => {
-  const random = randomFrom(SEED);
+async function compareWithFullSearch(seed) {
+  const random = randomFrom(seed);
   await using index = await SearchIndex.open(undefined, { fields: FIELDS });
-  for (let round = 0; round < (IS_SOAK ? 10 : 2); round++) {
+  let cutShort = 0;
+  for (let round = 0; round < (IS_SOAK ? 4 : 2); round++) {
     if (round % 2 === 0) await build(random, index, new Map(), IS_SOAK ? 6_000 : 900);
     else await index.merge({ maxSegments: 1 + round % 3 });
-    for (let i = 0; i < (IS_SOAK ? 10_000 : 70); i++) {
+    for (let i = 0; i < (IS_SOAK ? 300 : 70); i++) {
       const request = {
         query: makeQuery(random),
         limit: random.pick([1, 3, 10, 40]),
@@ -76,21 +76,28 @@ Deno.test("the best hits by block maxima are those of the full search, with dele
         const counted = await index.search({ ...request, facets: {} });
         assertEquals([pairs(counted), counted.total], [pairs(full), full.total]);
       }
-      assertEquals(pairs(quick), pairs(full), `seed ${SEED}: ${JSON.stringify(request)}`);
+      assertEquals(pairs(quick), pairs(full), `seed ${seed}: ${JSON.stringify(request)}`);
+      if (!quick.isTotalExact) cutShort++;
     }
   }
+  if (IS_SHORT_FORM) assertGreater(cutShort, 20);
+}
+
+Deno.test("the best hits by block maxima are those of the full search, with deletes and after merges (seeded)", async () => {
+  for (const seed of drawSeeds([34])) await compareWithFullSearch(seed);
 });
 
-Deno.test("matches, facets and orders are those of a plain list", async () => {
-  const random = randomFrom(SEED + 1);
+async function compareWithList(seed) {
+  const random = randomFrom(seed);
   const model = new Map();
   await using index = await SearchIndex.open(undefined, { fields: FIELDS });
   await build(random, index, model, IS_SOAK ? 12_000 : 300);
   assertEquals(await index.count(), model.size);
-  for (let i = 0; i < (IS_SOAK ? 1_000 : 40); i++) {
+  let withMatches = 0;
+  for (let i = 0; i < (IS_SOAK ? 60 : 40); i++) {
     if (i === 20) await index.merge();
     const query = JSON.parse(JSON.stringify(makeQuery(random)).replaceAll('"slop":2', '"slop":0'));
-    const message = `seed ${SEED}: ${JSON.stringify(query)}`;
+    const message = `seed ${seed}: ${JSON.stringify(query)}`;
     const expected = [...model].filter(([, document]) => matches(query, document));
     const field = random.pick(["tag", "size", "price"]);
     const descending = random.below(2) === 0;
@@ -108,6 +115,7 @@ Deno.test("matches, facets and orders are those of a plain list", async () => {
       },
     });
     assertEquals(result.total, expected.length, message);
+    if (result.total > 0) withMatches++;
     const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
     const keyOf = (document) => list(document[field]).toSorted(compare).at(descending ? -1 : 0);
     const sorted = expected.toSorted(([, a], [, b]) => {
@@ -132,30 +140,42 @@ Deno.test("matches, facets and orders are those of a plain list", async () => {
       message,
     );
   }
+  if (IS_SHORT_FORM) assertGreater(withMatches, 20);
+}
+
+Deno.test("matches, facets and orders are those of a plain list (seeded)", async () => {
+  for (const seed of drawSeeds([35])) await compareWithList(seed);
 });
 
-Deno.test("scores after updates and deletes are those of an index that never had them", async () => {
-  const random = randomFrom(SEED + 2);
+async function compareWithFreshIndex(seed) {
+  const random = randomFrom(seed);
   const model = new Map();
   await using worn = await SearchIndex.open(undefined, { fields: FIELDS });
   await using fresh = await SearchIndex.open(undefined, { fields: FIELDS });
   await build(random, worn, model, IS_SOAK ? 900 : 300);
   await fresh.bulk(Array.from(model, ([id, document]) => ({ type: "put", id, document })));
-  assert(worn.stats().deleted > 0);
+  if (IS_SHORT_FORM) assert(worn.stats().deleted > 0);
+  let hits = 0;
   for (let i = 0; i < (IS_SOAK ? 100 : 30); i++) {
     const query = makeQuery(random);
     const result = await worn.search({ query, explain: true });
     assertEquals(
       pairs(result),
       pairs(await fresh.search({ query })),
-      `seed ${SEED}: ${JSON.stringify(query)}`,
+      `seed ${seed}: ${JSON.stringify(query)}`,
     );
     for (const { score, explanation } of result.hits) assertAlmostEquals(explanation.value, score);
+    hits += result.hits.length;
   }
+  if (IS_SHORT_FORM) assertGreater(hits, 100);
+}
+
+Deno.test("scores after updates and deletes are those of an index that never had them (seeded)", async () => {
+  for (const seed of drawSeeds([36])) await compareWithFreshIndex(seed);
 });
 
-Deno.test("pages by cursor neither repeat nor lose a hit, in any order and across a merge", async () => {
-  const random = randomFrom(SEED + 3);
+async function checkPages(seed) {
+  const random = randomFrom(seed);
   await using index = await SearchIndex.open(undefined, { fields: FIELDS });
   const orders = [
     [],
@@ -176,19 +196,24 @@ Deno.test("pages by cursor neither repeat nor lose a hit, in any order and acros
       if (paged.push(...page.hits) === 21) await index.merge();
       page = await index.search({ ...request, limit: 7, after: paged.at(-1).cursor });
     }
-    assert(paged.length > 50);
+    if (IS_SHORT_FORM) assert(paged.length > 50);
     assertEquals(paged, whole.hits, JSON.stringify(sort));
   }
+}
+
+Deno.test("pages by cursor neither repeat nor lose a hit, in any order and across a merge (seeded)", async () => {
+  for (const seed of drawSeeds([37])) await checkPages(seed);
 });
 
-Deno.test("filters, least scores and limits on counting act as they would on a list of all matches", async () => {
-  const random = randomFrom(SEED + 4);
+async function checkFilters(seed) {
+  const random = randomFrom(seed);
   const model = new Map();
   await using index = await SearchIndex.open(undefined, { fields: FIELDS });
   await build(random, index, model, 200);
   const sometimes = (value) => random.below(3) === 0 ? value : undefined;
+  const exactness = new Set();
 
-  for (let i = 0; i < (IS_SOAK ? 5_000 : 160); i++) {
+  for (let i = 0; i < 160; i++) {
     // Segments without deletes have shortcuts of their own.
     if (i === 80) await index.merge({ maxSegments: 2 });
     const query = random.pick([makeQuery(random), "w1", "w1 w2", { type: "all" }]);
@@ -205,7 +230,7 @@ Deno.test("filters, least scores and limits on counting act as they would on a l
       facets: sometimes({ all: { type: "filter", query: { type: "all" } } }),
     }));
     const { limit, sort, countUpTo, minScore = 0, stopAfter, postFilter, facets } = request;
-    const message = `seed ${SEED}: ${JSON.stringify(request)}`;
+    const message = `seed ${seed}: ${JSON.stringify(request)}`;
 
     const scored = all.filter(({ score }) => score >= minScore);
     const passing = scored.filter(({ id }) => !postFilter || matches(postFilter, model.get(id)));
@@ -214,9 +239,15 @@ Deno.test("filters, least scores and limits on counting act as they would on a l
     const ranked = sort ? byOrder : counted.toSorted((a, b) => b.score - a.score);
 
     const result = await index.search(request);
+    exactness.add(result.isTotalExact);
     assertEquals(pairs(result), pairs({ hits: ranked.slice(0, limit) }), message);
     if (result.isTotalExact) assertEquals(result.total, counted.length, message);
     else assert(countUpTo < result.total && result.total <= counted.length, message);
     if (facets && !stopAfter) assertEquals(result.facets.all.count, scored.length, message);
   }
+  if (IS_SHORT_FORM) assertEquals(exactness, new Set([false, true]));
+}
+
+Deno.test("filters, least scores and limits on counting act as they would on a list of all matches (seeded)", async () => {
+  for (const seed of drawSeeds([38])) await checkFilters(seed);
 });

@@ -2,6 +2,7 @@
 /** Numbers in the library keep their digits. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { JsonNumber } from "../../parser/json/mod.ts";
 import { randomFrom } from "./_test_corpus.ts";
 import { SearchError, SearchIndex } from "./mod.ts";
@@ -9,8 +10,8 @@ import { SearchError, SearchIndex } from "./mod.ts";
 const BIG = "1234567890123456789";
 const ascending = (a: bigint, b: bigint) => Number(a - b);
 
-Deno.test("longs agree with a model of bigints, in old and new segments and after a merge", async () => {
-  const random = randomFrom(7);
+async function compareWithBigints(seed) {
+  const random = randomFrom(seed);
   const centres = [0n, 2n ** 53n, -(2n ** 53n), BigInt(BIG), 2n ** 63n - 700n, 700n - 2n ** 63n];
   const pick = (count: number) =>
     centres[random.below(count)] + BigInt((random.below(7) - 3) * (random.below(2) ? 1 : 200));
@@ -77,6 +78,10 @@ Deno.test("longs agree with a model of bigints, in old and new segments and afte
     );
     await index.merge();
   }
+}
+
+Deno.test("longs agree with a model of bigints, in old and new segments and after a merge (seeded)", async () => {
+  for (const seed of drawSeeds([7])) await compareWithBigints(seed);
 });
 
 Deno.test("ids, documents and updates keep the digits of JSON text", async () => {

@@ -3,10 +3,12 @@ import {
   assert,
   assertAlmostEquals,
   assertEquals,
+  assertGreater,
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { randomFrom } from "./_test_corpus.ts";
 import { SearchError, SearchIndex } from "./mod.ts";
 
@@ -123,13 +125,14 @@ function distance(a, b, swaps) {
   return rows[a.length][b.length];
 }
 
-Deno.test("the Levenshtein automaton finds what the table of distances finds", async () => {
-  const { many, pick, below } = randomFrom(5);
+async function compareWithDistances(seed) {
+  const { many, pick, below } = randomFrom(seed);
   const word = () => many(1, 6, () => pick(["a", "b", "c", "\uff21", "😀"]));
   const words = many(600, 600, word);
   await using index = await SearchIndex.open(undefined, { fields: { key: "keyword" } });
   await index.put("1", { key: words.map((one) => one.join("")) });
   using snapshot = index.snapshot();
+  let found = 0;
   for (let i = 0; i < 100; i++) {
     const [wanted, options] = [word(), {
       fuzziness: below(3),
@@ -144,7 +147,13 @@ Deno.test("the Levenshtein automaton finds what the table of distances finds", a
       new Map(close),
       JSON.stringify([wanted, options]),
     );
+    found += similar.length;
   }
+  assertGreater(found, 100);
+}
+
+Deno.test("the Levenshtein automaton finds what the table of distances finds (seeded)", async () => {
+  for (const seed of drawSeeds([5])) await compareWithDistances(seed);
 });
 
 Deno.test("a fuzzy match prefers the exact word to a rare misspelling", async () => {

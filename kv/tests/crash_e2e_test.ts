@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Database } from "../mod.ts";
 
@@ -16,14 +17,14 @@ for (let i = Number(from); ; i++) {
   Deno.stdout.writeSync(bytes(i + "\\n"));
 }`;
 
-ifAllowed.test("`Database` keeps every acknowledged batch, whole, when its process is killed", async () => {
+async function killRepeatedly(seed: number): Promise<void> {
   const path = await Deno.makeTempDir();
   const module = import.meta.resolve("../mod.ts");
   const map = new URL("../../.ci/std_npm.json", import.meta.url).pathname;
   const script = `${path}.ts`;
   await Deno.writeTextFile(script, WRITER);
   let acknowledged = -1;
-  for (let round = 0; round < (IS_SOAK ? 100 : 4); round++) {
+  for (let round = 0; round < (IS_SOAK ? 10 : 4); round++) {
     const child = new Deno.Command(Deno.execPath(), {
       args: [
         "run",
@@ -39,7 +40,7 @@ ifAllowed.test("`Database` keeps every acknowledged batch, whole, when its proce
       stdout: "piped",
     }).spawn();
     let output = "";
-    const stop = acknowledged + (round % 2 ? 250 : 50) + round * 37 % 300;
+    const stop = acknowledged + (round % 2 ? 250 : 50) + (seed * 11 + round) * 37 % 300;
     for await (const chunk of child.stdout) {
       output += text(chunk);
       if (Number(output.trim().split("\n").at(-1)) < stop) continue;
@@ -67,4 +68,8 @@ ifAllowed.test("`Database` keeps every acknowledged batch, whole, when its proce
   }
   await Deno.remove(script);
   await Deno.remove(path, { recursive: true });
+}
+
+ifAllowed.test("`Database` keeps every acknowledged batch, whole, when its process is killed (seeded)", async () => {
+  for (const seed of drawSeeds([0])) await killRepeatedly(seed);
 });

@@ -1,8 +1,8 @@
 // Slow: it opens a store again after each of many faults.
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { crc32c, maskCrc } from "../../_internal/bytes/crc32c.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { readFixed32, writeFixed32 } from "../_bytes.ts";
 import { snappyDecompress } from "../snappy.ts";
 import {
@@ -72,25 +72,24 @@ async function readAll(
   }
 }
 
-Deno.test("`Database` answers bit flips and truncations with `CorruptionError` or the truth", async () => {
+Deno.test("`Database` answers bit flips and truncations with `CorruptionError` or the truth (seeded)", async () => {
   const origin = await sample();
-  const first = chooseSeed(7);
   let refused = 0;
-  for (let run = 0; run < (IS_SOAK ? 20_000 : 100); run++) {
-    const next = randomIntegers(first + run);
+  for (const seed of drawSeeds(100, { first: 7 })) {
+    const next = randomIntegers(seed);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = data.slice(0, next(3) === 0 ? next(data.length) : data.length);
     if (damaged.length > 0 && next(4) > 0) damaged[next(damaged.length)]! ^= 1 << next(8);
-    if (next(10) === 0) crypto.getRandomValues(damaged);
+    if (next(10) === 0) damaged.set(damaged.map(() => next(256)));
     try {
       const entries = await readAll(restore(origin, name, damaged));
       if (entries === undefined) refused++;
       else for (const [key, value] of entries) assertEquals(value, origin.values.get(key));
     } catch (error) {
-      throw new Error(`run ${first + run}, ${name}`, { cause: error });
+      throw new Error(`seed ${seed}, ${name}`, { cause: error });
     }
   }
-  assert(refused > 20, `${refused} refusals`);
+  if (IS_SHORT_FORM) assert(refused > 20, `${refused} refusals`);
 });
 
 /** Changes bytes of records or blocks and mends their sums, so that what is inside gets parsed. */
@@ -127,26 +126,28 @@ function forge(name: string, data: Uint8Array, next: (limit: number) => number):
   return forged;
 }
 
-Deno.test("`Database` answers forged records and blocks with values or `CorruptionError`", async () => {
+Deno.test("`Database` answers forged records and blocks with values or `CorruptionError` (seeded)", async () => {
   const origin = await sample();
-  const first = chooseSeed(3);
   const targets = origin.files.filter(({ name }) => name !== "CURRENT");
-  for (let run = 0; run < (IS_SOAK ? 10_000 : 100); run++) {
-    const next = randomIntegers(first + run);
+  const outcomes = new Set<string>();
+  for (const seed of drawSeeds(100, { first: 3 })) {
+    const next = randomIntegers(seed);
     const { name, data } = targets[next(targets.length)]!;
     try {
-      await readAll(restore(origin, name, forge(name, data, next)), true);
+      const entries = await readAll(restore(origin, name, forge(name, data, next)), true);
+      outcomes.add(entries === undefined ? "refused" : "read");
     } catch (error) {
-      throw new Error(`run ${first + run}, ${name}`, { cause: error });
+      throw new Error(`seed ${seed}, ${name}`, { cause: error });
     }
   }
+  if (IS_SHORT_FORM) assertEquals(outcomes, new Set(["read", "refused"]));
 });
 
-Deno.test("`Database.repair()` makes something that opens of any damage", async () => {
+Deno.test("`Database.repair()` makes something that opens of any damage (seeded)", async () => {
   const origin = await sample();
-  const first = chooseSeed(5);
-  for (let run = 0; run < (IS_SOAK ? 3000 : 40); run++) {
-    const next = randomIntegers(first + run);
+  let repaired = 0;
+  for (const seed of drawSeeds(40, { first: 5 })) {
+    const next = randomIntegers(seed);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = next(2) === 0 ? forge(name, data, next) : data.slice(0, next(data.length));
     const fileSystem = restore(origin, name, damaged);
@@ -155,11 +156,13 @@ Deno.test("`Database.repair()` makes something that opens of any damage", async 
       await using db = await Database.open("/db", { fileSystem });
       assertEquals((await db.verify()).problems, []);
       assert([...db.keys()].length > 0);
+      repaired++;
     } catch (error) {
       if (error instanceof ComparatorError) continue; // the name of the order was forged
-      throw new Error(`run ${first + run}, ${name}`, { cause: error });
+      throw new Error(`seed ${seed}, ${name}`, { cause: error });
     }
   }
+  if (IS_SHORT_FORM) assertGreater(repaired, 30);
 });
 
 Deno.test("`snappyDecompress()` refuses what claims more than it can hold before allocating", () => {

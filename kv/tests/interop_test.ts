@@ -1,8 +1,8 @@
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { Database, type Operation } from "../mod.ts";
 
 type Model = Map<string, Uint8Array>;
@@ -83,10 +83,8 @@ async function theirs(path: string): Promise<unknown> {
   return entries.map(([key, value]) => [hex(key), hex(value)]);
 }
 
-Deno.test("`Database` and classic-level read each other's databases, closed and not", async () => {
-  const first = chooseSeed(3);
-  for (let run = 0; run < (IS_SOAK ? 50 : 1); run++) {
-    const seed = first + run;
+Deno.test("`Database` and classic-level read each other's databases, closed and not (seeded)", async () => {
+  for (const seed of drawSeeds([3])) {
     try {
       const next = randomIntegers(seed);
       const shape = next(6);

@@ -3,15 +3,14 @@
  * Random operations on a database and on a sorted map, which have to agree on every answer: reads,
  * iterators in both directions with bounds and seek, snapshots, batches, ranges that are deleted,
  * namespaces, transactions, the stream of commits, compactions, copies, sorted runs, and all of it
- * over reopening with other options. 3,000 operations, or 1,000,000 with `GROUNDWORK_SOAK=1`;
- * `GROUNDWORK_SEED` repeats a run.
+ * over reopening with other options.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { chooseSeed } from "../../_internal/testing/random.ts";
 import { runtimeHas } from "../../_internal/runtime_has.ts";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   codecs,
@@ -22,8 +21,7 @@ import {
   type Snapshot,
 } from "../mod.ts";
 
-const OPERATIONS = IS_SOAK ? 1_000_000 : rounds(3_000);
-const SEED = chooseSeed();
+const OPERATIONS = IS_SOAK ? 20_000 : rounds(3_000);
 
 /** Keys and values of the model are strings of one character a byte. */
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, "latin1"));
@@ -483,8 +481,9 @@ class ModelTest {
     try {
       for (; this.#count < operations; this.#count++) await this.#step();
       this.#checkEverything();
+      if (IS_SHORT_FORM) assertGreater(this.#map.entries.length, 20);
     } catch (error) {
-      throw new Error(`GROUNDWORK_SEED=${SEED}, operation ${this.#count}`, { cause: error });
+      throw new Error(`operation ${this.#count}`, { cause: error });
     } finally {
       Date.now = now;
       this.#closeAll();
@@ -494,14 +493,15 @@ class ModelTest {
 }
 
 for (const ttl of [false, true]) {
-  const count = OPERATIONS.toLocaleString("en-US");
   const lifetimes = ttl ? ", some with lifetimes" : "";
-  ifAllowed.test(`\`Database\` agrees with a sorted map on ${count} random operations${lifetimes}`, async () => {
-    const path = await Deno.makeTempDir();
-    try {
-      await new ModelTest(path, random(SEED), ttl).run(OPERATIONS);
-    } finally {
-      await Deno.remove(path, { recursive: true });
+  ifAllowed.test(`\`Database\` agrees with a sorted map on random operations${lifetimes} (seeded)`, async () => {
+    for (const seed of drawSeeds(1)) {
+      const path = await Deno.makeTempDir();
+      try {
+        await new ModelTest(path, random(seed), ttl).run(OPERATIONS);
+      } finally {
+        await Deno.remove(path, { recursive: true });
+      }
     }
   });
 }

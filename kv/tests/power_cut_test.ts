@@ -1,8 +1,9 @@
 // Slow: it opens a store again after each of many faults.
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   Database,
@@ -189,11 +190,10 @@ async function check(
   );
 }
 
-ifAllowed.test("`Database` opens after any power cut with every durable batch and no half one", async () => {
-  const first = chooseSeed(11);
-  const [runs, cuts] = IS_SOAK ? [250, 40] : [rounds(3), 20];
-  for (let run = 0; run < runs; run++) {
-    const seed = first + run;
+ifAllowed.test("`Database` opens after any power cut with every durable batch and no half one (seeded)", async () => {
+  const cuts = IS_SOAK ? 40 : 20;
+  let unsyncedCuts = 0;
+  for (const seed of drawSeeds(rounds(3), { first: 11 })) {
     const fileSystem = new MemoryFileSystem();
     const fail = (error: unknown) => {
       throw new Error(`seed ${seed}`, { cause: error });
@@ -204,7 +204,7 @@ ifAllowed.test("`Database` opens after any power cut with every durable batch an
       120,
       fail,
       undefined,
-      run % 2 ? "thread" : "worker",
+      seed % 2 ? "worker" : "thread",
     );
     const next = randomIntegers(seed + 1e6);
     for (let cut = 0; cut < cuts; cut++) {
@@ -214,6 +214,7 @@ ifAllowed.test("`Database` opens after any power cut with every durable batch an
         choices.push(next(outcomes));
         return choices.at(-1)!;
       }, changes);
+      if (choices.length > 0) unsyncedCuts++;
       try {
         await check(crashed, history, changes);
         // What recovery wrote is durable as well: a second cut changes nothing that was there.
@@ -224,16 +225,17 @@ ifAllowed.test("`Database` opens after any power cut with every durable batch an
       }
     }
   }
+  if (IS_SHORT_FORM) assertGreater(unsyncedCuts, 0);
 });
 
-Deno.test("`Database` keeps readers alive and loses nothing when any call fails", async () => {
-  const seed = 5;
+async function failEachCall(seed: number): Promise<void> {
   const steps = 60;
   const whole = new MemoryFileSystem();
   await work(whole, seed, steps, (error) => {
     throw error;
   });
   const stride = IS_SOAK ? 1 : Math.ceil(whole.calls / rounds(20));
+  let errors = 0;
   for (const kind of ["EIO", "ENOSPC", "short"] as const) {
     for (let index = 0; index < whole.calls; index += stride) {
       const fileSystem = new MemoryFileSystem();
@@ -246,7 +248,7 @@ Deno.test("`Database` keeps readers alive and loses nothing when any call fails"
       const next = randomIntegers(index);
       const compaction = next(3) === 0 ? "worker" : "thread";
       try {
-        const history = await work(fileSystem, seed, steps, () => {}, failure, compaction);
+        const history = await work(fileSystem, seed, steps, () => errors++, failure, compaction);
         fileSystem.fail = undefined;
         await check(fileSystem.crash(() => 1), history, Infinity);
         await check(fileSystem.crash(next), history, Infinity);
@@ -257,6 +259,11 @@ Deno.test("`Database` keeps readers alive and loses nothing when any call fails"
       }
     }
   }
+  assertGreater(errors, 0);
+}
+
+Deno.test("`Database` keeps readers alive and loses nothing when any call fails (seeded)", async () => {
+  for (const seed of drawSeeds([5])) await failEachCall(seed);
 });
 
 Deno.test("`MemoryFileSystem.crash()` loses what is not synced and keeps what is", () => {

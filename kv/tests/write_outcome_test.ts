@@ -2,8 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { serve } from "../../web/server/mod.ts";
 import { LogClient, LogStore } from "../logs/mod.ts";
 import { Database, MemoryFileSystem } from "../mod.ts";
@@ -32,10 +31,9 @@ async function writeWithFailures(db, fileSystem, random) {
   return await Promise.all(outcomes);
 }
 
-Deno.test("a failed write is absent after a power cut, or its error says otherwise", async () => {
+Deno.test("a failed write is absent after a power cut, or its error says otherwise (seeded)", async () => {
   const seen = new Set();
-  const firstSeed = chooseSeed();
-  for (let seed = firstSeed; seed < firstSeed + (IS_SOAK ? 3_000 : 60); seed++) {
+  for (const seed of drawSeeds(60)) {
     const random = new Random(seed);
     const fileSystem = new MemoryFileSystem();
     await using db = await Database.open("/db", { fileSystem, memtableBytes: 700_000 });
@@ -51,7 +49,7 @@ Deno.test("a failed write is absent after a power cut, or its error says otherwi
       assertEquals(isThere, outcome === "durable", `seed ${seed}: key ${key} was ${outcome}`);
     }
   }
-  assertEquals([...seen].sort(), ["durable", "refused", "unknown", "written"]);
+  if (IS_SHORT_FORM) assertEquals([...seen].sort(), ["durable", "refused", "unknown", "written"]);
 });
 
 const WRITERS = [

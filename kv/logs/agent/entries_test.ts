@@ -5,8 +5,10 @@ import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { EFFORT, found } from "../_test_helpers.ts";
+import { found } from "../_test_helpers.ts";
 import { LogServer } from "../mod.ts";
 import { findTime } from "./_line_time.ts";
 import { setUp } from "./_test_rig.ts";
@@ -192,20 +194,24 @@ ifAllowed.test("LogAgent marks Docker's pieces that exceed max_line_size or lack
   ]);
 });
 
-ifAllowed.test("LogAgent neither loses nor doubles a line of streams that keep overlapping", async () => {
-  const random = randomIntegers(1), texts = { stdout: "", stderr: "" };
-  const count = EFFORT > 1 ? 6000 : 800;
-  const records = Array.from({ length: count }, (_, i) => {
-    const stream = random(2) ? "stdout" : "stderr";
-    const log = `${random(3) ? " at" : "2025-"} ${i}${random(5) || i > count - 100 ? "\n" : ""}`;
-    texts[stream] += log;
-    return docker(log, stream);
-  });
-  const source = { parser: DOCKER, multiline: { start: "^2025-" } };
-  const { entries } = await ship(records, source, { max_batch_size: "4KB" });
-  for (const [stream, text] of Object.entries(texts)) {
-    const lines = entries.filter(({ labels }) => labels.stream === stream).map(({ line }) => line);
-    assertEquals(lines, text.trimEnd().split(/\n(?=2025-)/), "seed 1");
+ifAllowed.test("LogAgent neither loses nor doubles a line of streams that keep overlapping (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed), texts = { stdout: "", stderr: "" };
+    const count = IS_SOAK ? 6000 : 800;
+    const records = Array.from({ length: count }, (_, i) => {
+      const stream = random(2) ? "stdout" : "stderr";
+      const log = `${random(3) ? " at" : "2025-"} ${i}${random(5) || i > count - 100 ? "\n" : ""}`;
+      texts[stream] += log;
+      return docker(log, stream);
+    });
+    const source = { parser: DOCKER, multiline: { start: "^2025-" } };
+    const { entries } = await ship(records, source, { max_batch_size: "4KB" });
+    for (const [stream, text] of Object.entries(texts)) {
+      const lines = entries.filter(({ labels }) => labels.stream === stream).map(({ line }) =>
+        line
+      );
+      assertEquals(lines, text.trimEnd().split(/\n(?=2025-)/), `seed ${seed}`);
+    }
   }
 });
 

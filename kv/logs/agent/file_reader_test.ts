@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -7,7 +7,7 @@ import { rounds } from "../../../_internal/testing/depth.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { EFFORT } from "../_test_helpers.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { FileReader, type FileReaderOptions, type ReadRules } from "./_file_reader.ts";
 import type { Position } from "./_followed_file.ts";
 
@@ -524,8 +524,9 @@ function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean)
   yield fs.rmSync(rig.path(name));
 }
 
-ifAllowed.test("FileReader reads each line once, whenever it looks or restarts during rotations", async () => {
-  for (let seed = 1; seed <= (EFFORT > 1 ? 96 : rounds(4)); seed++) {
+ifAllowed.test("FileReader reads each line once, whenever it looks or restarts during rotations (seeded)", async () => {
+  let linesRead = 0;
+  for (const seed of drawSeeds(rounds(4))) {
     const random = randomIntegers(seed * 7919);
     using rig = new Rig(seed % 3 === 0 ? "app.log*" : "app.log", {}, {
       maxOpenFiles: 1 + random(6),
@@ -551,5 +552,7 @@ ifAllowed.test("FileReader reads each line once, whenever it looks or restarts d
     read.push(...await rig.read(), ...await rig.read());
     assertEquals(read.toSorted(), written.toSorted(), `seed ${seed}`);
     assert(rig.problems.length === 0, `seed ${seed}: ${rig.problems}`);
+    linesRead += read.length;
   }
+  if (IS_SHORT_FORM) assertGreater(linesRead, 20);
 });

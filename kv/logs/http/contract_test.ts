@@ -3,8 +3,9 @@ import * as fs from "node:fs";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { serverContract } from "../../../_internal/testing/server_contract.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { storeContract } from "../../../_internal/testing/store_contract.ts";
-import { EFFORT, texts } from "../_test_helpers.ts";
+import { texts } from "../_test_helpers.ts";
 import { LogClient, LogServer } from "../mod.ts";
 
 async function connect(url: string, ca?: string, token?: string) {
@@ -91,7 +92,7 @@ serverContract({
 
 const READS = [
   "/logs/v1/search?format=raw",
-  ...EFFORT > 1
+  ...IS_SOAK
     ? [
       "/logs/v1/search?pattern=^1499&before=1000",
       "/logs/v1/facets",

@@ -1,7 +1,8 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import { EFFORT, found, NOW, openStore, texts } from "../_test_helpers.ts";
+import { found, NOW, openStore, texts } from "../_test_helpers.ts";
 import { LogsError, type LogStore } from "../mod.ts";
 import { literalsOf } from "./_literals.ts";
 import { parseQuery } from "./parse.ts";
@@ -227,23 +228,26 @@ Deno.test("LogQL's metric queries aggregate over windows that leave out their st
   }]);
 });
 
-Deno.test("a range query has the values of the instant queries at its steps", async () => {
-  await using logs = await openStore();
-  const random = randomIntegers(3), times = Array.from({ length: 200 }, () => NOW - random(100));
-  await logs.write({ app: "a" }, times.map((time) => ({ time, line: "" })));
-  for (const [rangeMs, stepMs] of [[7, 7], [3, 10], [25, 4], [500, 9]] as const) {
-    const [series] = (await logs.query(`count_over_time({}[${rangeMs}ms])`, {
-      from: NOW - 80,
-      to: NOW + 30,
-      stepMs,
-    })).series;
-    for (let endMs = NOW - 80; endMs <= NOW + 30; endMs += stepMs) {
-      const expected = times.filter((time) => time > endMs - rangeMs && time <= endMs).length;
-      assertEquals(
-        series!.values[series!.timesMs.indexOf(endMs)] ?? 0,
-        expected,
-        `${rangeMs} by ${stepMs}`,
-      );
+Deno.test("a range query has the values of the instant queries at its steps (seeded)", async () => {
+  for (const seed of drawSeeds([3])) {
+    await using logs = await openStore();
+    const random = randomIntegers(seed),
+      times = Array.from({ length: 200 }, () => NOW - random(100));
+    await logs.write({ app: "a" }, times.map((time) => ({ time, line: "" })));
+    for (const [rangeMs, stepMs] of [[7, 7], [3, 10], [25, 4], [500, 9]] as const) {
+      const [series] = (await logs.query(`count_over_time({}[${rangeMs}ms])`, {
+        from: NOW - 80,
+        to: NOW + 30,
+        stepMs,
+      })).series;
+      for (let endMs = NOW - 80; endMs <= NOW + 30; endMs += stepMs) {
+        const expected = times.filter((time) => time > endMs - rangeMs && time <= endMs).length;
+        assertEquals(
+          series!.values[series!.timesMs.indexOf(endMs)] ?? 0,
+          expected,
+          `${rangeMs} by ${stepMs}`,
+        );
+      }
     }
   }
 });
@@ -315,7 +319,7 @@ Deno.test("LogQL says where a query is wrong, and throws nothing else for any te
   assertEquals(await texts(logs, { pattern: "(a*)*a+b" }), []);
 });
 
-Deno.test("the literals of a regular expression are in every text that it matches", () => {
+Deno.test("the literals of a regular expression are in every text that it matches (seeded)", () => {
   const atoms = [
     "a",
     "b",
@@ -346,23 +350,28 @@ Deno.test("the literals of a regular expression are in every text that it matche
     "\\Qa|\\E",
     "]",
   ];
-  const random = randomIntegers(1),
-    pick = (items: readonly string[], most: number) =>
-      Array.from({ length: 1 + random(most) }, () => items[random(items.length)]).join("");
-  for (let round = 0; round < (EFFORT > 1 ? 10_000 : 200); round++) {
-    const pattern = pick(atoms, 5);
-    let regexp: Re2;
-    try {
-      regexp = new Re2(pattern);
-    } catch {
-      continue;
-    }
-    const literals = literalsOf(pattern);
-    for (let i = 0; literals && i < 20; i++) {
-      const text = pick([..."aabbcA.{]|"], 5),
-        has = (part: string) => (literals.ignoreCase ? text.toLowerCase() : text).includes(part);
-      const passes = literals.texts.some(has) && literals.others.every(has);
-      assert(regexp.test(text) ? passes : !passes || !literals.isExact, `${pattern} on ${text}`);
+  let matches = 0;
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed),
+      pick = (items: readonly string[], most: number) =>
+        Array.from({ length: 1 + random(most) }, () => items[random(items.length)]).join("");
+    for (let round = 0; round < 200; round++) {
+      const pattern = pick(atoms, 5);
+      let regexp: Re2;
+      try {
+        regexp = new Re2(pattern);
+      } catch {
+        continue;
+      }
+      const literals = literalsOf(pattern);
+      for (let i = 0; literals && i < 20; i++) {
+        const text = pick([..."aabbcA.{]|"], 5),
+          has = (part: string) => (literals.ignoreCase ? text.toLowerCase() : text).includes(part);
+        const passes = literals.texts.some(has) && literals.others.every(has);
+        assert(regexp.test(text) ? passes : !passes || !literals.isExact, `${pattern} on ${text}`);
+        if (regexp.test(text)) matches++;
+      }
     }
   }
+  if (IS_SHORT_FORM) assertGreater(matches, 20);
 });

@@ -1,6 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { EFFORT } from "../_test_helpers.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { decodeChunk, defaultCodec, encodeChunk, splitIntoChunks } from "./chunk.ts";
 import { Entry, parseNanoseconds, Stream } from "./entry.ts";
 import { verified } from "./_framing.ts";
@@ -25,8 +25,9 @@ const PIECES = [
   "9 ".repeat(18),
 ];
 
-Deno.test("a chunk gives back its lines, and no shortcut hides a line that has a needle", () => {
-  for (let seed = 1; seed <= 6 * EFFORT; seed++) {
+Deno.test("a chunk gives back its lines, and no shortcut hides a line that has a needle (seeded)", () => {
+  let needlesFound = 0;
+  for (const seed of drawSeeds(6)) {
     const random = randomIntegers(Math.imul(seed, 0x9e37_79b1)),
       stream = new Stream(["source", "a"]);
     const text = () =>
@@ -62,8 +63,10 @@ Deno.test("a chunk gives back its lines, and no shortcut hides a line that has a
         message,
       );
       assertEquals(needle.passes(filter!) || !entries.some(has), true, message);
+      if (entries.some(has)) needlesFound++;
     }
   }
+  if (IS_SHORT_FORM) assertGreater(needlesFound, 60);
 });
 
 Deno.test("decodeChunk() leaves out the lines that lack a needle, and the text on request", () => {

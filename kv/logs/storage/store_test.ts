@@ -4,17 +4,10 @@ import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts"
 import { readContents } from "../../../_internal/disk/read_contents.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { storeOf } from "../_internals.ts";
-import {
-  EFFORT,
-  found,
-  linesIn,
-  NOW,
-  numbered,
-  openStore,
-  surroundings,
-  texts,
-} from "../_test_helpers.ts";
+import { found, linesIn, NOW, numbered, openStore, surroundings, texts } from "../_test_helpers.ts";
 import { LogsError, type LogStore } from "../mod.ts";
 import { Entry } from "./entry.ts";
 
@@ -34,36 +27,41 @@ function overwrite(fileSystem: MemoryFileSystem, path: string, bytes: Uint8Array
   file.close();
 }
 
-Deno.test("a power cut at any step loses no acknowledged batch, and a repeated one is stored once", async () => {
+Deno.test("a power cut at any step loses no acknowledged batch, and a repeated one is stored once (seeded)", async () => {
   const fileSystem = new MemoryFileSystem(),
     limits = { maxHeadBytes: 1_000 },
     acknowledgedAt: number[] = [];
-  const batches = EFFORT > 1 ? 7 : 3;
+  const batches = IS_SOAK ? 7 : 3;
   {
     await using logs = await openStore({ fileSystem, limits }, "/logs");
     for (let batch = 0; batch < batches; batch++) {
       acknowledgedAt.push(await send(logs, batch).then(() => fileSystem.changes));
     }
   }
-  for (let at = 0; at <= fileSystem.changes; at++) {
-    for (let seed = EFFORT * at; seed < EFFORT * (at + 1); seed++) {
-      const after = fileSystem.crash(
-          seed % 3 === 0 ? () => 0 : randomIntegers(Math.imul(seed, 0x9e37_79b1)),
-          at,
-        ),
-        message = `cut at ${at}, seed ${seed}`;
-      await using logs = await openStore({ fileSystem: after, limits }, "/logs");
-      for (const [batch, changes] of acknowledgedAt.entries()) {
-        const { isDuplicate } = await send(logs, batch);
-        assert(isDuplicate || changes > at, message);
-      }
-      assertEquals(await texts(logs), numbered(5 * batches), message);
+
+  const outcomes = new Set<boolean>();
+  for (const seed of drawSeeds(fileSystem.changes + 1, { first: 0 })) {
+    const at = seed % (fileSystem.changes + 1);
+    const pass = Math.floor(seed / (fileSystem.changes + 1));
+    const losesAll = (at + pass) % 3 === 0;
+    const after = fileSystem.crash(
+        losesAll ? () => 0 : randomIntegers(Math.imul(seed, 0x9e37_79b1)),
+        at,
+      ),
+      message = `cut at ${at}, seed ${seed}`;
+    await using logs = await openStore({ fileSystem: after, limits }, "/logs");
+    for (const [batch, changes] of acknowledgedAt.entries()) {
+      const { isDuplicate } = await send(logs, batch);
+      assert(isDuplicate || changes > at, message);
+      outcomes.add(isDuplicate);
     }
+    assertEquals(await texts(logs), numbered(5 * batches), message);
   }
+  if (IS_SHORT_FORM) assertEquals(outcomes, new Set([false, true]));
 });
 
 Deno.test("a failure of any call to the disk loses nothing and doubles nothing", async () => {
-  const batches = EFFORT > 1 ? 5 : 3;
+  const batches = IS_SOAK ? 5 : 3;
   for (let failing = 0, hasFailed = true; hasFailed; failing++) {
     const fileSystem = new MemoryFileSystem(),
       options = { fileSystem, limits: { maxHeadBytes: 1_000 }, whenFull: "refuse" } as const;
@@ -185,7 +183,7 @@ Deno.test("damage to any byte of a segment costs one chunk at most, and is repor
     await Promise.all([send(logs, 0), send(logs, 1)]);
   }
   const bytes = fileSystem.contents(path).slice(), counts = new Set<number>();
-  for (let at = 0; at < bytes.length; at += EFFORT > 1 ? 1 : 13) {
+  for (let at = 0; at < bytes.length; at += IS_SOAK ? 1 : 13) {
     overwrite(fileSystem, path, bytes.with(at, bytes[at]! ^ 0x55));
     await using logs = await openStore({ fileSystem }, "/logs");
     const events = (await Array.fromAsync(logs.search({ text: "line" }))).flat(),

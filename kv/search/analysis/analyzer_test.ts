@@ -1,5 +1,6 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { SearchError } from "../errors.ts";
 import { type AnalysisChain, type AnalysisSettings, loadAnalysis } from "./analyzer.ts";
 
@@ -153,12 +154,13 @@ Deno.test("offsets point into the original text, through several character filte
   );
 });
 
-Deno.test("any text gives well-formed terms at positions that never decrease", async () => {
+async function checkRandomTexts(seed: number): Promise<void> {
   const pieces = [..."aZ9 _.'-&<>İΣß東カ́‍️🍵🇩ไ\ud800", "\udc00", "the ", "<b>", "&amp;"];
   const filters =
     "lowercase asciifolding reverse ngram shingle cjk_bigram word_delimiter_graph flatten_graph stop snowball";
-  const random = randomIntegers(1);
+  const random = randomIntegers(seed);
   const pick = <Item>(items: Item[]) => items[random(items.length)]!;
+  let terms = 0;
   for (let round = 0; round < 500; round++) {
     const text = Array.from({ length: 12 }, () => pick(pieces)).join("");
     const chain = {
@@ -174,10 +176,16 @@ Deno.test("any text gives well-formed terms at positions that never decrease", a
     for (const { term, position, start, end } of await analysis.tokens(text, chain)) {
       const isValid = term.isWellFormed() && position >= last && start >= 0 && start <= end &&
         end <= text.length;
-      assert(isValid, `seed 1: ${JSON.stringify([text, chain])}`);
+      assert(isValid, `seed ${seed}: ${JSON.stringify([text, chain])}`);
       last = position;
+      terms++;
     }
   }
+  assertGreater(terms, 500);
+}
+
+Deno.test("any text gives well-formed terms at positions that never decrease (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await checkRandomTexts(seed);
 });
 
 Deno.test("a word or a tag of millions of characters overflows no stack", async () => {

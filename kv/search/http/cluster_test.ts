@@ -3,21 +3,21 @@ import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { placeOf } from "./_cluster.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { idsOf, open, startCluster } from "./_test_client.ts";
 import { compareSearches, makeDocuments, MAPPINGS } from "./_test_random.ts";
 
-const SEARCHES = IS_SOAK ? 3_000 : rounds(10);
-
-ifAllowed.test("three servers have the hits, scores and buckets of one", async () => {
+ifAllowed.test("three servers have the hits, scores and buckets of one (seeded)", async () => {
   await using cluster = await startCluster(3, { limits: { maxIndexes: 1 } });
   await using single = await open();
   for (const client of [single, cluster.clients[0]]) {
     await client.ok("PUT /random", { mappings: MAPPINGS });
     await client.load("random", makeDocuments(60));
   }
-  const seeds = [...Array(SEARCHES).keys()];
-  assertEquals((await compareSearches([cluster.clients[1], single], seeds, false)).slice(0, 3), []);
+
+  for (const seed of drawSeeds(rounds(10), { first: 0 })) {
+    assertEquals(await compareSearches([cluster.clients[1], single], [seed], false), []);
+  }
 });
 
 ifAllowed.test("any server continues a scroll, and ties neither repeat nor lose a hit", async () => {

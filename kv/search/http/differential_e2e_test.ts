@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { findProgram } from "../../../_internal/testing/programs.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Client, open } from "./_test_client.ts";
 import { startOpenSearch } from "./_test_programs.ts";
@@ -12,7 +13,7 @@ const obstacle = !IS_SOAK
   : !findProgram("opensearch") && "needs opensearch";
 
 ifAllowed.test(
-  `10,000 random searches have OpenSearch's hits, scores and buckets${
+  `random searches have OpenSearch's hits, scores and buckets (seeded)${
     obstacle ? ` (ignored: ${obstacle})` : ""
   }`,
   { ignore: Boolean(obstacle) },
@@ -23,7 +24,9 @@ ifAllowed.test(
     await theirs.ok("PUT /random", OPENSEARCH_INDEX);
     await ours.ok("PUT /random", { mappings: MAPPINGS });
     for (const client of [ours, theirs]) await client.load("random", documents);
-    const differences = await compareSearches([ours, theirs], [...Array(10_000).keys()]);
-    assertEquals(differences.slice(0, 5), [], `${differences.length} searches differ`);
+
+    for (const seed of drawSeeds(10_000, { first: 0 })) {
+      assertEquals(await compareSearches([ours, theirs], [seed]), []);
+    }
   },
 );

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertAlmostEquals, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { randomFractions } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { TimeSeriesError } from "../errors.ts";
 import { Matcher } from "../matcher.ts";
 import { ArraySource } from "./_test_source.ts";
@@ -21,8 +21,8 @@ function sourceOf(seriesCount, sampleCount, valueOf = (i) => i) {
 
 const limited = (limits) => new QueryEngine({ limits: { ...DEFAULT_QUERY_LIMITS, ...limits } });
 
-Deno.test("a window that slides gives what each step gives alone", async () => {
-  const next = randomFractions(7), odd = [NaN, Infinity, -Infinity, 1e30, "stale", undefined];
+async function compareWithSingleSteps(seed) {
+  const next = randomFractions(seed), odd = [NaN, Infinity, -Infinity, 1e30, "stale", undefined];
   const source = sourceOf(
     2,
     200,
@@ -42,6 +42,7 @@ Deno.test("a window that slides gives what each step gives alone", async () => {
         }
       }
       const { result } = await engine.run(source, { query, startMs: 0, endMs: 220_000, stepMs });
+      assertEquals(result.length, 2, query);
       assertEquals(
         new Map(result.map(({ labels, values }) => [labels.s, values.map(rounded)])),
         expected,
@@ -49,6 +50,10 @@ Deno.test("a window that slides gives what each step gives alone", async () => {
       );
     }
   }
+}
+
+Deno.test("a window that slides gives what each step gives alone (seeded)", async () => {
+  for (const seed of drawSeeds([7])) await compareWithSingleSteps(seed);
 });
 
 Deno.test("an aggregation holds one series at a time, and a result past the limit is refused", async () => {
@@ -111,24 +116,27 @@ Deno.test("malformed queries get Prometheus' messages", () => {
   }
 });
 
-Deno.test("any sequence of tokens is evaluated or refused with a typed error", async () => {
-  const next = randomFractions(11), engine = new QueryEngine(), source = sourceOf(2, 5);
+Deno.test("any sequence of tokens is evaluated or refused with a typed error (seeded)", async () => {
+  const engine = new QueryEngine(), source = sourceOf(2, 5);
   const words =
     'x x x 1 "s" ( ) ) [5s] [5s:] [ ] {s="0"} , + - </ == bool or on(s) group_left @ offset 1m smoothed ' +
     "sum( topk( rate( scalar( vector( info( label_join( histogram_quantile( step() by";
   const tokens = words.split(" ");
   let evaluated = 0;
-  for (let i = 0; i < (IS_SOAK ? 40_000 : 1_500); i++) {
-    const query = Array.from(
-      { length: 1 + i % 6 },
-      () => tokens[Math.floor(next() * tokens.length)],
-    ).join(" ");
-    await engine.run(source, { query, startMs: 4000 }).then(
-      () => evaluated++,
-      (error) => assert(error instanceof TimeSeriesError, `${query}: ${error.stack}`),
-    );
+  for (const seed of drawSeeds([11])) {
+    const next = randomFractions(seed);
+    for (let i = 0; i < 1_500; i++) {
+      const query = Array.from(
+        { length: 1 + i % 6 },
+        () => tokens[Math.floor(next() * tokens.length)],
+      ).join(" ");
+      await engine.run(source, { query, startMs: 4000 }).then(
+        () => evaluated++,
+        (error) => assert(error instanceof TimeSeriesError, `${query}: ${error.stack}`),
+      );
+    }
   }
-  assert(evaluated > 100);
+  if (IS_SHORT_FORM) assert(evaluated > 100);
 });
 
 Deno.test("a matcher knows the values or the prefix that its pattern needs", () => {

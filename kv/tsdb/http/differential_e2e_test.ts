@@ -7,6 +7,7 @@ import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomFractions } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { writeBody } from "./_test_client.ts";
 import { ask, missing, send, startPrometheus } from "./_test_programs.ts";
 import { TimeSeriesServer } from "./server.ts";
@@ -17,8 +18,8 @@ const RANGE = { start: START_MS / 1000 + 601, end: START_MS / 1000 + 5701, step:
 const TOLERANCE = 1e-5;
 
 /** Counters with resets, gauges and classic histograms, with jitter, a gap and a target that goes. */
-function makeSeries() {
-  const random = randomFractions(1);
+function makeSeries(seed) {
+  const random = randomFractions(seed);
   const all = [];
   for (let host = 0; host < 6; host++) {
     const job = host < 4 ? "api" : "db", target = ["instance", `host-${host}:80`, "job", job];
@@ -113,14 +114,12 @@ async function pointsOf(server, query) {
 
 const note = missing("prometheus");
 
-ifAllowed.test(`${QUERIES.length} range queries give the results of Prometheus${note}`, {
-  ignore: note !== "",
-}, async () => {
+async function compareQueries(seed) {
   assert(new Set(QUERIES).size >= 300);
   using folder = temporaryFolder();
   await using ours = await TimeSeriesServer.start({ port: 0 });
   await using theirs = await startPrometheus(folder.path);
-  const body = writeBody(makeSeries()), differences = [];
+  const body = writeBody(makeSeries(seed)), differences = [];
   await Promise.all([send(ours, body), send(theirs, body)]);
   for (const query of QUERIES) {
     const [actual, expected] = await Promise.all([pointsOf(ours, query), pointsOf(theirs, query)]);
@@ -131,4 +130,10 @@ ifAllowed.test(`${QUERIES.length} range queries give the results of Prometheus${
     if (key) differences.push(`${query}: ${key} is ${actual.get(key)}, not ${expected.get(key)}`);
   }
   assertEquals(differences, []);
+}
+
+ifAllowed.test(`range queries give the results of Prometheus (seeded)${note}`, {
+  ignore: note !== "",
+}, async () => {
+  for (const seed of drawSeeds(1)) await compareQueries(seed);
 });

@@ -5,7 +5,7 @@ import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { formatHistogram, Matcher, Samples } from "../../series/internal.ts";
 import { parseSeriesValues, QueryEngine } from "../../series/promql/internal.ts";
 import { toSettings } from "../options.ts";
@@ -143,13 +143,17 @@ async function run(seed) {
   return store.folder.blocks.map(({ parent }) => parent);
 }
 
-Deno.test("the store keeps exactly the acknowledged samples, and its summaries answer as they do", async () => {
+Deno.test("the store keeps exactly the acknowledged samples, and its summaries answer as they do (seeded)", async () => {
   const shelves = new Set();
-  for (let seed = 1; seed <= (IS_SOAK ? 300 : 1); seed++) {
+  let cases = 0;
+  for (const seed of drawSeeds(1)) {
     const used = await run(seed).catch((cause) =>
       Promise.reject(new Error(`seed ${seed}`, { cause }))
     );
     for (const shelf of used) shelves.add(shelf);
+    cases++;
   }
-  assertEquals([...shelves].sort(), ["/db", "/db/1h", "/db/5m", "/db/packed"]);
+  if (IS_SHORT_FORM || cases >= 20) {
+    assertEquals([...shelves].sort(), ["/db", "/db/1h", "/db/5m", "/db/packed"]);
+  }
 });

@@ -3,6 +3,7 @@ import { stub } from "@std/testing/mock";
 import { heapGuard } from "../../../../_internal/memory.ts";
 import { temporaryFolder } from "../../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
 import { sleep, systemClock } from "../../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
@@ -19,7 +20,7 @@ import { SearchThreads, type ThreadReply, type ThreadRequest } from "./search_th
 
 const SEARCHES = IS_SOAK ? 8 : 1;
 
-ifAllowed.test("a thread finds what the server's own does, through writes, deletes and merges", async () => {
+async function compareWithThread(seed: number): Promise<void> {
   using folder = temporaryFolder();
   const { schema, dynamicField, source, isRouted } = readMappings(MAPPINGS, {});
   await using index = await SearchIndex.open(folder.path, schema);
@@ -66,7 +67,7 @@ ifAllowed.test("a thread finds what the server's own does, through writes, delet
     index.refresh();
     const random = Array.from(
       { length: SEARCHES },
-      (_, seed) => new Generator(SEARCHES * at + seed).search(),
+      (_, n) => new Generator(SEARCHES * (steps.length * seed + at) + n).search(),
     );
     for (const body of [{ query: { match: { added: "field" } } }, ...random]) {
       using snapshot = index.snapshot();
@@ -83,6 +84,10 @@ ifAllowed.test("a thread finds what the server's own does, through writes, delet
   }
   threads.close();
   assertEquals(await inThread({}), undefined);
+}
+
+ifAllowed.test("a thread finds what the server's own does, through writes, deletes and merges (seeded)", async () => {
+  for (const seed of drawSeeds([0])) await compareWithThread(seed);
 });
 
 Deno.test("a thread lets go of an index that it has not searched for a while, and then ends (Deno)", async () => {
