@@ -1,9 +1,10 @@
 /**
- * Three processes of `raft node` are killed, stopped and cut off, under gRPC clients: what they saw must
- * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
- * With a checkout of the latest release in `GROUNDWORK_V0_1_0`, a second cluster mixes the two versions.
+ * Three processes of `raft node` are killed, stopped and cut off, under gRPC clients: what they saw
+ * must be linearizable, and what was acknowledged must be there in the end. Further clusters mix
+ * this version with the latest release, and with 0.1.0.
  */
 import { assert, assertEquals } from "@std/assert";
+import { Random } from "../_internal/random.ts";
 import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
@@ -11,14 +12,19 @@ import { RaftError } from "./errors.ts";
 import { pause, RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
 import { freePort } from "../_internal/testing/free_port.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { type Command, registerModel } from "./simulation/register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
-const ROUNDS = IS_SOAK ? 200 : 3;
+/** In twelve rounds, each fault hits both a leader and a follower. */
+const ROUNDS = IS_SOAK ? 12 : 3;
 /** Six are one client of each kind for each member. */
 const CLIENTS = IS_SOAK ? 20 : 6;
 const KEYS = 5;
-const LATEST = setting("GROUNDWORK_V0_1_0");
+const RELEASES = [
+  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded)" },
+  { variable: "GROUNDWORK_V0_1_0", marks: "(seeded) (soak)" },
+];
 
 type CommandLine = readonly string[];
 
@@ -137,10 +143,12 @@ class Chaos {
   /** Milliseconds from the loss of a leader to the acknowledgement of a write that began after it. */
   readonly failovers: number[] = [];
   readonly #lastSeen = new Map<string, string>();
+  readonly #seed: number;
   round = 0;
 
-  constructor(members: Member[]) {
+  constructor(members: Member[], seed: number) {
     this.members = members;
+    this.#seed = seed;
   }
 
   async #execute(client: EtcdClient, input: Command): Promise<string> {
@@ -178,17 +186,18 @@ class Chaos {
       this.members[(number + i) % 3]!.endpoint
     );
     await using client = await eventually(() => EtcdClient.connect(endpoints, { timeoutMs: 3000 }));
+    const random = new Random(this.#seed * CLIENTS + number);
     for (let i = 0; this.round < ROUNDS; i++) {
       // Keys of its own for each round, so that the checker need not remember the whole run.
-      const key = `${this.round}/${Math.floor(Math.random() * KEYS)}`;
-      const kind = (["get", "put", "cas"] as const)[Math.floor(Math.random() * 3)]!;
+      const key = `${this.round}/${random.below(KEYS)}`;
+      const kind = random.pick(["get", "put", "cas"] as const);
       const expected = this.#lastSeen.get(key) ?? "none";
       await this.#operate(
         number,
         client,
         { kind, key, expected, value: `${number}.${i}` } as Command,
       );
-      await pause(Math.random() * 100);
+      await pause(random.below(100));
     }
   }
 
@@ -273,18 +282,27 @@ async function survive(chaos: Chaos): Promise<void> {
 const CAN_STOP = Deno.build.os !== "windows";
 
 ifAllowed.test(
-  `three processes keep their promises through ${ROUNDS} rounds of kills, stops and cuts`,
+  "three processes keep their promises through kills, stops and cuts (seeded)",
   { ignore: !CAN_STOP },
-  () => survive(new Chaos([0, 1, 2].map(() => new Member([RAFT_COMMAND])))),
-);
-
-ifAllowed.test(
-  `members of this version and of GROUNDWORK_V0_1_0 keep them together through ${ROUNDS} rounds (soak)`,
-  { ignore: !CAN_STOP || LATEST === undefined },
-  () => {
-    // One member changes sides whenever it is killed.
-    const released = raftCommandIn(LATEST!);
-    const commands = [[released], [RAFT_COMMAND], [released, RAFT_COMMAND]];
-    return survive(new Chaos(commands.map((turns) => new Member(turns))));
+  async () => {
+    for (const seed of drawSeeds(1)) {
+      await survive(new Chaos([0, 1, 2].map(() => new Member([RAFT_COMMAND])), seed));
+    }
   },
 );
+
+for (const { variable, marks } of RELEASES) {
+  const checkout = setting(variable);
+  ifAllowed.test(
+    `members of this version and of ${variable} keep them together ${marks}`,
+    { ignore: !CAN_STOP || checkout === undefined },
+    async () => {
+      // One member changes sides whenever it is killed.
+      const released = raftCommandIn(checkout!);
+      const commands = [[released], [RAFT_COMMAND], [released, RAFT_COMMAND]];
+      for (const seed of drawSeeds(1)) {
+        await survive(new Chaos(commands.map((turns) => new Member(turns)), seed));
+      }
+    },
+  );
+}

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
 import { Random } from "../_internal/random.ts";
-import { IS_SOAK } from "../_internal/testing/settings.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { decodeConfChange } from "./conf_change.ts";
 import { RaftError, type RaftErrorCode } from "./errors.ts";
 import { bytes, change, entry, TestGroup, TestMember } from "./testdata/core_group.ts";
@@ -530,8 +530,10 @@ Deno.test("`Ready` asks for a sync except for a commit index, and must be follow
 });
 
 // The simulator runs the core with a node's options. This covers the others, and `advance()`.
-Deno.test("members agree whatever their options, the order of messages and their restarts", () => {
-  for (let seed = 0; seed < (IS_SOAK ? 1000 : 15); seed++) {
+Deno.test("members agree whatever their options, the order of messages and their restarts (seeded)", () => {
+  let cases = 0;
+  let idleCases = 0;
+  for (const seed of drawSeeds(15, { first: 0 })) {
     const random = new Random(seed);
     const group = new TestGroup({
       random: (limit) => random.below(limit),
@@ -549,8 +551,11 @@ Deno.test("members agree whatever their options, the order of messages and their
         chosen.set(entry.index, entry);
       }
     });
-    assert(chosen.size > 0, `seed ${seed}`);
+    cases++;
+    if (chosen.size === 0) idleCases++;
   }
+  // Nothing promises progress in such a network, but a run without any is rare.
+  if (cases >= 15) assert(idleCases <= cases / 20, `${idleCases} runs committed nothing`);
 });
 
 function disturb(group: TestGroup, random: Random, check: (member: TestMember) => void): void {

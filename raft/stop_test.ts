@@ -5,8 +5,7 @@ import { spy } from "@std/testing/mock";
 import { Random } from "../_internal/random.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { chooseSeed } from "../_internal/testing/random.ts";
-import { IS_SOAK } from "../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { MemoryNetwork, RaftNode } from "./mod.ts";
 
 const PATIENT = { timeoutMs: 120_000 };
@@ -44,9 +43,9 @@ function assertTells(error, cause, what) {
   assert(isTold, `${what} says "${error.message}", not "${cause.message}"`);
 }
 
-Deno.test("Every operation of a member that has stopped tells the cause", async () => {
-  const first = chooseSeed();
-  for (let seed = first; seed < first + (IS_SOAK ? 2_000 : 40); seed++) {
+Deno.test("Every operation of a member that has stopped tells the cause (seeded)", async () => {
+  const stoppedIn = new Set();
+  for (const seed of drawSeeds(40)) {
     const random = new Random(seed);
     const method = random.pick(["apply", "changeMembership", "snapshot"]);
     const failure = random.pick(Object.keys(FAILURES));
@@ -81,7 +80,9 @@ Deno.test("Every operation of a member that has stopped tells the cause", async 
     for (const [name, operation] of Object.entries(OPERATIONS)) {
       assertTells(await assertRejects(() => operation(node)), cause, `${story} ${name}`);
     }
+    stoppedIn.add(method);
   }
+  if (IS_SHORT_FORM) assertEquals([...stoppedIn].sort(), ["apply", "changeMembership", "snapshot"]);
 });
 
 ifAllowed.test("`RaftNode.start()` tells why a member stops again on its log", async () => {

@@ -1,7 +1,8 @@
-import { assert, assertEquals, assertThrows, equal } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertThrows, equal } from "@std/assert";
 import { RaftError } from "./errors.ts";
 import { SimulatedDisk } from "./simulation/disk.ts";
 import { Random } from "../_internal/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import type { Entry } from "./types.ts";
 import { type WalContents, WriteAheadLog } from "./_wal.ts";
@@ -101,8 +102,9 @@ Deno.test("WriteAheadLog finds each bit that changed, and never ends before it w
   assertEquals(missed, []);
 });
 
-Deno.test("WriteAheadLog ends before what a crash has torn", () => {
-  for (let seed = 0; seed < (IS_SOAK ? 300 : 60); seed++) {
+Deno.test("WriteAheadLog ends before what a crash has torn (seeded)", () => {
+  let torn = 0;
+  for (const seed of drawSeeds(60, { first: 0 })) {
     const disk = newDisk(seed);
     const log = create(disk, 3000);
     const random = new Random(seed);
@@ -118,10 +120,12 @@ Deno.test("WriteAheadLog ends before what a crash has torn", () => {
     const { entries } = read(disk);
     assert(entries.length >= synced, `seed ${seed}: ${entries.length} of ${synced}`);
     assertEquals(entries, entriesFrom(1, entries.length), `seed ${seed}`);
+    if (synced < entries.length && entries.length < written) torn++;
     // What comes next is not confused by leftovers behind the end.
     disk.crash(true);
     assertEquals(read(disk).entries, entries, `seed ${seed}`);
   }
+  if (IS_SHORT_FORM) assertGreater(torn, 0);
 });
 
 Deno.test("WriteAheadLog names the segment that is missing", () => {

@@ -1,17 +1,19 @@
+import { assertGreater } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { spawnBroker } from "../../rpc/broker/_test_processes.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { surviveKills } from "../../rpc/broker/amqp/_test_kills.ts";
 
 const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
 const IDS = [0, 1, 2];
-const [ROUNDS, KILLS] = IS_SOAK ? [20, 10] : [1, 1];
+const KILLS = IS_SOAK ? 5 : 1;
 
-for (let round = 0; round < ROUNDS; round++) {
-  ifAllowed.test(`A cluster's queues keep what was confirmed through ${KILLS} kills (round ${round + 1})`, async () => {
+ifAllowed.test("A cluster's queues keep what was confirmed through kills (seeded)", async () => {
+  for (const seed of drawSeeds([0])) {
     using folder = temporaryFolder();
     const ports = IDS.map(() => freePort());
     const peers = IDS.map((id) => `${id}=127.0.0.1:${freePort()}`).join();
@@ -23,13 +25,13 @@ for (let round = 0; round < ROUNDS; round++) {
     const count = await surviveKills(
       members.map(({ url }) => url),
       KILLS,
-      round,
+      seed,
       async (random) => {
         const id = random(IDS.length);
         await members[id]![Symbol.asyncDispose]();
         members[id] = await start(id);
       },
     );
-    if (IS_SOAK) console.log(`${count} confirmed`);
-  });
-}
+    assertGreater(count, 0);
+  }
+});

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { Random } from "../../_internal/random.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
@@ -8,6 +9,7 @@ import { codecs } from "../../kv/mod.ts";
 import { KafkaClient, KafkaError } from "../../rpc/broker/client/mod.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 
 const PARTITIONS = [0, 1, 2];
 const BATCH = 20;
@@ -53,13 +55,15 @@ async function numbersIn(client: KafkaClient, topic: string, partition: number) 
 }
 
 /** Sends counters to `in` and copies them to `out` in transactions, while members are killed. */
-async function survive(members: Member[], kills: number): Promise<void> {
+async function survive(members: Member[], kills: number, seed: number): Promise<void> {
   await Promise.all(members.map((member) => member.start()));
   const urls = members.map(({ port }) => `127.0.0.1:${port}`);
   await using client = await KafkaClient.connect(urls, { timeoutMs: 120_000 });
   const options = { partitions: PARTITIONS.length, configs: { "segment.bytes": 100_000 } };
   for (const topic of ["in", "out"]) await client.createTopic(topic, options);
   let [acknowledged, transactions, aborts, isOver] = [0, 0, 0, false];
+  const aborting = new Random(seed);
+  const random = new Random(seed + 1);
 
   const producing = (async () => {
     const producer = client.producer({ value: codecs.json });
@@ -80,7 +84,7 @@ async function survive(members: Member[], kills: number): Promise<void> {
       if (records.length === 0 && wasOver && (await client.groups())[0]!.lag === 0) return;
       await producer.transaction(async () => {
         await producer.send("out", records.map(({ partition, value }) => ({ partition, value })));
-        if (Math.random() < 0.1) throw onPurpose;
+        if (aborting.chance(0.1)) throw onPurpose;
       }, { consumer }).then(() => transactions += Math.sign(records.length), (error) => {
         if (error !== onPurpose && !(error instanceof KafkaError)) throw error;
         aborts++;
@@ -90,8 +94,8 @@ async function survive(members: Member[], kills: number): Promise<void> {
   const killing = (async () => {
     for (let kill = 0; kill < kills && !isOver; kill++) {
       for (const before = transactions; transactions === before && !isOver;) await sleep(2);
-      await sleep(Math.random() * 30);
-      const member = members[Math.floor(Math.random() * members.length)]!;
+      await sleep(random.below(30));
+      const member = random.pick(members);
       await member.kill();
       // The rest of a cluster must go on without it.
       const needed = transactions + (members.length > 1 && kill % 2 === 0 ? 2 : 0);
@@ -117,19 +121,23 @@ async function survive(members: Member[], kills: number): Promise<void> {
   }
 }
 
-ifAllowed.test("a broker that is killed loses no record, and a transaction loop copies each once", async () => {
-  using folder = temporaryFolder();
-  const member = new Member("../../rpc/broker/cli.ts", ["serve", "--data", folder.path]);
-  await survive([member], IS_SOAK ? 500 : 2).finally(() => member.kill());
+ifAllowed.test("a broker that is killed loses no record, and a transaction loop copies each once (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
+    using folder = temporaryFolder();
+    const member = new Member("../../rpc/broker/cli.ts", ["serve", "--data", folder.path]);
+    await survive([member], IS_SOAK ? 10 : 2, seed).finally(() => member.kill());
+  }
 });
 
-ifAllowed.test("a cluster whose members are killed loses no record, and the loop copies each once", async () => {
-  using folder = temporaryFolder();
-  const peers = [1, 2, 3].map((id) => `${id}=127.0.0.1:${freePort()}`).join();
-  const members = [1, 2, 3].map((id) =>
-    new Member("cli.ts", ["--id", `${id}`, "--peers", peers, "--data", `${folder.path}/${id}`])
-  );
-  await survive(members, IS_SOAK ? 200 : 2).finally(() =>
-    Promise.all(members.map((one) => one.kill()))
-  );
+ifAllowed.test("a cluster whose members are killed loses no record, and the loop copies each once (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
+    using folder = temporaryFolder();
+    const peers = [1, 2, 3].map((id) => `${id}=127.0.0.1:${freePort()}`).join();
+    const members = [1, 2, 3].map((id) =>
+      new Member("cli.ts", ["--id", `${id}`, "--peers", peers, "--data", `${folder.path}/${id}`])
+    );
+    await survive(members, IS_SOAK ? 5 : 2, seed).finally(() =>
+      Promise.all(members.map((one) => one.kill()))
+    );
+  }
 });

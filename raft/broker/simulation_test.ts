@@ -1,15 +1,19 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { simulateBrokers } from "./_test_simulation.ts";
 
-Deno.test("brokers keep every acknowledged record at its offset under every fault", async () => {
+Deno.test("brokers keep every acknowledged record at its offset under every fault (seeded)", async () => {
   let acknowledged = 0;
-  for (let seed = 0; seed < (IS_SOAK ? 10_000 : 6); seed++) {
+  let faults = 0;
+  let cases = 0;
+  for (const seed of drawSeeds(6, { first: 0 })) {
     const { violation, counts } = await simulateBrokers(seed);
     assertEquals(violation, undefined);
     acknowledged += counts.acknowledged;
+    faults += counts.faults;
+    cases++;
   }
-  assert(acknowledged > 0);
+  if (cases >= 6) assert(acknowledged > 0 && faults > 0);
 });
 
 Deno.test("a follower's read ends in time although its request was lost and its group falls asleep", async () => {

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { dirname } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
@@ -8,6 +8,7 @@ import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
 import { EMPTY_CONF_STATE, type Entry, RaftError } from "../internal.ts";
 import { Random } from "../../_internal/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { bytes, connect, temporaryFolder, withServer } from "../testdata/cluster.ts";
 import OLD_FOLDERS from "../testdata/folders_without_database.json" with { type: "json" };
@@ -20,7 +21,7 @@ import { StateFolder } from "./_state_folder.ts";
 import { EtcdMember } from "./member.ts";
 
 const api = await etcdApi();
-const [SEEDS, CUT_STEP] = IS_SOAK ? [100, 4] : [1, 9];
+const CUT_STEP = IS_SOAK ? 4 : 9;
 
 function entriesOf(requests: AnyMessage[], first = 1): Entry[] {
   return requests.map((request, i) => ({
@@ -89,8 +90,8 @@ async function* chunksOf(entries: readonly Entry[]): AsyncGenerator<Uint8Array> 
   yield* chunks;
 }
 
-Deno.test("a power cut leaves the state of some entry since the last snapshot, also during an import", async () => {
-  for (let seed = 0; seed < SEEDS; seed++) {
+Deno.test("a power cut leaves the state of some entry since the last snapshot, also during an import (seeded)", async () => {
+  for (const seed of drawSeeds([0])) {
     const random = new Random(seed);
     const log = randomLog(random);
     await using member = await open();
@@ -103,9 +104,11 @@ Deno.test("a power cut leaves the state of some entry since the last snapshot, a
       snapshots.push({ data, changes: fileSystem.changes });
     }
     const whole = inMemory(log);
+    const indexes = new Set<number>();
     for (let cut = seed % 4; cut <= fileSystem.changes; cut += CUT_STEP) {
       const { data } = snapshots.findLast(({ changes }) => changes <= cut) ?? {};
       await using after = await open(fileSystem.crash((count) => random.below(count), cut), data);
+      indexes.add(after.state.index);
       assertEquals(
         describe(after.state),
         inMemory(log.slice(0, after.state.index)),
@@ -115,6 +118,7 @@ Deno.test("a power cut leaves the state of some entry since the last snapshot, a
       await after.machine.snapshot();
       assertEquals(describe(after.state), whole, `seed ${seed}, cut ${cut}`);
     }
+    if (IS_SHORT_FORM) assertGreater(indexes.size, 2);
   }
 });
 

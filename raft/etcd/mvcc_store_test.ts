@@ -1,7 +1,7 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { bytes, temporaryFolder } from "../testdata/cluster.ts";
 import { EtcdMember, restoreBackup } from "./mod.ts";
 
@@ -18,8 +18,8 @@ async function contents(member: EtcdMember, revision: number): Promise<Record<st
   );
 }
 
-ifAllowed.test("every revision since a compaction reads like a model's, also after a restore", async () => {
-  for (let seed = 0; seed < (IS_SOAK ? 5 : 1); seed++) {
+ifAllowed.test("every revision since a compaction reads like a model's, also after a restore (seeded)", async () => {
+  for (const seed of drawSeeds([0])) {
     const random = new Random(seed);
     await using member = await EtcdMember.start();
     const models: Record<string, number>[] = [{}, {}];
@@ -27,10 +27,10 @@ ifAllowed.test("every revision since a compaction reads like a model's, also aft
     for (let step = 0; step < 150; step++) {
       const name = random.pick([..."abcdef"]);
       const { [name]: before, ...others } = models.at(-1)!;
-      // With the first seed, the snapshot takes several steps to write.
+      // With every fifth seed, the snapshot takes several steps to write.
       const value = before !== undefined && random.chance(0.4)
         ? undefined
-        : new Uint8Array(seed === 0 && step > 140 ? 900_000 : step);
+        : new Uint8Array(seed % 5 === 0 && step > 140 ? 900_000 : step);
       await member.call("KV", value ? "put" : "deleteRange", {
         key: bytes(name),
         ...(value && { value }),
@@ -40,6 +40,7 @@ ifAllowed.test("every revision since a compaction reads like a model's, also aft
       compacted += 1 + random.below(models.length - 1 - compacted);
       await member.call("KV", "compact", { revision: BigInt(compacted) });
     }
+    if (IS_SHORT_FORM) assertGreater(compacted, 1);
     using folder = temporaryFolder();
     await restoreBackup(await member.snapshot(), { dataDir: folder.path });
     await using restored = await EtcdMember.start({ dataDir: folder.path });

@@ -1,8 +1,8 @@
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { RaftError } from "../errors.ts";
 import { Random } from "../../_internal/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import type { Entry } from "../types.ts";
 import { SharedLog } from "./_shared_log.ts";
 
@@ -22,8 +22,10 @@ function contents(log: SharedLog) {
   );
 }
 
-Deno.test("SharedLog comes back from a power cut as it was at some point since the last sync", async () => {
-  for (let seed = 0; seed < (IS_SOAK ? 3_000 : 6); seed++) {
+Deno.test("SharedLog comes back from a power cut as it was at some point since the last sync (seeded)", async () => {
+  let removals = 0;
+  let unsyncedCuts = 0;
+  for (const seed of drawSeeds(6, { first: 0 })) {
     const random = new Random(seed);
     let fs = new MemoryFileSystem();
     let log = new SharedLog(fs, "/log", 2_048);
@@ -50,12 +52,14 @@ Deno.test("SharedLog comes back from a power cut as it was at some point since t
       if (log.isTooLong) {
         const applied = [...log.groups.values()].filter(() => random.chance(0.8));
         log.removeOldest(new Map(applied.map((group) => [group, group.lastIndex()])));
+        removals++;
         possible = [contents(log)];
       } else if (random.chance(0.3)) {
         await log.sync();
         possible = [contents(log)];
       }
       if (!random.chance(0.1)) continue;
+      if (possible.length > 1) unsyncedCuts++;
       log = new SharedLog(fs = fs.crash((outcomes) => random.below(outcomes)), "/log", 2_048);
       assert(possible.includes(contents(log)), `seed ${seed}, step ${step}`);
       assertEquals(
@@ -65,6 +69,7 @@ Deno.test("SharedLog comes back from a power cut as it was at some point since t
       possible = [contents(log)];
     }
   }
+  if (IS_SHORT_FORM) assertGreater(Math.min(removals, unsyncedCuts), 0);
 });
 
 Deno.test("SharedLog refuses a gap between its files", () => {

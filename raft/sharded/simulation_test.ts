@@ -2,15 +2,14 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { findAnomaly, type ListTransaction } from "./_test_anomalies.ts";
 import { simulateTransactions } from "./_test_workloads.ts";
 
-const [FIRST_SEED, END_SEED] = (setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? "0-10000" : "0-2"))
-  .split("-").map(Number);
 /** A seed that is asked for runs as in soak. */
-const DURATION_MS = IS_SOAK || setting("GROUNDWORK_SEEDS") !== undefined ? undefined : 600;
+const DURATION_MS = IS_SHORT_FORM ? 600 : undefined;
 
 const MUTANTS = [
   {
@@ -51,15 +50,17 @@ const MUTANTS = [
   },
 ];
 
-Deno.test("transactions keep their promises in the simulator", async () => {
+Deno.test("transactions keep their promises in the simulator (seeded)", async () => {
   const totals: Record<string, number> = {};
-  for (let seed = FIRST_SEED!; seed < END_SEED!; seed++) {
+  let cases = 0;
+  for (const seed of drawSeeds(2, { first: 0 })) {
     const { violation, counts } = await simulateTransactions(seed, DURATION_MS);
     assertEquals(violation, undefined);
     for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
+    cases++;
   }
   if (IS_SOAK) console.log(totals);
-  assert(totals.audits! > 0 && totals.commits! > 0);
+  if (IS_SHORT_FORM || cases >= 12) assert(totals.audits! > 0 && totals.commits! > 0);
 });
 
 ifAllowed.test("the planted bugs of transactions fit the sources", () => {

@@ -1,27 +1,34 @@
 /**
  * The simulator with two cores: at each start, a member draws whether it runs this one or that of
- * the latest release. `GROUNDWORK_V0_1_0` names a checkout of that release.
+ * a release, whose checkout a variable names.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { RaftError } from "../errors.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { FAULT_KINDS } from "./simulate.ts";
 
-const LATEST = setting("GROUNDWORK_V0_1_0");
-const SEEDS = IS_SOAK ? 1000 : 6;
-/** The released core trusts the commit index that a power cut leaves, and so fails this fault even alone. */
-const KINDS = FAULT_KINDS.filter((kind) => kind !== "membership_power");
+const RELEASES = [
+  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded)", kinds: FAULT_KINDS },
+  {
+    variable: "GROUNDWORK_V0_1_0",
+    marks: "(seeded) (soak)",
+    // That core trusts the commit index that a power cut leaves, and fails this fault even alone.
+    kinds: FAULT_KINDS.filter((kind) => kind !== "membership_power"),
+  },
+];
 
-ifAllowed.test(
-  `simulate() finds no violation in ${SEEDS} runs beside the core of GROUNDWORK_V0_1_0`,
-  { ignore: LATEST === undefined },
-  async () => {
+for (const { variable, marks, kinds } of RELEASES) {
+  const checkout = setting(variable);
+  const name = `simulate() finds no violation beside the core of ${variable} ${marks}`;
+
+  ifAllowed.test(name, { ignore: checkout === undefined }, async () => {
     using folder = temporaryFolder();
-    const released = toFileUrl(`${Deno.realPathSync(LATEST!)}/raft/mod.ts`);
+    const released = toFileUrl(`${Deno.realPathSync(checkout!)}/raft/mod.ts`);
     const eitherCore = {
       name: "either core",
       file: "_replica.ts",
@@ -40,11 +47,13 @@ ifAllowed.test(
       configurable: true,
     });
     try {
-      for (let seed = 0; seed < SEEDS; seed++) {
-        assertEquals(simulate({ seed, kinds: KINDS }).violation, undefined, `seed ${seed}`);
+      for (const seed of drawSeeds(6, { first: 0 })) {
+        const { violation, history } = simulate({ seed, kinds });
+        assertEquals(violation, undefined, `seed ${seed}`);
+        if (IS_SHORT_FORM) assertGreater(history.length, 50);
       }
     } finally {
       Reflect.deleteProperty(RaftError, Symbol.hasInstance);
     }
-  },
-);
+  });
+}

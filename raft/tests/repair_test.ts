@@ -1,13 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: it restarts whole stores many times.
 // After a repair that reports success, a store starts, can be read whole, and takes writes.
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import * as fs from "node:fs";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { readAll } from "../../rpc/broker/kafka/_test_broker.ts";
 import { Broker } from "../../rpc/broker/mod.ts";
 import { EtcdMember, repairEtcd } from "../etcd/mod.ts";
@@ -92,16 +91,16 @@ function damage(folder, random) {
 }
 
 for (const [name, { repair, use }] of Object.entries(STORES)) {
-  ifAllowed.test(`after \`${name}\`, a store with several damaged files works`, async () => {
+  ifAllowed.test(`after \`${name}\`, a store with several damaged files works (seeded)`, async () => {
     using sound = temporaryFolder();
     const values = Array.from({ length: 24 }, () => crypto.getRandomValues(new Uint8Array(30_000)));
     await use(sound.path, values);
 
-    const first = chooseSeed();
-    for (let seed = first; seed < first + (IS_SOAK ? 300 : 6); seed++) {
+    for (const seed of drawSeeds(6)) {
       using copy = temporaryFolder();
       fs.cpSync(sound.path, copy.path, { recursive: true });
       const damages = damage(copy.path, new Random(seed));
+      assertGreater(damages.length, 0);
       try {
         await repair(copy.path);
         for (const text of ["first", "second"]) await use(copy.path, [encode(text)]);
