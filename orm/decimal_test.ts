@@ -2,6 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { calculateDecimals, decimalKey } from "./_decimal.ts";
 import { portableKey } from "./sqlite/sqlite_portable.ts";
 import {
@@ -151,30 +152,32 @@ ifAllowed.test("A file with checks of decimals is written by other programs, too
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("`portableKey()` sorts as `decimalKey()` does", () => {
-  const random = randomIntegers(15);
-  const values = ["0", "0.5", "-0.5", "1.0", "1.00", "10", "9.99", "-10", "-9.99"];
-  for (let count = 0; count < 200; count++) {
-    const scale = random(4);
-    const whole = String(random(10 ** (1 + random(6))));
-    const fraction = scale === 0 ? "" : `.${String(random(10 ** scale)).padStart(scale, "0")}`;
-    const text = `${whole}${fraction}`;
-    values.push(random(2) === 0 || !/[1-9]/.test(text) ? text : `-${text}`);
+Deno.test("`portableKey()` sorts as `decimalKey()` does (seeded)", () => {
+  for (const seed of drawSeeds([15])) {
+    const random = randomIntegers(seed);
+    const values = ["0", "0.5", "-0.5", "1.0", "1.00", "10", "9.99", "-10", "-9.99"];
+    for (let count = 0; count < 200; count++) {
+      const scale = random(4);
+      const whole = String(random(10 ** (1 + random(6))));
+      const fraction = scale === 0 ? "" : `.${String(random(10 ** scale)).padStart(scale, "0")}`;
+      const text = `${whole}${fraction}`;
+      values.push(random(2) === 0 || !/[1-9]/.test(text) ? text : `-${text}`);
+    }
+    const db = new DatabaseSync(":memory:");
+    db.exec("CREATE TABLE t (x TEXT)");
+    const insert = db.prepare("INSERT INTO t VALUES (?)");
+    for (const value of values) insert.run(value);
+    const rows = db.prepare(`SELECT x, ${portableKey('"x"')} AS k FROM t ORDER BY k, x`).all() as {
+      x: string;
+      k: string;
+    }[];
+    const expected = values.toSorted((a, b) =>
+      decimalKey(a) < decimalKey(b) ? -1 : decimalKey(a) > decimalKey(b) ? 1 : a < b ? -1 : 1
+    );
+    assertEquals(rows.map(({ x }) => x), expected);
+    for (const { x, k } of rows) assertEquals(portableKey(`'${x}'`), `'${k}'`, x);
+    db.close();
   }
-  const db = new DatabaseSync(":memory:");
-  db.exec("CREATE TABLE t (x TEXT)");
-  const insert = db.prepare("INSERT INTO t VALUES (?)");
-  for (const value of values) insert.run(value);
-  const rows = db.prepare(`SELECT x, ${portableKey('"x"')} AS k FROM t ORDER BY k, x`).all() as {
-    x: string;
-    k: string;
-  }[];
-  const expected = values.toSorted((a, b) =>
-    decimalKey(a) < decimalKey(b) ? -1 : decimalKey(a) > decimalKey(b) ? 1 : a < b ? -1 : 1
-  );
-  assertEquals(rows.map(({ x }) => x), expected);
-  for (const { x, k } of rows) assertEquals(portableKey(`'${x}'`), `'${k}'`, x);
-  db.close();
 });
 
 Deno.test("`calculateDecimals()` gives what PostgreSQL gives", () => {

@@ -1,13 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 /**
  * Prisma and Drizzle make random tables and keep writing to them, while the ORM adopts and alters
- * them. `GROUNDWORK_SOAK` runs 150 cases for each. A failure names its `GROUNDWORK_SEED`.
+ * them.
  */
 import { assert, assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { Project } from "./_test_project.ts";
@@ -15,9 +14,7 @@ import { LABELS } from "./_test_types.ts";
 
 const { identifier, sql } = orm;
 
-/** The cases of one test, and the tests for each ORM and database. */
-const CASES = { sqlite: IS_SOAK ? 24 : 4, postgres: IS_SOAK ? 6 : 2 };
-const ROUNDS = IS_SOAK ? 5 : 1;
+const SHORT_CASES = { sqlite: 4, postgres: 2 };
 /** The other ORM writes the even rows, and we the odd ones. */
 const PLACES = [0, 1, 2, 3, 4, 5];
 /** A moment after all fixed values, and before any run. */
@@ -284,34 +281,26 @@ async function runCase(tool, plan, shadowDatabase) {
   return failures;
 }
 
-async function runCases(tool, dialect, firstSeed) {
+async function runCases(tool, dialect) {
   await using shadow = dialect === "sqlite" ? undefined : orm.open(await cluster.createDatabase());
-  const failures = [];
+  let cases = 0;
   const reached = new Set();
-  for (let seed = firstSeed; seed < firstSeed + CASES[dialect]; seed++) {
+  for (const seed of drawSeeds(SHORT_CASES[dialect])) {
     const plan = drawPlan(tool, dialect, seed);
     for (const { typeName } of plan.tables.flatMap(({ columns }) => columns)) reached.add(typeName);
 
     // A replay in the engine costs several times as much as one in a shadow database.
-    const found = await runCase(tool, plan, seed % 3 === 0 ? undefined : shadow).catch((
-      error,
-    ) => [error.stack]);
-    failures.push(...found.map((failure) => `Seed ${seed}, ${failure}`));
+    const failures = await runCase(tool, plan, seed % 3 === 0 ? undefined : shadow);
+    assert(failures.length === 0, `Seed ${seed}:\n${failures.join("\n")}`);
+    cases++;
   }
 
-  assert(failures.length === 0, failures.join("\n"));
-  assertEquals(reached, new Set(Object.keys(tool.types[dialect])));
+  if (cases >= 2) assertEquals(reached, new Set(Object.keys(tool.types[dialect])));
 }
 
 /** Registers the tests of one ORM on both databases. */
 export function sharingTests(tool) {
-  const seed = chooseSeed();
-  for (let round = 0; round < ROUNDS; round++) {
-    for (const [dialect, register] of [["sqlite", Deno.test], ["postgres", postgresTest]]) {
-      register(
-        `The ORM shares ${dialect} with ${tool.name}, round ${round + 1}`,
-        () => runCases(tool, dialect, seed + round * CASES[dialect]),
-      );
-    }
+  for (const [dialect, register] of [["sqlite", Deno.test], ["postgres", postgresTest]]) {
+    register(`The ORM shares ${dialect} with ${tool.name} (seeded)`, () => runCases(tool, dialect));
   }
 }

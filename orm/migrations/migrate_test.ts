@@ -1,7 +1,14 @@
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { fillModels, randomModels } from "../testdata/random_models.ts";
 import { toFileUrl } from "@std/path";
-import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   checkSchema,
@@ -246,15 +253,15 @@ export const posts = table("posts", {
   );
 });
 
-Deno.test("Random pairs of schemas: apply the difference, and the schema is the target's", async () => {
-  const pairs = IS_SOAK ? 2_000 : 15;
-  for (let seed = 1; seed <= pairs; seed++) {
+Deno.test("Random pairs of schemas: apply the difference, and the schema is the target's (seeded)", async () => {
+  for (const seed of drawSeeds(15)) {
     const pick = randomIntegers(seed);
     const [before, after] = [randomModels(pick), randomModels(pick)];
     await using db = memory();
     await fillModels(db, before);
     const [source, target] = [await describeModels(before), await describeModels(after)];
     const diff = await diffSchemas(source, target);
+    if (IS_SHORT_FORM) assertGreater(diff.statements.length, 0, `seed ${seed}`);
     const up = migrationText(diff);
     try {
       await migrateUp(db, [{ name: "0001", up, down: "" }], { allowLoss: true });
@@ -272,12 +279,12 @@ Deno.test("Random pairs of schemas: apply the difference, and the schema is the 
   }
 });
 
-ifAllowed.test("A process that is killed at any statement of a migration leaves it done or not begun (e2e)", async () => {
-  const pairs = IS_SOAK ? 50 : 1;
+ifAllowed.test("A process that is killed at any statement of a migration leaves it done or not begun (e2e) (seeded)", async () => {
+  let kills = 0;
   const folder = await Deno.makeTempDir();
   const [start, path] = ["start.db", "a.db"].map((name) => `${folder}/${name}`);
   try {
-    for (let seed = 1; seed <= pairs; seed++) {
+    for (const seed of drawSeeds(1)) {
       const pick = randomIntegers(seed * 104_729);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await using seeded = sqlite(start!);
@@ -292,6 +299,7 @@ ifAllowed.test("A process that is killed at any statement of a migration leaves 
         }
         await Deno.copyFile(start!, path!);
         isThrough = await migrateAndDie(path!, [{ name: "0001", up, down: "" }], stop);
+        if (!isThrough) kills++;
         await using db = sqlite(path!);
         const there = fingerprint(await introspect(db));
         assert([source, target].some((one) => fingerprint(one) === there), where);
@@ -308,6 +316,7 @@ ifAllowed.test("A process that is killed at any statement of a migration leaves 
       await seeded.close();
       await Deno.remove(start!);
     }
+    if (IS_SHORT_FORM) assertGreater(kills, 1);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -327,11 +336,11 @@ ifAllowed.test("A migration without a transaction that stops is dirty until it i
   assertEquals(await migrateDown(db, [migration]), ["0001_open"]);
 });
 
-ifAllowed.test("`modelSource()` writes models that make the schema they were read from", async () => {
+ifAllowed.test("`modelSource()` writes models that make the schema they were read from (seeded)", async () => {
   const folder = await Deno.makeTempDir();
   const module = new URL("../mod.ts", import.meta.url).href;
   try {
-    for (let seed = 1; seed <= (IS_SOAK ? 200 : 8); seed++) {
+    for (const seed of drawSeeds(8)) {
       const schema = await describeModels(randomModels(randomIntegers(seed)));
       const source = modelSource(schema).replace("@groundwork/std/orm", module);
       const file = `${folder}/models_${seed}.ts`;

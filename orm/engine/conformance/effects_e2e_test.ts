@@ -1,6 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { setting } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { findPrograms } from "../../postgres/_test_cluster.ts";
 import { run } from "../../testdata/run.ts";
 import { DATABASE } from "../_test_cases.ts";
@@ -10,12 +10,14 @@ import { Engine } from "../mod.ts";
 import { compareEffects, prepare, type Verdict } from "./effects/compare.ts";
 import { generateStatement } from "./effects/generator.ts";
 
-const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
 const programs = findPrograms();
 const banner = programs && await run(`${programs}/postgres`, ["--version"]);
 const version = Number(banner?.match(/\d+/)?.[0]);
+const needs = programs ? "PostgreSQL 17 in GROUNDWORK_POSTGRES_BIN" : "PostgreSQL";
+/** Only the short form's statements are known to have the same effects in every version. */
+const isPossible = IS_SHORT_FORM ? Boolean(programs) : version === 17;
 
-async function compare(count: number): Promise<void> {
+async function compare(): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const engine = stack.use(await Engine.open(undefined, { database: DATABASE, version }));
   const server = stack.use(await startPostgres({ version }, programs));
@@ -27,28 +29,19 @@ async function compare(count: number): Promise<void> {
   }
 
   const totals: Partial<Record<Verdict, number>> = {};
-  const failures: string[] = [];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + count; seed++) {
+  for (const seed of drawSeeds(40)) {
     const sql = generateStatement(seed);
     const { verdict, details } = await compareEffects(ours, theirs, sql);
     totals[verdict] = (totals[verdict] ?? 0) + 1;
-    if (details) failures.push(`Seed ${seed}: ${sql}\n  ${details}`);
+    assert(!details, `Seed ${seed}: ${sql}\n  ${details}`);
   }
   console.log(totals);
-  assertEquals(failures, []);
+  if (IS_SHORT_FORM) assertGreater(totals.same ?? 0, 20);
 }
 
 ifAllowed.test({
-  name: `random statements have PostgreSQL's effects${
-    programs ? "" : " (ignored: needs PostgreSQL)"
-  }`,
-  ignore: !programs,
-  fn: () => compare(40),
-});
-
-ifAllowed.test({
-  name: "5,000 random statements have the effects of PostgreSQL 17 (soak)" +
-    (version === 17 ? "" : " (ignored: needs that version in GROUNDWORK_POSTGRES_BIN)"),
-  ignore: version !== 17,
-  fn: () => compare(5000),
+  name: "random statements have PostgreSQL's effects (seeded)" +
+    (isPossible ? "" : ` (ignored: needs ${needs})`),
+  ignore: !isPossible,
+  fn: compare,
 });

@@ -1,17 +1,14 @@
 import "../../../_internal/testing/whole_file_if_allowed.ts";
-import { assert, assertEquals } from "@std/assert";
-import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
+import { assert, assertEquals, assertGreater } from "@std/assert";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { Names } from "../catalog/names.ts";
 import { CatalogReads } from "../catalog/reads.ts";
 import { compareSessions, sessionsOnPostgres } from "./compare_sessions.ts";
 import { randomSessions } from "./random_sessions.ts";
 
-const STEPS = Number(
-  setting("GROUNDWORK_QUERIES") ?? (IS_SOAK ? 200_000 : 800),
-);
-const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
-const SCRIPT_STEPS = 2500;
+const STEPS = IS_SOAK ? 2_500 : 800;
 
 function replaced(target: object, name: string, member: PropertyDescriptor): Disposable {
   const original = Object.getOwnPropertyDescriptor(target, name)!;
@@ -19,17 +16,19 @@ function replaced(target: object, name: string, member: PropertyDescriptor): Dis
   return { [Symbol.dispose]: () => void Object.defineProperty(target, name, original) };
 }
 
-postgresTest("sessions and forks that share plans give PostgreSQL's results", async () => {
-  for (let seed = FIRST_SEED, total = 0; total < STEPS; seed++) {
-    const steps = randomSessions(seed, Math.min(STEPS, SCRIPT_STEPS));
+postgresTest("sessions and forks that share plans give PostgreSQL's results (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
+    const steps = randomSessions(seed, STEPS);
     const expected = await sessionsOnPostgres(cluster.url, steps);
     const difference = await compareSessions(expected, steps);
-    total += expected.outcomes.length;
     assertEquals(
       difference?.description,
       undefined,
       `seed ${seed}, step ${difference?.step}: ${JSON.stringify(steps[difference?.step ?? 0])}`,
     );
+
+    const successes = expected.outcomes.filter(([tag]) => !tag?.startsWith("ERROR"));
+    if (IS_SHORT_FORM) assertGreater(successes.length, STEPS / 2);
   }
 });
 

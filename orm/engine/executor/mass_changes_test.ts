@@ -1,6 +1,7 @@
 // Slow: it needs a lot of data.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { engineWith, untilBlocked, valuesOf } from "../_test_helpers.ts";
 import { Engine, SqlError } from "../mod.ts";
@@ -28,10 +29,10 @@ Deno.test("a statement writes an index about once, however its keys are scattere
   assert(writtenBytes < 4 * neededBytes, `${writtenBytes} bytes in place of ${neededBytes}`);
 });
 
-Deno.test("changes that an index has put off survive savepoints, readers and the commits of others", async () => {
+Deno.test("changes that an index has put off survive savepoints, readers and the commits of others (seeded)", async () => {
   const state = `select (select sum(id * k)::text from t where k >= 0) by_key,
     (select sum(id * k)::text from t where id >= 0) by_id, (select count(*) from t where k = 5)`;
-  for (let seed = 1; seed <= (IS_SOAK ? 40 : 1); seed++) {
+  for (const seed of drawSeeds(1)) {
     await using memory = await Engine.open();
     await using db = await openOn(undefined, { cacheBytes: 2 ** 17 });
     const results = [];

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { Engine, SqlError } from "../mod.ts";
 import * as t from "../types/mod.ts";
 import { testContext } from "./_test_context.ts";
@@ -47,28 +48,35 @@ Deno.test("excessive sizes are refused with an SQLSTATE", () => {
   }
 });
 
-Deno.test("mutated text and binary input is either read or refused with an `SqlError`", () => {
-  const below = randomIntegers(7);
+Deno.test("mutated text and binary input is either read or refused with an `SqlError` (seeded)", () => {
+  const counts = { read: 0, refused: 0 };
   const attempt = (label: string, run: () => unknown) => {
     try {
       run();
+      counts.read++;
     } catch (error) {
-      assert(error instanceof SqlError, `seed 7, ${label}: ${error}`);
+      assert(error instanceof SqlError, `${label}: ${error}`);
+      counts.refused++;
     }
   };
-  for (const type of [...t.BUILTIN_TYPES, t.arrayOf(t.int4)] as t.Type[]) {
-    const samples = SAMPLES[type.name] ?? [];
-    for (const sample of samples.flatMap((one) => [one, one, one, one])) {
-      const other = samples[below(samples.length)]!;
-      const text = sample.slice(0, below(sample.length + 1)) + other.slice(below(other.length));
-      attempt(`${type.name} ${text}`, () => type.format(type.parse(text, context), context));
-      attempt(`binary ${type.name} ${sample}`, () => {
-        const bytes = type.send!(type.parse(sample, context), context).slice();
-        bytes[below(bytes.length)] = below(256);
-        type.format(type.receive!(bytes, context), context);
-      });
+
+  for (const seed of drawSeeds([7])) {
+    const below = randomIntegers(seed);
+    for (const type of [...t.BUILTIN_TYPES, t.arrayOf(t.int4)] as t.Type[]) {
+      const samples = SAMPLES[type.name] ?? [];
+      for (const sample of samples.flatMap((one) => [one, one, one, one])) {
+        const other = samples[below(samples.length)]!;
+        const text = sample.slice(0, below(sample.length + 1)) + other.slice(below(other.length));
+        attempt(`${type.name} ${text}`, () => type.format(type.parse(text, context), context));
+        attempt(`binary ${type.name} ${sample}`, () => {
+          const bytes = type.send!(type.parse(sample, context), context).slice();
+          bytes[below(bytes.length)] = below(256);
+          type.format(type.receive!(bytes, context), context);
+        });
+      }
     }
   }
+  assert(counts.read > 0 && counts.refused > 0, JSON.stringify(counts));
 });
 
 Deno.test("`decrypt` undoes `encrypt` for lengths around a block", () => {

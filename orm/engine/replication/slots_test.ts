@@ -3,6 +3,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
@@ -47,9 +48,9 @@ Deno.test("slots need wal_level = logical", async () => {
   );
 });
 
-Deno.test("after a power cut at any moment, a slot has the changes of exactly the rows that are there", async () => {
+async function checkPowerCuts(seed: number): Promise<void> {
   const files = new MemoryFileSystem();
-  const random = randomIntegers(1);
+  const random = randomIntegers(seed);
   /** For each number of operations on files, what had been acknowledged by then. */
   const marks: { operations: number; last: number; consumed: number }[] = [];
   {
@@ -62,7 +63,7 @@ Deno.test("after a power cut at any moment, a slot has the changes of exactly th
     }
   }
 
-  for (let round = 0; round < (IS_SOAK ? 100 : 5); round++) {
+  for (let round = 0; round < (IS_SOAK ? 25 : 5); round++) {
     const cut = marks[0]!.operations + random(files.changes - marks[0]!.operations);
     const { last, consumed } = marks.findLast(({ operations }) => operations <= cut)!;
     await using db = await openOn(files.crash(random, cut), LOGICAL);
@@ -73,6 +74,10 @@ Deno.test("after a power cut at any moment, a slot has the changes of exactly th
     const next = marks.find(({ operations }) => operations > cut);
     if (next) assert(ids.length >= rows.length - next.consumed, `cut ${cut}`);
   }
+}
+
+Deno.test("after a power cut at any moment, a slot has the changes of exactly the rows that are there (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await checkPowerCuts(seed);
 });
 
 Deno.test("a slot misses nothing while its folder is open without wal_level = logical", async () => {

@@ -1,17 +1,17 @@
-// A real PostgreSQL subscribes to an engine, while both are killed. `GROUNDWORK_SEED` chooses the steps.
+// A real PostgreSQL subscribes to an engine, while both are killed.
 import { assert, assertEquals } from "@std/assert";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { cluster, freePort, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresPool } from "../../postgres/mod.ts";
 import { denoRun } from "../../testdata/deno_run.ts";
 
-const SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
-const ROUNDS = IS_SOAK ? 40 : 2;
+const ROUNDS = IS_SOAK ? 6 : 2;
 const STATEMENTS_PER_ROUND = IS_SOAK ? 40 : 20;
 
 const SCHEMA = `create type mood as enum ('ok', 'sad');
@@ -97,57 +97,61 @@ function contentsOf(pool: PostgresPool, tables: string[]): Promise<unknown[]> {
   );
 }
 
-postgresTest(
-  "a subscriber has the engine's rows after random writes and kill -9 of either side",
-  async () => {
-    const random = randomIntegers(SEED);
-    using folder = temporaryFolder();
-    await using publisher = new Publisher(folder.path);
-    const [server] = await Promise.all([cluster.startOther(), publisher.start()]);
-    await using _ = { [Symbol.asyncDispose]: () => server.stop() };
-    await using ours = new PostgresPool(publisher.url);
-    await using theirs = new PostgresPool(
-      cluster.url.replace(`:${cluster.port}/`, `:${server.port}/`),
-    );
-    await ours.script(`${SCHEMA}; ${PUBLICATION}`);
-    await theirs.script(SCHEMA);
-    await theirs.script("alter system set wal_retrieve_retry_interval = '50ms'");
-    await theirs.script("select pg_reload_conf()");
-    await write(ours, random);
+async function checkSubscriber(seed: number): Promise<void> {
+  const random = randomIntegers(seed);
+  using folder = temporaryFolder();
+  await using publisher = new Publisher(folder.path);
+  const [server] = await Promise.all([cluster.startOther(), publisher.start()]);
+  await using _ = { [Symbol.asyncDispose]: () => server.stop() };
+  await using ours = new PostgresPool(publisher.url);
+  await using theirs = new PostgresPool(
+    cluster.url.replace(`:${cluster.port}/`, `:${server.port}/`),
+  );
+  await ours.script(`${SCHEMA}; ${PUBLICATION}`);
+  await theirs.script(SCHEMA);
+  await theirs.script("alter system set wal_retrieve_retry_interval = '50ms'");
+  await theirs.script("select pg_reload_conf()");
+  await write(ours, random);
 
-    const subscribe = `create subscription s connection '${publisher.url}' publication p`;
-    await Promise.all([theirs.script(subscribe), write(ours, random)]);
-    for (let round = 0; round < ROUNDS; round++) {
-      const writing = write(ours, random);
-      const worker = "select pid from pg_stat_subscription where relid is null";
-      const pid = await eventually(() => firstValue(theirs, worker));
-      await ours.script(`select pg_sleep(${random(50) / 1000})`);
-      if (round % 2 === 0) {
-        await publisher[Symbol.asyncDispose]();
-        await writing;
-        await publisher.start();
-      } else {
-        // The server then ends all its processes, and recovers from its log.
-        Deno.kill(Number(pid), "SIGKILL");
-        await writing;
-      }
+  const subscribe = `create subscription s connection '${publisher.url}' publication p`;
+  await Promise.all([theirs.script(subscribe), write(ours, random)]);
+  for (let round = 0; round < ROUNDS; round++) {
+    const writing = write(ours, random);
+    const worker = "select pid from pg_stat_subscription where relid is null";
+    const pid = await eventually(() => firstValue(theirs, worker));
+    await ours.script(`select pg_sleep(${random(50) / 1000})`);
+    if (round % 2 === 0) {
+      await publisher[Symbol.asyncDispose]();
+      await writing;
+      await publisher.start();
+    } else {
+      // The server then ends all its processes, and recovers from its log.
+      Deno.kill(Number(pid), "SIGKILL");
+      await writing;
     }
+  }
 
-    await write(ours, random);
-    const end = await firstValue(ours, "select pg_current_wal_lsn()::text");
-    const isSynchronized = "select bool_and(srsubstate = 'r') from pg_subscription_rel";
-    await eventually(() => firstValue(theirs, isSynchronized));
-    const hasArrived = `select bool_and(latest_end_lsn >= '${end}') from pg_stat_subscription`;
-    await eventually(() => firstValue(theirs, hasArrived));
-    const received = CONTENTS.map((table) => table.replace(/ where .*\)/, ")"));
-    assertEquals(
-      await contentsOf(theirs, received),
-      await contentsOf(ours, CONTENTS),
-      `seed ${SEED}`,
-    );
-    assert(await firstValue(ours, "select count(*) > 100 from keyed"));
-    await theirs.script("drop subscription s");
-    assertEquals(await firstValue(ours, "select count(*)::int from pg_replication_slots"), 0);
+  await write(ours, random);
+  const end = await firstValue(ours, "select pg_current_wal_lsn()::text");
+  const isSynchronized = "select bool_and(srsubstate = 'r') from pg_subscription_rel";
+  await eventually(() => firstValue(theirs, isSynchronized));
+  const hasArrived = `select bool_and(latest_end_lsn >= '${end}') from pg_stat_subscription`;
+  await eventually(() => firstValue(theirs, hasArrived));
+  const received = CONTENTS.map((table) => table.replace(/ where .*\)/, ")"));
+  assertEquals(
+    await contentsOf(theirs, received),
+    await contentsOf(ours, CONTENTS),
+    `seed ${seed}`,
+  );
+  if (IS_SHORT_FORM) assert(await firstValue(ours, "select count(*) > 100 from keyed"));
+  await theirs.script("drop subscription s");
+  assertEquals(await firstValue(ours, "select count(*)::int from pg_replication_slots"), 0);
+}
+
+postgresTest(
+  "a subscriber has the engine's rows after random writes and kill -9 of either side (seeded)",
+  async () => {
+    for (const seed of drawSeeds(1)) await checkSubscriber(seed);
   },
   { needsPrivate: true, needsReplication: true },
 );

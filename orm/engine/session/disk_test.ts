@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { Database } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { clusters } from "../engine.ts";
@@ -138,34 +138,37 @@ folderTest(
   },
 );
 
-folderTest("kill -9 loses no acknowledged commit and leaves no partial one (e2e)", async (path) => {
-  await reopened(
-    path,
-    `create table transfers (id serial primary key);
+folderTest(
+  "kill -9 loses no acknowledged commit and leaves no partial one (e2e) (seeded)",
+  async (path) => {
+    await reopened(
+      path,
+      `create table transfers (id serial primary key);
     create table accounts as select generate_series(0, 9) id, 0 balance`,
-  );
-  const importMap = import.meta.resolve("@std/path").startsWith("file:")
-    ? [`--import-map=${import.meta.resolve("../../../.ci/std_npm.json")}`]
-    : [];
-  for (let round = 0; round < (IS_SOAK ? 200 : 2); round++) {
-    const child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", ...importMap, import.meta.resolve("../testdata/transfers.ts"), path],
-      stdout: "piped",
-    }).spawn();
-    const enough = 50 + round * 37 % 200;
-    let output = "";
-    for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
-      if (output.length < enough && output.length + text.length >= enough) child.kill("SIGKILL");
-      output += text;
-    }
-    assert(!(await child.status).success && output.length >= enough);
-    const acknowledged = output.split("\n").slice(0, -1);
-    const check = `select sum(balance) total,
+    );
+    const importMap = import.meta.resolve("@std/path").startsWith("file:")
+      ? [`--import-map=${import.meta.resolve("../../../.ci/std_npm.json")}`]
+      : [];
+    for (const seed of drawSeeds([0, 1])) {
+      const child = new Deno.Command(Deno.execPath(), {
+        args: ["run", "-A", ...importMap, import.meta.resolve("../testdata/transfers.ts"), path],
+        stdout: "piped",
+      }).spawn();
+      const enough = 50 + seed * 37 % 200;
+      let output = "";
+      for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
+        if (output.length < enough && output.length + text.length >= enough) child.kill("SIGKILL");
+        output += text;
+      }
+      assert(!(await child.status).success && output.length >= enough);
+      const acknowledged = output.split("\n").slice(0, -1);
+      const check = `select sum(balance) total,
       sum(balance) filter (where id >= 5) - (select count(*) from transfers) unrecorded,
       (select count(*) from transfers where id = any ($1)) kept from accounts`;
-    assertEquals(await reopened(path, check, acknowledged), [0, 0, acknowledged.length]);
-  }
-});
+      assertEquals(await reopened(path, check, acknowledged), [0, 0, acknowledged.length]);
+    }
+  },
+);
 
 folderTest(
   "large objects, NULL and text that needs escapes are there after reopening",

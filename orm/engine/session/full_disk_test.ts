@@ -3,7 +3,7 @@ import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import { canMountSmallDisk, fillDisk, onSmallDisk } from "../../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
@@ -55,8 +55,8 @@ Deno.test("a statement that fills the disk gives its room back, and writing goes
   }
 });
 
-Deno.test("a rollback on a full disk spares the pages of other sessions", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 100 : 6); seed++) {
+Deno.test("a rollback on a full disk spares the pages of other sessions (seeded)", async () => {
+  for (const seed of drawSeeds(6)) {
     const files = new MemoryFileSystem({ record: false }), random = randomIntegers(seed);
     await using db = await openOn(files, { cacheBytes: 2 ** (14 + random(7)) });
     await db.query(TABLE);

@@ -1,10 +1,11 @@
 // Slow: it needs a lot of data.
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
@@ -243,8 +244,9 @@ function* history(seed: number, steps: number): Generator<[session: number, sql:
   }
 }
 
-Deno.test("a folder answers as the memory does while large values and columns change", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 60 : 2); seed++) {
+Deno.test("a folder answers as the memory does while large values and columns change (seeded)", async () => {
+  const counts = { answered: 0, refused: 0 };
+  for (const seed of drawSeeds(2)) {
     const files = new MemoryFileSystem();
     await using memory = await Engine.open();
     await using db = await openOn(files, { cacheBytes: seed % 2 ? 2 ** 14 : 2 ** 20 });
@@ -256,6 +258,7 @@ Deno.test("a folder answers as the memory does while large values and columns ch
         sessions.map((pair) => valuesOf(pair[session]!, sql).catch(({ code }: SqlError) => code)),
       );
       assertEquals(found, expected, `seed ${seed}: ${sql}`);
+      counts[Array.isArray(expected) ? "answered" : "refused"]++;
     }
 
     await using crashed = await openOn(files.crash(randomIntegers(seed), files.changes));
@@ -265,4 +268,5 @@ Deno.test("a folder answers as the memory does while large values and columns ch
       `seed ${seed}`,
     );
   }
+  if (IS_SHORT_FORM) assertGreater(counts.answered, 2 * counts.refused);
 });

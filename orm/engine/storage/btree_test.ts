@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { collect, Cursor, find, fromSorted, newBatch, retain, type Tree, update } from "./btree.ts";
 
-Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () => {
-  const random = randomIntegers(7);
+function checkVersions(seed: number): void {
+  const random = randomIntegers(seed);
   const model = new Set<number>();
   const versions: [Tree<number>, number[]][] = [];
   for (let round = 0, tree: Tree<number>; round < 40; round++) {
@@ -29,6 +30,10 @@ Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () =
       undefined,
     ]);
   }
+}
+
+Deno.test("every version of a B-tree keeps matching a sorted set (seeded)", () => {
+  for (const seed of drawSeeds([7])) checkVersions(seed);
 });
 
 Deno.test("fromSorted() and retain() make trees that can be searched and changed", () => {

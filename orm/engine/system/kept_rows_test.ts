@@ -1,14 +1,13 @@
 // Slow: it compares many generated steps with a model.
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { engineWith, valuesOf } from "../_test_helpers.ts";
 import { type EngineSession, SqlError } from "../mod.ts";
 import { systemObjects } from "./builtin_objects.ts";
 import { staleObjects } from "./stale_objects.ts";
 import { clusters } from "../engine.ts";
 
-const SEEDS = Number(setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? 10 : 1));
 const STEPS = 120;
 
 /** `$t` stands for a table, `$c` for a column and `$n` for a digit. */
@@ -99,8 +98,9 @@ async function attempt(session: EngineSession, sql: string): Promise<boolean> {
   }
 }
 
-Deno.test("The rows that are kept across definitions equal those that are computed anew", async () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+Deno.test("The rows that are kept across definitions equal those that are computed anew (seeded)", async () => {
+  let compared = 0;
+  for (const seed of drawSeeds(1)) {
     const random = randomIntegers(seed);
     const pick = (items: readonly string[]) => items[random(items.length)]!;
     await using db = await engineWith(
@@ -122,8 +122,10 @@ Deno.test("The rows that are kept across definitions equal those that are comput
       await session.query(`SET work_mem = ${10_000 + step}`);
       assertEquals(kept, await rowsOf(session), `seed ${seed}, step ${step}: ${sql}`);
       await session.query("RESET work_mem");
+      compared++;
     }
   }
+  if (IS_SHORT_FORM) assertGreater(compared, STEPS / 5);
 });
 
 Deno.test("A definition makes only the rows of its table and of that table's neighbors stale", async () => {

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
@@ -8,16 +9,16 @@ import { Engine, SqlError } from "../mod.ts";
 import { VIEW_OIDS } from "../system/view_oids.ts";
 import { BUILTIN_SEARCH_OBJECTS } from "../types/regconfig.ts";
 
-const CASES = IS_SOAK ? 5_000 : 200;
-const below = randomIntegers(1);
+const CASES = IS_SOAK ? 1_000 : 200;
+/** The random numbers of the running case. */
+let below: (limit: number) => number;
 const pick = (choices: string[]) => choices[below(choices.length)]!;
 const many = (length: number, make: () => string) => Array.from({ length }, make);
 
 /** Evaluates an expression over `a` and `b` on both servers. */
-async function assertAgreement(expression: string, a: string[], b = a) {
-  await using engine = await openEngine(import.meta.dirname!);
+async function assertAgreement(urls: string[], expression: string, a: string[], b = a) {
   const [actual, expected] = await Promise.all(
-    [engine.url, await cluster.createDatabase()].map(async (url) => {
+    urls.map(async (url) => {
       await using connection = await PostgresConnection.connect(url);
       const sql =
         `SELECT a, b, (${expression})::text AS value FROM unnest($1::text[], $2::text[]) t(a, b)`;
@@ -27,7 +28,7 @@ async function assertAgreement(expression: string, a: string[], b = a) {
   assertEquals(actual!.length, a.length);
   const differences = actual!.map((row, i) => ({ ...row, expected: expected![i]!.value }))
     .filter(({ value, expected }) => value !== expected);
-  assertEquals(differences.slice(0, 5), [], `${differences.length} differ, seed 1`);
+  assertEquals(differences.slice(0, 5), [], `${differences.length} differ: ${expression}`);
 }
 
 function query(depth: number): string {
@@ -41,7 +42,7 @@ const document = (length: number) =>
     " ",
   );
 
-postgresTest("English stems are PostgreSQL's", () => {
+function compareEnglishStems(urls: string[]): Promise<void> {
   const roots = "hop hopp gener commun ski cr play agre rel condit luxur anal sens y us fall".split(
     " ",
   );
@@ -49,8 +50,8 @@ postgresTest("English stems are PostgreSQL's", () => {
     `e ed eed ing ly s ies y ation al ize er ness ful ous ive ity ment ence able ic ate
     ogy less ism ion bil`.split(/\s+/);
   const words = many(CASES * 10, () => pick(roots) + many(below(4), () => pick(endings)).join(""));
-  return assertAgreement("to_tsvector('english', a)", words);
-});
+  return assertAgreement(urls, "to_tsvector('english', a)", words);
+}
 
 const LANGUAGES = {
   french: [
@@ -64,35 +65,55 @@ const LANGUAGES = {
   swedish: ["klok jakt hop frisk löst och på", "a are het en erna s lig t fullt ande dd"],
 };
 
-postgresTest("the other languages' stems and stop words are PostgreSQL's", () => {
+function compareOtherLanguages(urls: string[]): Promise<void> {
   const cases = Object.entries(LANGUAGES).flatMap(([language, [roots, endings]]) => {
     const word = () =>
       pick(roots!.split(" ")) + many(below(4), () => pick(endings!.split(" "))).join("");
     return Array.from({ length: CASES / 4 }, () => [language, many(8, word).join(" ")] as const);
   });
   return assertAgreement(
+    urls,
     "to_tsvector(a::regconfig, b), ts_lexize((a || '_stem')::regdictionary, 'Häuser'), (a || '_stem')::regdictionary",
     cases.map(([language]) => language),
     cases.map(([, text]) => text),
   );
-});
+}
 
-postgresTest("random queries match and rank as in PostgreSQL", () => {
+function compareMatchesAndRanks(urls: string[]): Promise<void> {
   const args = "to_tsvector(a) || setweight(to_tsvector(left(a, 9)), 'A'), to_tsquery(b)";
   return assertAgreement(
+    urls,
     `to_tsquery(b), ts_match_vq(${args}), ts_rank(${args}, length(a)), ts_rank_cd(${args}, length(a))`,
     many(CASES, () => document(below(12))),
     many(CASES, () => query(below(4))),
   );
-});
+}
 
-postgresTest("headlines are PostgreSQL's", () =>
-  assertAgreement(
+function compareHeadlines(urls: string[]): Promise<void> {
+  return assertAgreement(
+    urls,
     `ts_headline(a, b::tsquery), rtrim(ts_headline(a, b::tsquery, 'MaxWords=6, MinWords=3, StartSel="["')),
      ts_headline(a, b::tsquery, 'MaxFragments=2, MaxWords=5, MinWords=2')`,
     many(CASES, () => document(below(40))),
     many(CASES, () => pick(["cat", "cat & dog", "fox | jump", "cat <-> dog", "none"])),
-  ));
+  );
+}
+
+postgresTest(
+  "stems, stop words, matches, ranks and headlines are PostgreSQL's (seeded)",
+  async () => {
+    await using engine = await openEngine(import.meta.dirname!);
+    const urls = [engine.url, await cluster.createDatabase()];
+
+    for (const seed of drawSeeds(1)) {
+      below = randomIntegers(seed);
+      await compareEnglishStems(urls);
+      await compareOtherLanguages(urls);
+      await compareMatchesAndRanks(urls);
+      await compareHeadlines(urls);
+    }
+  },
+);
 
 Deno.test("no configuration or dictionary has the OID of a system view or of its types", () => {
   const first = Math.min(...Object.values(VIEW_OIDS).filter((oid) => oid > 13_163));

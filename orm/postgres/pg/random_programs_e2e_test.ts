@@ -3,12 +3,11 @@
 import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals } from "@std/assert";
 import pg from "npm:pg@8.16.3";
-import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { cluster, postgresTest } from "../_test_cluster.ts";
 import { inZone, onAdapter, onPg, settled, withDefaults } from "./_test_beside_pg.ts";
 
-const CASES = IS_SOAK ? 2_000 : 30;
 const ZONES = ["UTC", "Europe/Berlin", "America/St_Johns", "Asia/Kathmandu"];
 const TEXTS = ["", "a'b", 'a"b', "\\", "é😀", "NULL", "{1,2}", "a\nb"];
 /** Values for the types of `pg.types.builtins`. Each other type is tried with NULL. */
@@ -114,7 +113,7 @@ function withoutTransactions(results) {
   );
 }
 
-postgresTest("Random programs give the results of `pg` on `asPgPool()`", async () => {
+postgresTest("Random programs give the results of `pg` on `asPgPool()` (seeded)", async () => {
   const url = new URL(await cluster.createDatabase());
   await onPg(
     pg,
@@ -124,10 +123,9 @@ postgresTest("Random programs give the results of `pg` on `asPgPool()`", async (
   // A login with SCRAM costs more than a case does.
   url.username = "gw_trust";
 
-  const first = chooseSeed();
-  const failures = [];
+  const reached = new Set();
   await onPg(pg, url.href, async (holder) => {
-    for (let seed = first; seed < first + CASES; seed++) {
+    for (const seed of drawSeeds(30)) {
       const { program, module, defaults, zone, isOnClient } = randomCase(
         randomIntegers(seed),
         holder,
@@ -144,11 +142,10 @@ postgresTest("Random programs give the results of `pg` on `asPgPool()`", async (
             ? { result: withoutTransactions(result), warnings: [warning] }
             : { result, warnings: [] },
         );
+        reached.add(zone).add(isOnClient ? "client" : "pool");
       };
-      await inZone(zone, () => withDefaults(pg, defaults, compare)).catch((error) =>
-        failures.push(`seed ${seed}: ${error.message}`)
-      );
+      await inZone(zone, () => withDefaults(pg, defaults, compare));
     }
   });
-  assertEquals(failures.length, 0, failures.slice(0, 5).join("\n"));
+  if (IS_SHORT_FORM) assertEquals(reached, new Set([...ZONES, "client", "pool"]));
 }, { needsPrivate: true });

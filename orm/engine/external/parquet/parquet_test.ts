@@ -1,7 +1,7 @@
-import { assertEquals, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { ifAllowed } from "../../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../../_internal/testing/seeds.ts";
 import { assertFails, valuesOf } from "../../_test_helpers.ts";
 import { engineWithFiles } from "../_test_files.ts";
 
@@ -73,14 +73,22 @@ ifAllowed.test("a Parquet scan reads only the columns and row groups that it nee
   await assertFails(db.query("select from t where id >= 15"), "22P04");
 });
 
-ifAllowed.test("damaged Parquet files never cause an internal error (seed 1)", async () => {
+ifAllowed.test("damaged Parquet files never cause an internal error (seeded)", async () => {
   await using files = await engineWithFiles();
-  const random = randomIntegers(1);
-  for (let round = 0; round < (IS_SOAK ? 5000 : 40); round++) {
-    const bytes = read([...FILES, "types"][round % 4]!);
-    bytes[random(bytes.length)] = random(256);
-    await files.load("a.parquet", bytes).then((db) => db.query("table t"))
-      .catch((error) => assertNotEquals(error.code, "XX000", error.cause?.stack));
+  let refusals = 0;
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    for (let round = 0; round < 40; round++) {
+      const bytes = read([...FILES, "types"][round % 4]!);
+      bytes[random(bytes.length)] = random(256);
+      await files.load("a.parquet", bytes).then((db) => db.query("table t"))
+        .catch((error) => {
+          assertNotEquals(error.code, "XX000", error.cause?.stack);
+          refusals++;
+        });
+    }
   }
+
+  if (IS_SHORT_FORM) assert(refusals > 0 && refusals < 40, `${refusals} refusals`);
   await assertFails(files.load("a.parquet", ""), "22P04");
 });
