@@ -22,6 +22,8 @@ export class World {
   readonly random: Random;
   /** The calls so far. */
   readonly calls: Call[] = [];
+  /** The ways in which delays have ended so far. */
+  readonly fates = new Set<string>();
   /** Whether delays are over: each new gate is open. */
   isHealthy = false;
   readonly #seed: number;
@@ -85,6 +87,7 @@ export class World {
 
     const isStalled = stalls.test(gate.what) && this.random.chance(0.2);
     const fate = isStalled ? "stalls" : this.random.chance(0.1) ? "fails" : "passes";
+    this.fates.add(fate);
     this.note(`${gate.what} ${fate}`);
     if (fate === "passes") gate.open();
     else if (fate === "fails") gate.fail(new InjectedError(gate.what));

@@ -2,11 +2,13 @@ import {
   assert,
   assertEquals,
   assertFalse,
+  assertGreater,
   assertRejects,
   assertStrictEquals,
   assertThrows,
 } from "@std/assert";
-import { chooseSeed, randomFractions } from "../_internal/testing/random.ts";
+import { randomFractions } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   type BoundedCache,
@@ -23,52 +25,60 @@ import {
 const CACHES = { LruCache, FifoCache, SieveCache, LfuCache, S3FifoCache, TinyLfuCache };
 type Make = new <K, V>(options: CacheOptions<K, V>) => BoundedCache<K, V>;
 
-for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
-  Deno.test(`\`${name}\` holds what a map holds, within its bounds, over random operations`, () => {
-    const seed = chooseSeed();
-    const next = randomFractions(seed);
-    const model = new Map<number, { value: number; sizeBytes: number }>();
-    const cache = new CacheClass<number, number>({
-      maxEntries: 50,
-      maxBytes: 1_000,
-      onEvict: (key, value, reason) => {
-        if (reason === "replaced") return;
-        assertEquals(model.get(key)?.value, value, `seed ${seed}: evicted`);
-        model.delete(key);
-      },
-    });
-    const operations = IS_SOAK ? 1_000_000 : 20_000;
-    for (let operation = 0; operation < operations; operation++) {
-      const key = Math.floor(next() ** 2 * 150);
-      const kind = next();
-      if (kind < 0.5) {
-        assertEquals(cache.get(key), model.get(key)?.value, `seed ${seed}: get`);
-      } else if (kind < 0.95) {
-        const sizeBytes = Math.floor(next() * 60);
-        const old = model.get(key);
-        model.set(key, { value: operation, sizeBytes });
-        // An entry that is replaced may be evicted by what it has grown to.
-        if (!cache.set(key, operation, { sizeBytes })) assert(old !== undefined);
-      } else if (kind < 0.999) {
-        const present = model.has(key);
-        assertEquals(cache.delete(key), present, `seed ${seed}: delete`);
-      } else {
-        cache.clear();
-        assertEquals(cache.size, 0);
-      }
-      assertEquals(cache.size, model.size, `seed ${seed}: size`);
-      assert(cache.size <= 50 && cache.sizeBytes <= 1_000, `seed ${seed}: bounds`);
-    }
-    const expected = [...model.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    assertEquals(cache.sizeBytes, expected, `seed ${seed}: bytes`);
-    assertEquals(
-      [...cache.entries()].sort(([a], [b]) => a - b),
-      [...model].map(([key, { value }]) => [key, value] as [number, number])
-        .sort(([a], [b]) => a - b),
-      `seed ${seed}: entries`,
-    );
+function compareWithMap(CacheClass: Make, seed: number): void {
+  let evictions = 0;
+  const next = randomFractions(seed);
+  const model = new Map<number, { value: number; sizeBytes: number }>();
+  const cache = new CacheClass<number, number>({
+    maxEntries: 50,
+    maxBytes: 1_000,
+    onEvict: (key, value, reason) => {
+      if (reason === "replaced") return;
+      assertEquals(model.get(key)?.value, value, `${CacheClass.name}: evicted`);
+      model.delete(key);
+      if (reason === "capacity") evictions++;
+    },
   });
+  const operations = IS_SOAK ? 200_000 : 20_000;
+  for (let operation = 0; operation < operations; operation++) {
+    const key = Math.floor(next() ** 2 * 150);
+    const kind = next();
+    if (kind < 0.5) {
+      assertEquals(cache.get(key), model.get(key)?.value, `${CacheClass.name}: get`);
+    } else if (kind < 0.95) {
+      const sizeBytes = Math.floor(next() * 60);
+      const old = model.get(key);
+      model.set(key, { value: operation, sizeBytes });
+      // An entry that is replaced may be evicted by what it has grown to.
+      if (!cache.set(key, operation, { sizeBytes })) assert(old !== undefined);
+    } else if (kind < 0.999) {
+      const present = model.has(key);
+      assertEquals(cache.delete(key), present, `${CacheClass.name}: delete`);
+    } else {
+      cache.clear();
+      assertEquals(cache.size, 0);
+    }
+    assertEquals(cache.size, model.size, `${CacheClass.name}: size`);
+    assert(cache.size <= 50 && cache.sizeBytes <= 1_000, `${CacheClass.name}: bounds`);
+  }
+  const expected = [...model.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  assertEquals(cache.sizeBytes, expected, `${CacheClass.name}: bytes`);
+  assertEquals(
+    [...cache.entries()].sort(([a], [b]) => a - b),
+    [...model].map(([key, { value }]) => [key, value] as [number, number])
+      .sort(([a], [b]) => a - b),
+    `${CacheClass.name}: entries`,
+  );
+  assertGreater(evictions, 100);
+}
 
+Deno.test("Each cache holds what a map holds, within its bounds, over random operations (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    for (const CacheClass of Object.values(CACHES) as Make[]) compareWithMap(CacheClass, seed);
+  }
+});
+
+for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
   Deno.test(`\`${name}\` refuses a value larger than itself, and drops what that would replace`, () => {
     const cache = new CacheClass<string, string>({
       maxBytes: 10,
@@ -93,25 +103,27 @@ for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
   });
 }
 
-Deno.test("`LfuCache` keeps what was used most, over random operations, as a sorted model does", () => {
-  const next = randomFractions(7);
-  const cache = new LfuCache<number, number>({ maxEntries: 20 });
-  const uses = new Map<number, { count: number; turn: number }>();
-  for (let turn = 0; turn < 20_000; turn++) {
-    const key = Math.floor(next() ** 2 * 60);
-    const known = uses.get(key);
-    if (known) {
-      cache.get(key);
-      uses.set(key, { count: known.count + 1, turn });
-      continue;
+Deno.test("`LfuCache` keeps what was used most, over random operations, as a sorted model does (seeded)", () => {
+  for (const seed of drawSeeds([7])) {
+    const next = randomFractions(seed);
+    const cache = new LfuCache<number, number>({ maxEntries: 20 });
+    const uses = new Map<number, { count: number; turn: number }>();
+    for (let turn = 0; turn < 20_000; turn++) {
+      const key = Math.floor(next() ** 2 * 60);
+      const known = uses.get(key);
+      if (known) {
+        cache.get(key);
+        uses.set(key, { count: known.count + 1, turn });
+        continue;
+      }
+      if (uses.size === 20) {
+        const [victim] = [...uses].sort(([, a], [, b]) => a.count - b.count || a.turn - b.turn)[0]!;
+        uses.delete(victim);
+      }
+      cache.set(key, turn);
+      uses.set(key, { count: 1, turn });
+      assertEquals(new Set(cache.keys()), new Set(uses.keys()), `turn ${turn}`);
     }
-    if (uses.size === 20) {
-      const [victim] = [...uses].sort(([, a], [, b]) => a.count - b.count || a.turn - b.turn)[0]!;
-      uses.delete(victim);
-    }
-    cache.set(key, turn);
-    uses.set(key, { count: 1, turn });
-    assertEquals(new Set(cache.keys()), new Set(uses.keys()), `turn ${turn}`);
   }
 });
 
@@ -210,8 +222,8 @@ Deno.test("Entries expire by the cache's time or their own, and leave without be
   assertEquals(cache.stats().expirations, 2);
 });
 
-Deno.test("Deadlines from milliseconds to years are met by the timer wheel", () => {
-  const next = randomFractions(11);
+function checkDeadlines(seed: number): void {
+  const next = randomFractions(seed);
   let nowMs = 12_345;
   const deadlines = new Map<number, number>();
   const late: number[] = [];
@@ -239,6 +251,10 @@ Deno.test("Deadlines from milliseconds to years are met by the timer wheel", () 
   assertEquals(cache.size, 0);
   assertEquals(late.length, 5_000);
   assert(late.every((ms) => ms >= 0));
+}
+
+Deno.test("Deadlines from milliseconds to years are met by the timer wheel (seeded)", () => {
+  for (const seed of drawSeeds([11])) checkDeadlines(seed);
 });
 
 Deno.test("`getOrLoad()` shares one load among many callers, and keeps its value", async () => {

@@ -1,5 +1,6 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { Group, type GroupLoader, PeerError, PeerPool } from "./mod.ts";
 import { decodeGetResponse, encodeGetResponse } from "./_peer_message.ts";
 
@@ -224,16 +225,21 @@ Deno.test("`decodeGetResponse()` reads what `encodeGetResponse()` writes, and gr
   assertEquals([decoder.decode(value), minuteQps], ["abc", 2]);
 });
 
-Deno.test("`decodeGetResponse()` meets hostile bytes with a `PeerError` and nothing else", () => {
-  const random = randomIntegers(99);
-  for (let round = 0; round < 20_000; round++) {
-    const bytes = Uint8Array.from({ length: round % 24 }, () => random(256));
-    try {
-      assert(decodeGetResponse(bytes).value.length <= bytes.length);
-    } catch (error) {
-      assert(error instanceof PeerError, `round ${round}: ${error}`);
+Deno.test("`decodeGetResponse()` meets hostile bytes with a `PeerError` and nothing else (seeded)", () => {
+  let decoded = 0;
+  for (const seed of drawSeeds([99])) {
+    const random = randomIntegers(seed);
+    for (let round = 0; round < 20_000; round++) {
+      const bytes = Uint8Array.from({ length: round % 24 }, () => random(256));
+      try {
+        assert(decodeGetResponse(bytes).value.length <= bytes.length);
+        if (bytes.length > 0) decoded++;
+      } catch (error) {
+        assert(error instanceof PeerError, `round ${round}: ${error}`);
+      }
     }
   }
+  if (IS_SHORT_FORM) assertGreater(decoded, 20);
 });
 
 Deno.test("a peer that failed is left alone for a while", async () => {

@@ -1,9 +1,9 @@
 // @ts-nocheck: tests need no type annotations
 // Models with stalls, failures and several processes: every wait ends, and no load undoes a later write or removal.
+import { assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { chooseSeed } from "../_internal/testing/random.ts";
-import { IS_SOAK } from "../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
 import { InjectedError, Origin, World } from "./_test_world.ts";
 import * as cache from "./mod.ts";
@@ -18,10 +18,13 @@ const KEYS = ["a", "b"];
 const LOADS = /^load/;
 
 function* worlds(quickCount) {
-  const first = chooseSeed();
-  for (let index = 0; index < (IS_SOAK ? 2_000 : quickCount); index++) {
-    yield new World(first + index);
+  const fates = new Set();
+  for (const seed of drawSeeds(quickCount)) {
+    const world = new World(seed);
+    yield world;
+    for (const fate of world.fates) fates.add(fate);
   }
+  if (IS_SHORT_FORM) assertEquals([...fates].sort(), ["fails", "passes", "stalls"]);
 }
 
 /** Reads the origin at once, and returns that later. Half of the loaders heed their signal. */
@@ -78,7 +81,7 @@ function drawTimes({ random }) {
   return Object.fromEntries(names.map((name) => [name, random.pick([0, 200, 600])]));
 }
 
-Deno.test("A cache's waits end, and its writes and removals last", async () => {
+Deno.test("A cache's waits end, and its writes and removals last (seeded)", async () => {
   for (const world of worlds(30)) {
     const { random } = world;
     const origin = new Origin();
@@ -187,7 +190,7 @@ async function runTiers(world, storeOf, peek, options = {}) {
   await checkRecovery(world, KEYS, { read, passDay });
 }
 
-ifAllowed.test("No load of a `TieredCache` undoes another process's write in Redis", async () => {
+ifAllowed.test("No load of a `TieredCache` undoes another process's write in Redis (seeded)", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   for (const world of worlds(6)) {
@@ -259,7 +262,7 @@ function drawKey(random) {
   return Array.from({ length: random.below(3) }, part).join("");
 }
 
-Deno.test("A `Group` gives each key its own value, its waits end, and its removals last", async () => {
+Deno.test("A `Group` gives each key its own value, its waits end, and its removals last (seeded)", async () => {
   let nowMs = 0;
   using _ = stub(performance, "now", () => nowMs);
   for (const world of worlds(10)) {

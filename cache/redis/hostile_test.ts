@@ -1,7 +1,8 @@
 /** What hostile and careless clients do: the server stays small, answers others, and never fails itself. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
@@ -183,10 +184,9 @@ ifAllowed.test("subscribers and monitors that never read are closed at their lim
   for (const client of deaf) client[Symbol.dispose]();
 });
 
-ifAllowed.test("every command answers random arguments, and none fails in the server itself", async () => {
+async function sendRandomArguments(seed: number): Promise<void> {
   await using peer = await RedisServer.start({ port: 0 });
   await using server = await RedisServer.start({ port: 0 });
-  const seed = chooseSeed();
   const random = randomIntegers(seed);
   using first = await Wire.to(server.port);
   const names = await first.call("COMMAND", "LIST") as string[];
@@ -272,7 +272,7 @@ ifAllowed.test("every command answers random arguments, and none fails in the se
     ["PFADD", "hll", "a", "b"],
   ];
   let answered = 0;
-  for (let round = 0; round < (IS_SOAK ? 400 : 2); round++) {
+  for (let round = 0; round < (IS_SOAK ? 10 : 2); round++) {
     using wire = await Wire.to(server.port);
     const requests: string[][] = [...seeded];
     for (const name of names) {
@@ -304,13 +304,16 @@ ifAllowed.test("every command answers random arguments, and none fails in the se
   }
   assert(answered > 1_000, `${answered} replies`);
   assertEquals(await first.call("PING"), "PONG");
+}
+
+ifAllowed.test("every command answers random arguments, and none fails in the server itself (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await sendRandomArguments(seed);
 });
 
-ifAllowed.test("random requests, cut and spliced anywhere, are answered or refused", async () => {
+async function sendDamagedRequests(seed: number): Promise<void> {
   await using server = await RedisServer.start({ port: 0 });
-  const seed = chooseSeed();
   const random = randomIntegers(seed);
-  for (let round = 0; round < (IS_SOAK ? 5_000 : 30); round++) {
+  for (let round = 0; round < 30; round++) {
     using wire = await Wire.to(server.port);
     const parts: Uint8Array[] = [];
     for (let i = 0; i < 12; i++) {
@@ -328,6 +331,10 @@ ifAllowed.test("random requests, cut and spliced anywhere, are answered or refus
   }
   using wire = await Wire.to(server.port);
   assertEquals(await wire.call("PING"), "PONG", `seed ${seed}`);
+}
+
+ifAllowed.test("random requests, cut and spliced anywhere, are answered or refused (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await sendDamagedRequests(seed);
 });
 
 ifAllowed.test("lengths without end are refused before anything is allocated", async () => {

@@ -2,7 +2,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeRequest, ReplyParser, RequestParser, type RespValue } from "./resp.ts";
@@ -316,7 +317,7 @@ ifAllowed.test("a single append-only file is carried on as a multi-part set", as
   assertEquals(await call(server, ["GET", "a"], ["GET", "b"]), ["1", "2"]);
 });
 
-ifAllowed.test("no acknowledged write is lost when the process is killed, with appendfsync always (e2e)", async () => {
+async function killWhileWriting(seed) {
   using folder = temporaryFolder();
   const dir = folder.path;
   const script = `${dir}/run.ts`;
@@ -329,11 +330,10 @@ ifAllowed.test("no acknowledged write is lost when the process is killed, with a
       }, appendfsync: "always" });\n` +
       `console.log(server.port);`,
   );
-  const seed = chooseSeed();
   const random = randomIntegers(seed);
   const writers = 4;
   const acknowledged = new Array<number>(writers).fill(0);
-  for (let round = 0; round < (IS_SOAK ? 100 : 2); round++) {
+  for (let round = 0; round < (IS_SOAK ? 8 : 2); round++) {
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--no-check", ...importMap(), script],
       stdout: "piped",
@@ -353,7 +353,8 @@ ifAllowed.test("no acknowledged write is lost when the process is killed, with a
       assertEquals(Number(found[i * 2 + 1]), counter, label);
       acknowledged[i] = counter;
     });
-    const timer = setTimeout(() => child.kill("SIGKILL"), 20 + random(80));
+    const delayMs = 20 + random(80);
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const write = async (i: number): Promise<void> => {
       for (;;) {
         const replies = await call(
@@ -365,14 +366,21 @@ ifAllowed.test("no acknowledged write is lost when the process is killed, with a
           ...(i === 0 && random(4) === 0 ? [["BGREWRITEAOF"]] : []),
         );
         acknowledged[i] = Number((replies[3] as RespValue[])[0]);
+        timer ??= setTimeout(() => child.kill("SIGKILL"), delayMs);
       }
     };
     // Each ends with an error when the process is killed.
     await Promise.allSettled(acknowledged.map((_, i) => write(i)));
     clearTimeout(timer);
+    if (timer === undefined) child.kill("SIGKILL");
     await reader.cancel();
     await child.status;
+    assert(timer !== undefined, "No write was acknowledged");
   }
+}
+
+ifAllowed.test("no acknowledged write is lost when the process is killed, with appendfsync always (e2e) (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await killWhileWriting(seed);
 });
 
 /** The import map of this run, where the registry of the real packages cannot be reached. */

@@ -1,9 +1,16 @@
 import "../../_internal/testing/whole_file_if_allowed.ts";
-import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";
 import { VERSION } from "../../_internal/version.ts";
-import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { encodeRequest, RespErrorReply, type RespPush, type RespValue } from "./resp.ts";
@@ -276,10 +283,9 @@ Deno.test("members around a position come in the order of their scores, also acr
   assertEquals(await wire.call("GEORADIUSBYMEMBER", "poles", "n1", "5009431", "m"), ["n2", "n1"]);
 });
 
-Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", async () => {
+async function compareGeoSearches(seed: number): Promise<void> {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
-  const seed = chooseSeed();
   const random = randomFractions(seed);
   const points: [number, number][] = [];
   const add = ["GEOADD", "g"];
@@ -297,6 +303,7 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
     return 2 * 6372797.560856 *
       Math.asin(Math.sqrt(u * u + Math.cos(lat1 * radians) * Math.cos(lat2 * radians) * v * v));
   };
+  let hits = 0;
   for (let round = 0; round < (IS_SOAK ? 100 : 30); round++) {
     // The date line is where real servers miss members, too: searches stay clear of it.
     const lon = random() * 160 - 80;
@@ -310,7 +317,13 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
       ...["BYRADIUS", String(radius), "m"],
     ) as string[];
     assertEquals(found.toSorted(), expected.toSorted(), `seed ${seed}, round ${round}`);
+    hits += found.length;
   }
+  if (IS_SHORT_FORM) assertGreater(hits, 0);
+}
+
+Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await compareGeoSearches(seed);
 });
 
 Deno.test("`maxmemory` refuses writes, or evicts, by its policy", async () => {
@@ -429,19 +442,20 @@ Deno.test("a subscriber that never reads is closed at its limit, others are unaf
   assertEquals(await wire.call("PING"), "PONG");
 });
 
-Deno.test("random bytes are answered with an error or nothing, and the server lives on", async () => {
-  await using server = await RedisServer.start({ port: 0 });
-  const seed = chooseSeed();
-  const random = randomFractions(seed);
-  for (let round = 0; round < (IS_SOAK ? 2000 : 60); round++) {
+Deno.test("random bytes are answered with an error or nothing, and the server lives on (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
+    await using server = await RedisServer.start({ port: 0 });
+    const random = randomFractions(seed);
+    for (let round = 0; round < 60; round++) {
+      using wire = await Wire.to(server);
+      const alphabet = "*$+-:\r\n0123456789abSETGET \"'\\\x00\xff";
+      let text = random() < 0.5 ? "*" : "";
+      for (let i = 0; i < 60; i++) text += alphabet[Math.floor(random() * alphabet.length)];
+      await wire.raw(Uint8Array.from(text, (char) => char.charCodeAt(0)));
+    }
     using wire = await Wire.to(server);
-    const alphabet = "*$+-:\r\n0123456789abSETGET \"'\\\x00\xff";
-    let text = random() < 0.5 ? "*" : "";
-    for (let i = 0; i < 60; i++) text += alphabet[Math.floor(random() * alphabet.length)];
-    await wire.raw(Uint8Array.from(text, (char) => char.charCodeAt(0)));
+    assertEquals(await wire.call("PING"), "PONG", `seed ${seed}`);
   }
-  using wire = await Wire.to(server);
-  assertEquals(await wire.call("PING"), "PONG", `seed ${seed}`);
 });
 
 for (

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { INCOMPLETE, Push, ReplyReader } from "./_decode.ts";
 import { RedisProtocolError, RedisReplyError } from "./errors.ts";
 import type { RedisReply } from "./reply.ts";
@@ -245,10 +245,9 @@ function randomReply(random: () => number, depth: number): [string, RedisReply] 
   }
 }
 
-Deno.test("`ReplyReader` gives the same values however the bytes are split", () => {
-  const seed = chooseSeed();
+function checkSplits(seed: number): void {
   const random = randomFractions(seed);
-  for (let round = 0; round < (IS_SOAK ? 2_000 : 60); round++) {
+  for (let round = 0; round < 60; round++) {
     const replies = Array.from({ length: 3 }, () => randomReply(random, 3));
     const wire = replies.map(([bytes]) => bytes).join("");
     const bytes = Uint8Array.from(wire, (char) => char.charCodeAt(0));
@@ -270,17 +269,22 @@ Deno.test("`ReplyReader` gives the same values however the bytes are split", () 
     }
     assertEquals(single, expected, `seed ${seed} round ${round} byte by byte`);
   }
+}
+
+Deno.test("`ReplyReader` gives the same values however the bytes are split (seeded)", () => {
+  for (const seed of drawSeeds(1)) checkSplits(seed);
 });
 
-Deno.test("`ReplyReader` answers random bytes with values or its typed error", () => {
-  const seed = chooseSeed();
+function readRandomBytes(seed: number): void {
   const random = randomFractions(seed);
   const alphabet = "$*%~>|:+-_#,(=!0123456789\r\n\r\n\r\ntfx";
-  for (let round = 0; round < (IS_SOAK ? 200_000 : 5_000); round++) {
+  let accepted = 0;
+  for (let round = 0; round < 5_000; round++) {
     let text = "";
     for (let i = 0; i < 30; i++) text += alphabet[Math.floor(random() * alphabet.length)];
     try {
       read(text);
+      accepted++;
     } catch (error) {
       assert(
         error instanceof RedisProtocolError,
@@ -288,4 +292,9 @@ Deno.test("`ReplyReader` answers random bytes with values or its typed error", (
       );
     }
   }
+  if (IS_SHORT_FORM) assert(accepted > 0 && accepted < 5_000, `${accepted} were accepted`);
+}
+
+Deno.test("`ReplyReader` answers random bytes with values or its typed error (seeded)", () => {
+  for (const seed of drawSeeds(1)) readRandomBytes(seed);
 });

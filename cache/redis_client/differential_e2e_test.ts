@@ -7,15 +7,16 @@
  * BITPOS over a range that is empty after clamping; the digits of GEOPOS; SORT BY nosort of a set, and SORT of
  * an empty string. Left out too are what Valkey 8 itself changed, such as BITCOUNT with a start only.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { ADVICE } from "../redis/_test_cases.ts";
 import { RedisClient, type RedisReply, RedisReplyError } from "./mod.ts";
 import { HAS_REDIS, startOwn, startReal, WITHOUT_REDIS } from "./servers_test.ts";
 
-const COMMANDS = Number(setting("GROUNDWORK_COMMANDS") ?? (IS_SOAK ? 100_000 : 4_000));
+const COMMANDS = IS_SOAK ? 20_000 : 2_000;
 
 type Words = [string, ...(string | number)[]];
 
@@ -468,47 +469,49 @@ function comparable(reply: RedisReply, sorted: boolean): unknown {
   return sorted ? items.sort() : items;
 }
 
-for (const protocol of [3, 2] as const) {
-  ifAllowed.test({
-    name:
-      `Our server and redis-server give equal replies to random commands, RESP${protocol}${WITHOUT_REDIS}`,
-    ignore: !HAS_REDIS,
-    async fn() {
-      await using own = await startOwn();
-      await using real = await startReal();
-      await using ours = await RedisClient.connect({ port: own.port, protocol });
-      await using theirs = await RedisClient.connect({ port: real.port, protocol });
-      const seed = Number(
-        setting("GROUNDWORK_SEED") ?? (IS_SOAK ? Math.floor(Math.random() * 2 ** 32) : protocol),
+async function compareReplies(protocol: 2 | 3, seed: number): Promise<void> {
+  await using own = await startOwn();
+  await using real = await startReal();
+  await using ours = await RedisClient.connect({ port: own.port, protocol });
+  await using theirs = await RedisClient.connect({ port: real.port, protocol });
+  const generator = new Generator(seed);
+  const history: Words[] = [];
+  const BATCH = 50;
+  let successes = 0;
+  for (let done = 0; done < COMMANDS; done += BATCH) {
+    const batch = Array.from({ length: BATCH }, () => generator.next());
+    const run = (redis: RedisClient) =>
+      Promise.all(
+        batch.map(([name, ...args]) =>
+          redis.command(name, ...args).catch((error) => error as RedisReplyError)
+        ),
       );
-      const generator = new Generator(seed);
-      const history: Words[] = [];
-      const BATCH = 50;
-      for (let done = 0; done < COMMANDS / 2; done += BATCH) {
-        const batch = Array.from({ length: BATCH }, () => generator.next());
-        const run = (redis: RedisClient) =>
-          Promise.all(
-            batch.map(([name, ...args]) =>
-              redis.command(name, ...args).catch((error) => error as RedisReplyError)
-            ),
-          );
-        const [got, wanted] = await Promise.all([run(ours), run(theirs)]);
-        for (const [i, words] of batch.entries()) {
-          history.push(words);
-          const sorted = UNORDERED.has(words[0]) || words[0] === "HSCAN";
-          try {
-            assertEquals(comparable(got[i]!, sorted), comparable(wanted[i]!, sorted));
-          } catch (cause) {
-            const earlier = history.filter((one) => one.includes(words[1] ?? "")).slice(-12);
-            throw new Error(
-              `seed ${seed}, command ${done + i}: ${JSON.stringify(words)} after ${
-                JSON.stringify(earlier)
-              }`,
-              { cause },
-            );
-          }
-        }
+    const [got, wanted] = await Promise.all([run(ours), run(theirs)]);
+    successes += wanted.filter((reply) => !(reply instanceof Error)).length;
+    for (const [i, words] of batch.entries()) {
+      history.push(words);
+      const sorted = UNORDERED.has(words[0]) || words[0] === "HSCAN";
+      try {
+        assertEquals(comparable(got[i]!, sorted), comparable(wanted[i]!, sorted));
+      } catch (cause) {
+        const earlier = history.filter((one) => one.includes(words[1] ?? "")).slice(-12);
+        throw new Error(
+          `seed ${seed}, command ${done + i}: ${JSON.stringify(words)} after ${
+            JSON.stringify(earlier)
+          }`,
+          { cause },
+        );
       }
-    },
-  });
+    }
+  }
+  if (IS_SHORT_FORM) assertGreater(successes, COMMANDS / 3);
 }
+
+ifAllowed.test({
+  name:
+    `Our server and redis-server give equal replies in RESP2 and RESP3 (seeded)${WITHOUT_REDIS}`,
+  ignore: !HAS_REDIS,
+  async fn() {
+    for (const seed of drawSeeds([2, 3])) await compareReplies(seed % 2 === 0 ? 2 : 3, seed);
+  },
+});

@@ -4,7 +4,8 @@ import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/asse
 import { backoffMs } from "../../_internal/backoff.ts";
 import { runsTimersInFlood } from "../../_internal/testing/flood.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import {
@@ -82,10 +83,9 @@ ifAllowed.test("`RedisClient` tells what happened however a reply is cut: at eve
   }
 });
 
-ifAllowed.test("`RedisClient` neither loses nor repeats a write through a storm of cuts", async () => {
+async function writeThroughCuts(seed) {
   await using server = await startOwn();
   await using control = await RedisClient.connect({ port: server.port });
-  const seed = chooseSeed();
   const random = randomFractions(seed);
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({
@@ -106,7 +106,7 @@ ifAllowed.test("`RedisClient` neither loses nor repeats a write through a storm 
     };
   };
   proxy.cut();
-  const total = IS_SOAK ? 50_000 : 3_000;
+  const total = IS_SOAK ? 10_000 : 3_000;
   const written: Promise<number>[] = [];
   const reads: Promise<string | null>[] = [];
   for (let i = 0; i < total; i++) {
@@ -129,6 +129,10 @@ ifAllowed.test("`RedisClient` neither loses nor repeats a write through a storm 
   proxy.rules = () => ({});
   assertEquals(done.length + unknown, total, `seed ${seed}`);
   assert(proxy.connections > 3, `${proxy.connections} connections`);
+}
+
+ifAllowed.test("`RedisClient` neither loses nor repeats a write through a storm of cuts (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await writeThroughCuts(seed);
 });
 
 ifAllowed.test("`RedisClient` sends what waited when the connection comes back", async () => {

@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
-import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { HashValue, SetValue, ZSetValue } from "./values.ts";
 
-const ROUNDS = IS_SOAK ? 2_000 : 8;
+const ROUNDS = 8;
 const SCORES = [0, -0, 1, -1, 0.1, 2 ** 53, 1_700_000_000_123, 5e-324, Infinity, -Infinity];
 
 interface Round {
@@ -15,22 +15,25 @@ interface Round {
 
 /** Runs rounds that stay compact, and rounds that outgrow it by entries, by an item or by bytes. */
 function rounds(run: (round: Round) => { table: unknown }): void {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  const compact: boolean[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
-    const [count, length] = [[12, 3], [2_000, 1], [12, 30], [120, 2]][round % 4]!;
-    const text = (): string => {
-      const n = random(count!);
-      const repeats = count === 2_000 ? 2 : n * length!;
-      return n === 0 ? "" : String.fromCharCode(n & 255, n >> 8).padEnd(repeats, "\x01\xff");
-    };
-    compact.push(run({ random, text, message: `seed ${seed}` }).table === undefined);
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const compact: boolean[] = [];
+    for (let round = 0; round < ROUNDS; round++) {
+      const [count, length] = [[12, 3], [2_000, 1], [12, 30], [120, 2]][round % 4]!;
+      const text = (): string => {
+        const n = random(count!);
+        const repeats = count === 2_000 ? 2 : n * length!;
+        return n === 0 ? "" : String.fromCharCode(n & 255, n >> 8).padEnd(repeats, "\x01\xff");
+      };
+      compact.push(run({ random, text, message: `seed ${seed}` }).table === undefined);
+    }
+    if (IS_SHORT_FORM) {
+      assertEquals(compact.slice(0, 4), [true, false, false, false], `seed ${seed}`);
+    }
   }
-  assertEquals(compact.slice(0, 4), [true, false, false, false], `seed ${seed}`);
 }
 
-Deno.test("`HashValue` agrees with a Map, in order, before and after it outgrows its encoding", () => {
+Deno.test("`HashValue` agrees with a Map, in order, before and after it outgrows its encoding (seeded)", () => {
   rounds(({ random, text, message }) => {
     let hash = new HashValue();
     const model = new Map<string, string>();
@@ -61,7 +64,7 @@ Deno.test("`HashValue` agrees with a Map, in order, before and after it outgrows
   });
 });
 
-Deno.test("`SetValue` agrees with a Set before and after it outgrows its encoding", () => {
+Deno.test("`SetValue` agrees with a Set before and after it outgrows its encoding (seeded)", () => {
   rounds(({ random, text, message }) => {
     let set = new SetValue();
     const model = new Set<string>();
@@ -85,7 +88,7 @@ Deno.test("`SetValue` agrees with a Set before and after it outgrows its encodin
   });
 });
 
-Deno.test("`ZSetValue` agrees with a sorted array before and after it outgrows its encoding", () => {
+Deno.test("`ZSetValue` agrees with a sorted array before and after it outgrows its encoding (seeded)", () => {
   rounds(({ random, text, message }) => {
     let zset = new ZSetValue();
     const model = new Map<string, number>();

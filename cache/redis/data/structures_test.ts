@@ -1,5 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
-import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
+import { assert, assertEquals, assertGreater } from "@std/assert";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Dict } from "./dict.ts";
 import { globMatch } from "../_glob.ts";
@@ -10,68 +11,70 @@ import { OrderTree } from "./order_tree.ts";
 import { SortedMap } from "./sorted_map.ts";
 import { writeLatin1 } from "./values.ts";
 
-const ROUNDS = IS_SOAK ? 1_000_000 : 6_000;
+const ROUNDS = IS_SOAK ? 100_000 : 6_000;
 
-Deno.test("`Dict` agrees with a Map under random changes", () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  const dict = new Dict<number>();
-  const model = new Map<string, number>();
-  for (let i = 0; i < ROUNDS; i++) {
-    const key = `k${random(random(10) === 0 ? 5 : 500)}`;
-    if (random(3) === 0) assertEquals(dict.delete(key), model.delete(key), `seed ${seed}`);
-    else {
-      assertEquals(dict.set(key, i), !model.has(key), `seed ${seed}`);
+Deno.test("`Dict` agrees with a Map under random changes (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const dict = new Dict<number>();
+    const model = new Map<string, number>();
+    for (let i = 0; i < ROUNDS; i++) {
+      const key = `k${random(random(10) === 0 ? 5 : 500)}`;
+      if (random(3) === 0) assertEquals(dict.delete(key), model.delete(key), `seed ${seed}`);
+      else {
+        assertEquals(dict.set(key, i), !model.has(key), `seed ${seed}`);
+        model.set(key, i);
+      }
+      assertEquals(dict.size, model.size, `seed ${seed}`);
+    }
+    for (const [key, value] of model) assertEquals(dict.get(key), value, `seed ${seed}`);
+    for (const key of model.keys()) dict.delete(key);
+    assertEquals([dict.size, dict.bytes], [0, 64]);
+  }
+});
+
+Deno.test("`writeLatin1()` writes one byte a character, wherever characters above 127 are (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    for (let round = 0; round < 500; round++) {
+      const codes = Array.from(
+        { length: random(80) },
+        () => random(20) === 0 ? random(256) : random(128),
+      );
+      const target = new Uint8Array(100).fill(7);
+      const offset = random(2) * 5;
+      writeLatin1(target, String.fromCharCode(...codes), offset);
+      const expected = new Uint8Array(100).fill(7);
+      expected.set(codes, offset);
+      assertEquals(target, expected, `seed ${seed}`);
+    }
+  }
+});
+
+Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and is emptied (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const dict = new Dict<number>(true);
+    const model = new Map<string, number>();
+    const count = IS_SOAK ? 400_000 : 45_000;
+    for (let i = 0; i < count; i++) {
+      const key = `key:${random(count)}`;
+      dict.set(key, i);
       model.set(key, i);
+      if (i % 3 === 0) {
+        const other = `key:${random(count)}`;
+        assertEquals(dict.delete(other), model.delete(other), `seed ${seed}`);
+      }
     }
     assertEquals(dict.size, model.size, `seed ${seed}`);
-  }
-  for (const [key, value] of model) assertEquals(dict.get(key), value, `seed ${seed}`);
-  for (const key of model.keys()) dict.delete(key);
-  assertEquals([dict.size, dict.bytes], [0, 64]);
-});
-
-Deno.test("`writeLatin1()` writes one byte a character, wherever characters above 127 are", () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  for (let round = 0; round < 500; round++) {
-    const codes = Array.from(
-      { length: random(80) },
-      () => random(20) === 0 ? random(256) : random(128),
-    );
-    const target = new Uint8Array(100).fill(7);
-    const offset = random(2) * 5;
-    writeLatin1(target, String.fromCharCode(...codes), offset);
-    const expected = new Uint8Array(100).fill(7);
-    expected.set(codes, offset);
-    assertEquals(target, expected, `seed ${seed}`);
+    for (const [key, value] of model) assertEquals(dict.get(key), value, `seed ${seed}`);
+    assertEquals(new Set(dict.keys), new Set(model.keys()), `seed ${seed}`);
+    for (const key of model.keys()) assert(dict.delete(key), `seed ${seed}`);
+    assertEquals([dict.size, dict.bytes, dict.find("key:1")], [0, 64, -1]);
   }
 });
 
-Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and is emptied", () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  const dict = new Dict<number>(true);
-  const model = new Map<string, number>();
-  const count = IS_SOAK ? 400_000 : 45_000;
-  for (let i = 0; i < count; i++) {
-    const key = `key:${random(count)}`;
-    dict.set(key, i);
-    model.set(key, i);
-    if (i % 3 === 0) {
-      const other = `key:${random(count)}`;
-      assertEquals(dict.delete(other), model.delete(other), `seed ${seed}`);
-    }
-  }
-  assertEquals(dict.size, model.size, `seed ${seed}`);
-  for (const [key, value] of model) assertEquals(dict.get(key), value, `seed ${seed}`);
-  assertEquals(new Set(dict.keys), new Set(model.keys()), `seed ${seed}`);
-  for (const key of model.keys()) assert(dict.delete(key), `seed ${seed}`);
-  assertEquals([dict.size, dict.bytes, dict.find("key:1")], [0, 64, -1]);
-});
-
-Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
-  const seed = chooseSeed();
+function compareOrderTree(seed: number): void {
   const random = randomIntegers(seed);
   const tree = new OrderTree();
   const model = new Map<string, number>();
@@ -88,6 +91,7 @@ Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
     }
   }
   const sorted = [...model].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1));
+  assertGreater(sorted.length, 1_000);
   const walked: [string, number][] = [];
   tree.forRange(0, tree.size - 1, false, (member, score) => walked.push([member, score]));
   assertEquals(walked, sorted, `seed ${seed}`);
@@ -103,10 +107,13 @@ Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
     tree.countWhile((score) => score < 0),
     sorted.filter(([, score]) => score < 0).length,
   );
+}
+
+Deno.test("`OrderTree` agrees with a sorted array under random changes (seeded)", () => {
+  for (const seed of drawSeeds(1)) compareOrderTree(seed);
 });
 
-Deno.test("`ListValue` agrees with an array under random changes", () => {
-  const seed = chooseSeed();
+function compareList(seed: number): void {
   const random = randomIntegers(seed);
   const list = new ListValue();
   let model: string[] = [];
@@ -147,30 +154,36 @@ Deno.test("`ListValue` agrees with an array under random changes", () => {
         }
     }
   }
+  assertGreater(model.length, 200);
   assertEquals([...list], model, `seed ${seed}`);
   assertEquals(list.at(model.length - 1), model.at(-1), `seed ${seed}`);
+}
+
+Deno.test("`ListValue` agrees with an array under random changes (seeded)", () => {
+  for (const seed of drawSeeds(1)) compareList(seed);
 });
 
-Deno.test("`SortedMap` agrees with a sorted array under random changes", () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  const map = new SortedMap<number>();
-  const model = new Map<bigint, number>();
-  for (let i = 0; i < ROUNDS; i++) {
-    const key = BigInt(random(2000));
-    if (random(3) === 0) assertEquals(map.delete(key), model.delete(key), `seed ${seed}`);
-    else {
-      map.set(key, i);
-      model.set(key, i);
+Deno.test("`SortedMap` agrees with a sorted array under random changes (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const map = new SortedMap<number>();
+    const model = new Map<bigint, number>();
+    for (let i = 0; i < ROUNDS; i++) {
+      const key = BigInt(random(2000));
+      if (random(3) === 0) assertEquals(map.delete(key), model.delete(key), `seed ${seed}`);
+      else {
+        map.set(key, i);
+        model.set(key, i);
+      }
     }
+    const sorted = [...model].sort((a, b) => a[0] < b[0] ? -1 : 1);
+    assertEquals([...map], sorted, `seed ${seed}`);
+    assertEquals(
+      [...map.reverseRange(500n, 900n)],
+      sorted.filter(([key]) => key >= 500n && key <= 900n).toReversed(),
+      `seed ${seed}`,
+    );
   }
-  const sorted = [...model].sort((a, b) => a[0] < b[0] ? -1 : 1);
-  assertEquals([...map], sorted, `seed ${seed}`);
-  assertEquals(
-    [...map.reverseRange(500n, 900n)],
-    sorted.filter(([key]) => key >= 500n && key <= 900n).toReversed(),
-    `seed ${seed}`,
-  );
 });
 
 Deno.test("numbers are read strictly and written as Redis writes them", () => {

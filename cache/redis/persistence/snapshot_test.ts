@@ -1,7 +1,7 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { concat } from "@std/bytes";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { Client } from "../_client.ts";
 import { Config } from "../_config.ts";
 import { Engine } from "../_engine.ts";
@@ -10,12 +10,11 @@ import { dumpValue } from "../rdb/dump.ts";
 import { readRdb } from "../rdb/file.ts";
 import { Snapshot } from "./snapshot.ts";
 
-const SEEDS = IS_SOAK ? 500 : 4;
 const CHANGES = "SET # new,DEL #,APPEND # x,RENAME # #,PEXPIREAT # 9000000000000,PERSIST #," +
   "RPUSH # b,MOVE # 1,SELECT 0,SELECT 1,COPY # # REPLACE,SET new# 1";
 
-Deno.test("a snapshot in steps holds each key once, as it was at the start", () => {
-  for (let seed = 0; seed < SEEDS; seed++) {
+Deno.test("a snapshot in steps holds each key once, as it was at the start (seeded)", () => {
+  for (const seed of drawSeeds(4, { first: 0 })) {
     const random = randomIntegers(seed);
     const engine = new Engine(new Config());
     registerCommands(engine);
@@ -34,6 +33,7 @@ Deno.test("a snapshot in steps holds each key once, as it was at the start", () 
     const snapshot = engine.snapshot = new Snapshot(engine, (bytes) => parts.push(bytes), false);
     const changes = CHANGES.split(",");
     let last = ["PING", "SWAPDB 0 1", "FLUSHDB", "PING"][seed % 4]!;
+    let steps = 0;
     // A step without time saves the least that it can.
     while (!snapshot.step(-1)) {
       for (let i = 0; i < 40; i++) {
@@ -41,8 +41,10 @@ Deno.test("a snapshot in steps holds each key once, as it was at the start", () 
       }
       run(last);
       last = "PING";
+      steps++;
     }
     snapshot.end();
+    assertGreater(steps, 0);
     const found: string[] = [];
     readRdb(concat(parts), {
       key: (db, key, value, expiry) => found.push([db, key, dumpValue(value), expiry].join()),

@@ -3,13 +3,14 @@ import { assert, assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../../_internal/testing/random.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
 import { assertInSync, call, field, type Node } from "./_test_nodes.ts";
 
-const FAULTS = IS_SOAK ? 500 : 6;
+const FAULTS = IS_SOAK ? 20 : 6;
 const CLI = import.meta.resolve("../../cli.ts");
 
 /** Returns a free port below those that the system gives to outgoing connections, so that it stays free. */
@@ -70,9 +71,8 @@ class ServerProcess implements AsyncDisposable {
   }
 }
 
-ifAllowed.test(`a replica holds every write that WAIT counted, through ${FAULTS} faults`, async () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed || 1);
+async function surviveFaults(seed: number): Promise<void> {
+  const random = randomIntegers(seed);
   await using first = new ServerProcess();
   await using second = new ServerProcess();
   let [primary, replica] = [first, second];
@@ -132,4 +132,8 @@ ifAllowed.test(`a replica holds every write that WAIT counted, through ${FAULTS}
   }
   assert(counted.length >= FAULTS);
   assertEquals(await field(replica, "unexpected_error_replies"), "0");
+}
+
+ifAllowed.test("a replica holds every write that WAIT counted, through faults (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await surviveFaults(seed);
 });

@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Random } from "../../../_internal/random.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../../_internal/testing/random.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { HAS_REDIS, startReal, WITHOUT_REDIS } from "../../redis_client/servers_test.ts";
 import { RedisServer } from "../mod.ts";
@@ -41,21 +41,18 @@ ifAllowed.test("The model of Redis accounts for every writing command", async ()
   assertEquals(known.sort(), (await writingCommands(wire)).sort());
 });
 
-const AGREES = `The model of Redis agrees with redis-server after each command${WITHOUT_REDIS}`;
-
-ifAllowed.test(AGREES, { ignore: !HAS_REDIS }, async () => {
+async function compareWithRedis(seed) {
   await using server = await startReal();
   using wire = await Wire.to(server);
   const names = (await writingCommands(wire)).filter((name) => name in ALL_WRITES).sort();
   assert(names.length >= Object.keys(WRITES).length);
 
-  const seed = chooseSeed();
   const random = new Random(seed);
   const model = emptyModel();
   const nowMs = Date.now();
   const inHours = (deadline) => Math.round((deadline - nowMs) / HOUR_MS);
 
-  for (let round = 0; round < (IS_SOAK ? 100 : 3); round++) {
+  for (let round = 0; round < (IS_SOAK ? 10 : 3); round++) {
     for (const name of random.shuffled(names)) {
       const requests = requestsFor(name, new Write(model, random, nowMs));
       await send(wire, ...requests);
@@ -67,4 +64,11 @@ ifAllowed.test(AGREES, { ignore: !HAS_REDIS }, async () => {
       if (random.chance(0.1)) await passHour(wire, model, nowMs);
     }
   }
+}
+
+const AGREES =
+  `The model of Redis agrees with redis-server after each command (seeded)${WITHOUT_REDIS}`;
+
+ifAllowed.test(AGREES, { ignore: !HAS_REDIS }, async () => {
+  for (const seed of drawSeeds(1)) await compareWithRedis(seed);
 });
