@@ -8,6 +8,7 @@ import {
 import { once } from "node:events";
 import process from "node:process";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { delay, type Program, RACES, together } from "./_test_races.ts";
@@ -208,7 +209,7 @@ const PIECES: readonly ((n: number) => Promise<unknown>)[] = [
   },
 ];
 
-Deno.test("`explore()` and `leaks()` report nothing in 200 clean programs", async () => {
+Deno.test("`explore()` and `leaks()` report nothing in 200 clean programs (seeded)", async () => {
   const sized = PIECES.flatMap((piece) => [1, 2, 3].map((n) => () => piece(n)));
   const pairs = sized.flatMap((first, at) =>
     sized.slice(at + 1).map((second) => () => together(first, second))
@@ -218,7 +219,8 @@ Deno.test("`explore()` and `leaks()` report nothing in 200 clean programs", asyn
     (_, at) => pairs[Math.floor(at * pairs.length / 200)]!,
   );
   assertEquals(new Set(programs).size, 200);
-  for (const [seed, program] of programs.entries()) {
+  for (const seed of drawSeeds(programs.length, { first: 0 })) {
+    const program = programs[seed % programs.length]!;
     await explore(async () => {
       await using _check = leaks();
       await program();

@@ -1,9 +1,10 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertGreater, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { generalDecoder, generalEncoder } from "./_codec.ts";
 import { attachUnknown, createReader } from "./_reader.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   type MessageType,
@@ -229,8 +230,9 @@ Deno.test("an encoder that runs inside another one does not disturb it", () => {
   assertEquals(encodeHex(All.encode(message)), "0801" + "720133");
 });
 
-Deno.test("random messages come back equal, and random bytes give a ProtobufError or a message", () => {
-  const random = randomIntegers(17);
+function decodeRandomBytes(seed: number): void {
+  const random = randomIntegers(seed);
+  let decoded = 0;
   for (let run = 0; run < 2_000; run++) {
     const bytes = Uint8Array.from({ length: random(40) }, () => random(256));
     let message;
@@ -238,14 +240,20 @@ Deno.test("random messages come back equal, and random bytes give a ProtobufErro
       message = All.decode(bytes);
     } catch (error) {
       if (error instanceof ProtobufError) continue;
-      throw new Error(`seed 17, run ${run}: ${encodeHex(bytes)}`, { cause: error });
+      throw new Error(`seed ${seed}, run ${run}: ${encodeHex(bytes)}`, { cause: error });
     }
     const again = All.decode(All.encode(message));
-    assertEquals(again, message, `seed 17, run ${run}: ${encodeHex(bytes)}`);
+    assertEquals(again, message, `seed ${seed}, run ${run}: ${encodeHex(bytes)}`);
+    if (bytes.length > 0) decoded++;
   }
+  if (IS_SHORT_FORM) assertGreater(decoded, 0);
+}
+
+Deno.test("random messages come back equal, and random bytes give a ProtobufError or a message (seeded)", () => {
+  for (const seed of drawSeeds([17])) decodeRandomBytes(seed);
 });
 
-Deno.test("generated code and the general encoder and decoder agree", async () => {
+async function compareWithGeneralCodec(seed: number): Promise<void> {
   const { Every } = await parseProto(`
     syntax = "proto3";
     message Every {
@@ -258,7 +266,7 @@ Deno.test("generated code and the general encoder and decoder agree", async () =
     enum Kind { NONE = 0; SOME = 1; }
   `) as { Every: MessageType };
   const general = { encode: generalEncoder(Every), decode: generalDecoder(Every) };
-  const random = randomIntegers(5);
+  const random = randomIntegers(seed);
   const list = <T>(make: () => T) => Array.from({ length: random(4) }, make);
   const build = (depth: number): ProtoMessage => {
     const text = () => "aé🙂".repeat(random(8));
@@ -296,7 +304,7 @@ Deno.test("generated code and the general encoder and decoder agree", async () =
     assertEquals(
       encodeHex(writer.view()),
       encodeHex(bytes),
-      `seed 5, run ${run}`,
+      `seed ${seed}, run ${run}`,
     );
     // Some bytes are changed, so that unknown fields and errors are compared too.
     if (run % 2) { for (let i = 0; i < 3; i++) bytes[random(bytes.length)] = random(256); }
@@ -308,9 +316,13 @@ Deno.test("generated code and the general encoder and decoder agree", async () =
         attachUnknown(reader);
         return result;
       }),
-      `seed 5, run ${run}`,
+      `seed ${seed}, run ${run}`,
     );
   }
+}
+
+Deno.test("generated code and the general encoder and decoder agree (seeded)", async () => {
+  for (const seed of drawSeeds([5])) await compareWithGeneralCodec(seed);
 });
 
 function outcome(run: () => unknown): unknown {

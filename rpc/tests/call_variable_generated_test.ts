@@ -4,8 +4,7 @@ import { assertEquals } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import {
   CREDENTIALS,
   LOGINS,
@@ -15,7 +14,7 @@ import {
 import * as web from "../../web/mod.ts";
 import { CallVariable, HttpRpcClient, RpcClient, RpcHandler, RpcServer } from "../mod.ts";
 
-const CASES = IS_SOAK ? 2_000 : 100;
+const WAYS = ["in process", "compressed", "fetch", "WebSocket"];
 /** A request has one `Authorization` header. */
 const NAMES = Object.keys(MIDDLEWARE).filter((name) => name !== LOGINS[0]);
 
@@ -74,7 +73,7 @@ async function compressed(request) {
 
 async function call(random, app, path, log) {
   const headers = { authorization: CREDENTIALS.bearer, "x-forwarded-for": "192.0.2.7" };
-  const way = random.pick(["in process", "compressed", "fetch", "WebSocket"]);
+  const way = random.pick(WAYS);
   log.push(way);
   if (way === "in process" || way === "compressed") {
     const fetch = async (request) =>
@@ -94,10 +93,10 @@ Deno.test("the catalog of middleware has all that `web` exports", () => {
   assertEquals(unlistedExports(), []);
 });
 
-ifAllowed.test("a request's user and trace survive every built-in middleware and `mount()`", async () => {
+ifAllowed.test("a request's user and trace survive every built-in middleware and `mount()` (seeded)", async () => {
   await using server = new RpcServer({ services: { Who } });
-  const first = chooseSeed();
-  for (let seed = first; seed < first + CASES; seed++) {
+  const reached = new Set();
+  for (const seed of drawSeeds(100)) {
     const random = new Random(seed);
     const log = [`seed ${seed}`];
     let traceId;
@@ -111,7 +110,9 @@ ifAllowed.test("a request's user and trace survive every built-in middleware and
     const { app, path } = drawApp(random, server, log, random.below(3), edge);
     const seen = await call(random, app, path, log).catch((error) => [error.message]);
     assertEquals(seen, [`user ${seed}`, traceId].slice(0, seen.length), log.join(", "));
+    for (const entry of log.slice(1)) reached.add(entry.split(" (")[0]);
   }
+  if (IS_SHORT_FORM) assertEquals([...NAMES, ...WAYS].filter((name) => !reached.has(name)), []);
 });
 
 ifAllowed.test("behind `trace()`, every span of a traced call has an exported parent", async () => {

@@ -4,16 +4,15 @@ import { assert } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { isPlainObject } from "../../_internal/records.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { CLIENTS, serveAll } from "./_test_clients.ts";
 import { drawValue, Point, PROTOBUF_SCALARS, scramble, Tally } from "./_test_values.ts";
 import { cborCodec, jsonCodec, messagePackCodec, protobufCodec, strictCodec } from "../mod.ts";
 import { parseProto } from "../protobuf/mod.ts";
 
-/** Each case runs on every client, with every codec. */
-const CASES = IS_SOAK ? 2_000 : 5;
-const SEED = chooseSeed();
+/** The number of values that a seed sends by each client, with each codec. */
+const VALUES = IS_SOAK ? 100 : 5;
 const REFUSED = Symbol("refused");
 
 function refuse() {
@@ -106,52 +105,58 @@ const SITUATIONS = {
   "beside a promise": ({ plain }, value) => plain.call("Values.echo", [value, Promise.resolve(1)]),
 };
 
-for (const [clientName, connect] of Object.entries(CLIENTS)) {
-  for (const { name, codec, draw, expect } of CODECS) {
-    ifAllowed.test(`\`${clientName}\` with ${name} carries a value as it was at the call, or refuses it`, async () => {
-      const received = [];
-      const Values = {
-        echo(value) {
-          received.push(value);
-          return value;
-        },
-        wait: (value) => Promise.resolve(value),
-      };
-      const codecs = [codec];
-      const limits = { callsPerConnection: 1 };
-      await using served = await serveAll({ services: { Values }, codecs, limits });
-      await using plain = await connect(served, { codecs });
-      await using intercepted = await connect(served, { codecs, interceptors: [waiting] });
-      // A method of Protocol Buffers takes one argument.
-      const situations = Object.keys(SITUATIONS).slice(0, name === "protobuf" ? -1 : undefined);
+async function checkValues(clientName, { name, codec, draw, expect }, firstSeed) {
+  const connect = CLIENTS[clientName];
+  const received = [];
+  const Values = {
+    echo(value) {
+      received.push(value);
+      return value;
+    },
+    wait: (value) => Promise.resolve(value),
+  };
+  const codecs = [codec];
+  const limits = { callsPerConnection: 1 };
+  await using served = await serveAll({ services: { Values }, codecs, limits });
+  await using plain = await connect(served, { codecs });
+  await using intercepted = await connect(served, { codecs, interceptors: [waiting] });
+  // A method of Protocol Buffers takes one argument.
+  const situations = Object.keys(SITUATIONS).slice(0, name === "protobuf" ? -1 : undefined);
 
-      let arrivals = 0;
-      for (let seed = SEED; seed < SEED + CASES; seed++) {
-        const random = new Random(seed);
-        const situation = random.pick(situations);
-        const value = draw(random);
-        let expected;
-        try {
-          expected = [expect(value)];
-        } catch (error) {
-          if (error !== REFUSED) throw error;
-          expected = [];
-        }
+  let arrivals = 0;
+  for (let seed = firstSeed; seed < firstSeed + VALUES; seed++) {
+    const random = new Random(seed);
+    const situation = random.pick(situations);
+    const value = draw(random);
+    let expected;
+    try {
+      expected = [expect(value)];
+    } catch (error) {
+      if (error !== REFUSED) throw error;
+      expected = [];
+    }
 
-        const call = SITUATIONS[situation]({ plain, intercepted }, value);
-        scramble(value);
-        const { status, value: result, reason } = (await Promise.allSettled([call]))[0];
+    const call = SITUATIONS[situation]({ plain, intercepted }, value);
+    scramble(value);
+    const { status, value: result, reason } = (await Promise.allSettled([call]))[0];
 
-        try {
-          deepStrictEqual(received.splice(0), expected);
-          deepStrictEqual(status === "fulfilled" ? [result] : [], expected);
-          if (status === "fulfilled") arrivals++;
-          else assert(/^(Codec|Protobuf)Error$/.test(reason.name), String(reason));
-        } catch (cause) {
-          throw new Error(`Seed ${seed}, ${situation}: ${reason ?? ""}\n${cause.message}`);
-        }
-      }
-      assert(arrivals > 0, "No value has arrived");
-    });
+    try {
+      deepStrictEqual(received.splice(0), expected);
+      deepStrictEqual(status === "fulfilled" ? [result] : [], expected);
+      if (status === "fulfilled") arrivals++;
+      else assert(/^(Codec|Protobuf)Error$/.test(reason.name), String(reason));
+    } catch (cause) {
+      const place = `${clientName} with ${name}, value ${seed}, ${situation}`;
+      throw new Error(`${place}: ${reason ?? ""}\n${cause.message}`);
+    }
   }
+  if (IS_SHORT_FORM || IS_SOAK) assert(arrivals > 0, "No value has arrived");
 }
+
+ifAllowed.test("each client and codec carries a value as it was at the call, or refuses it (seeded)", async () => {
+  for (const seed of drawSeeds([0])) {
+    for (const clientName of Object.keys(CLIENTS)) {
+      for (const codec of CODECS) await checkValues(clientName, codec, 1 + seed * VALUES);
+    }
+  }
+});

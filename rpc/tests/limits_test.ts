@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RpcClient, RpcError, type RpcLogEntry, RpcServer, type RpcServerOptions } from "../mod.ts";
 
@@ -107,19 +108,22 @@ ifAllowed.test("a connection that speaks another protocol, or breaks this one, e
   assertEquals(await rpc.client.call("Echo.same", [1]), 1);
 });
 
-ifAllowed.test("random frames end a connection or get an error, and harm no other", async () => {
-  await using rpc = await start();
-  const random = randomIntegers(23);
-  for (let run = 0; run < 300; run++) {
-    const frames = Array.from(
-      { length: 5 },
-      () => frame(1 + random(12), random(4), Array.from({ length: random(30) }, () => random(256))),
-    );
-    // The last one ends the connection.
-    await exchange(rpc.server, HELLO, ...frames, frame(99, 0, []));
+ifAllowed.test("random frames end a connection or get an error, and harm no other (seeded)", async () => {
+  for (const seed of drawSeeds([23])) {
+    await using rpc = await start();
+    const random = randomIntegers(seed);
+    for (let run = 0; run < 300; run++) {
+      const frames = Array.from(
+        { length: 5 },
+        () =>
+          frame(1 + random(12), random(4), Array.from({ length: random(30) }, () => random(256))),
+      );
+      // The last one ends the connection.
+      await exchange(rpc.server, HELLO, ...frames, frame(99, 0, []));
+    }
+    assertEquals(await rpc.client.call("Echo.same", [seed]), seed);
+    assertEquals(rpc.server.stats().connections, 1);
   }
-  assertEquals(await rpc.client.call("Echo.same", ["seed 23"]), "seed 23");
-  assertEquals(rpc.server.stats().connections, 1);
 });
 
 ifAllowed.test("a half handshake and silence are cut off after their time", async () => {

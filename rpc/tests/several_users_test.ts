@@ -4,8 +4,7 @@ import { fileURLToPath } from "node:url";
 import { assertEquals } from "@std/assert";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import * as http2 from "../../web/http2/mod.ts";
 import * as http3 from "../../web/http3/mod.ts";
 import { MIDDLEWARE as CATALOG, unlistedExports } from "../../web/middleware/_test_catalog.ts";
@@ -16,25 +15,26 @@ import * as rpc from "../mod.ts";
 import { checkUsers } from "./_test_users.ts";
 import { MIDDLEWARE, RESPONSES } from "./_test_users_app.ts";
 
-const ROUNDS = IS_SOAK ? 4 : 1;
-const CASES = IS_SOAK ? 500 : 120;
-
 Deno.test("the test of several users knows every exported middleware", () => {
   const unknown = Object.keys(CATALOG).filter((name) => !(name in MIDDLEWARE || name in RESPONSES));
   assertEquals([...unknown, ...unlistedExports()], []);
 });
 
-for (let round = 0; round < ROUNDS; round++) {
-  ifAllowed.test(`users who share connections get what they get alone (${round + 1})`, async () => {
-    const folder = fileURLToPath(new URL("testdata/site", import.meta.url));
-    const quic = "QuicEndpoint" in Deno && { http3, certificates: makeCertificates() };
-    const library = { web, http2, rpc, grpc, folder, ...quic };
+ifAllowed.test("users who share connections get what they get alone (seeded)", async () => {
+  const folder = fileURLToPath(new URL("testdata/site", import.meta.url));
+  const quic = "QuicEndpoint" in Deno && { http3, certificates: makeCertificates() };
+  const library = { web, http2, rpc, grpc, folder, ...quic };
 
-    const { failures, missed } = await checkUsers(library, chooseSeed() + round * CASES, CASES);
-    assertEquals(failures.slice(0, 20), []);
-    assertEquals(missed, []);
-  });
-}
+  let unreached;
+  let cases = 0;
+  for (const seed of drawSeeds(120)) {
+    const { failures, missed } = await checkUsers(library, seed, 1);
+    assertEquals(failures, []);
+    unreached = missed.filter((name) => unreached?.includes(name) ?? true);
+    cases++;
+  }
+  if (IS_SHORT_FORM || cases >= 500) assertEquals(unreached, []);
+});
 
 ifAllowed.test("an RPC connection keeps the stores of the request that opened it", async () => {
   const tenant = new AsyncLocalStorage();

@@ -1,8 +1,9 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { connect, headersOf, seeded, startOn, text } from "../_test_helpers.ts";
 import { AmqpError, Broker } from "../mod.ts";
@@ -136,6 +137,7 @@ async function cutPower(seed: number, cuts: number): Promise<void> {
       }
     }
   }
+  let deadLetters = 0;
   for (let cut = 0; cut < cuts; cut++) {
     const at = random(disk.changes + 1);
     await using running = await startOn(disk.crash(random, at));
@@ -148,14 +150,16 @@ async function cutPower(seed: number, cuts: number): Promise<void> {
     ) as [number[], number[]];
     const place = `seed ${seed}, change ${at}`;
     assertEquals(ready, [...new Set(ready)].sort((a, b) => a - b), place);
+    deadLetters += dead.length;
     for (const [id, { confirmed, taken, gone, isRejected }] of fates.entries()) {
       const isThere = ready.includes(id) || isRejected && dead.includes(id);
       if (confirmed <= at && at <= taken) assert(isThere, `${place}: ${id} is lost`);
       if (gone <= at) assert(!isThere, `${place}: ${id} is back`);
     }
   }
+  if (IS_SHORT_FORM) assertGreater(deadLetters, 0);
 }
 
-ifAllowed.test("A power cut loses no confirmed message, also on its way to a dead-letter queue", async () => {
-  for (let seed = 0; seed < (IS_SOAK ? 100 : 2); seed++) await cutPower(seed, IS_SOAK ? 100 : 25);
+ifAllowed.test("A power cut loses no confirmed message, also on its way to a dead-letter queue (seeded)", async () => {
+  for (const seed of drawSeeds(2, { first: 0 })) await cutPower(seed, IS_SOAK ? 100 : 25);
 });

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { seeded } from "../_test_helpers.ts";
 import { decodeTable, encodeTable, type FieldTable, fingerprint } from "./fields.ts";
 import { changeProperties } from "./message.ts";
@@ -34,15 +35,17 @@ Deno.test("`changeProperties()` keeps the types of the headers that it leaves al
   assertEquals([...changed], [0x28, 0, 0, 0, 0, 9, ...short, 1, 98, 116, 1, 3]);
 });
 
-Deno.test("`OffsetSet` agrees with a `Set`", () => {
-  const [random, set, model] = [seeded(1), new OffsetSet(), new Set<number>()];
-  for (let step = 0; step < 20_000; step++) {
-    const offset = 2 ** 40 + random(4) * 4_096 - random(3) * 31;
-    if (random(3) > 0) assertEquals(set.delete(offset), model.delete(offset));
-    else [set, model].forEach((one) => one.add(offset));
-    assertEquals(set.first(), Math.min(...model), `step ${step}`);
+Deno.test("`OffsetSet` agrees with a `Set` (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const [random, set, model] = [seeded(seed), new OffsetSet(), new Set<number>()];
+    for (let step = 0; step < 20_000; step++) {
+      const offset = 2 ** 40 + random(4) * 4_096 - random(3) * 31;
+      if (random(3) > 0) assertEquals(set.delete(offset), model.delete(offset));
+      else [set, model].forEach((one) => one.add(offset));
+      assertEquals(set.first(), Math.min(...model), `step ${step}`);
+    }
+    assertEquals([...set], [...model].sort());
   }
-  assertEquals([...set], [...model].sort());
 });
 
 Deno.test("A field table reads the narrow numbers that other clients write", () => {

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { bytes, connect, headersOf, seeded, TestClient, text } from "../_test_helpers.ts";
 import { AmqpError, Broker, type BrokerOptions, type FieldTable } from "../mod.ts";
@@ -315,14 +316,14 @@ amqpTest("broken frames end their connection with the protocol's error", async (
   await served;
 });
 
-ifAllowed.test("AMQP: damaged traffic never causes an internal error", async () => {
+async function sendDamagedTraffic(seed: number): Promise<void> {
   const errors: unknown[] = [];
   const log = ({ level, error }: { level: string; error?: unknown }) =>
     void (error !== undefined || level === "error" ? errors.push(error) : 0);
   await using broker = await Broker.start({ port: 0, log });
   const headers = { a: [1, { b: new Date(0) }], CC: ["q"], "x-death": [{ queue: "q", count: 1 }] };
-  for (let seed = 0; seed < 300; seed++) {
-    const random = seeded(seed);
+  for (let run = 0; run < 300; run++) {
+    const random = seeded(300 * seed + run);
     const [near, far] = streamPair();
     const served = broker.serve("amqp", far);
     const client = new TestClient(near);
@@ -342,9 +343,13 @@ ifAllowed.test("AMQP: damaged traffic never causes an internal error", async () 
     await writeAll(near, writer.view());
     await near.closeWrite();
     await served;
-    assertEquals(errors, [], `seed ${seed}`);
+    assertEquals(errors, [], `run ${run}`);
   }
-  assert(broker.stats().amqp.published > 50);
+  if (IS_SHORT_FORM) assert(broker.stats().amqp.published > 50);
+}
+
+ifAllowed.test("AMQP: damaged traffic never causes an internal error (seeded)", async () => {
+  for (const seed of drawSeeds([0])) await sendDamagedTraffic(seed);
 });
 
 amqpTest("a client that misses its heartbeats is dropped", async ({ broker }) => {

@@ -1,4 +1,5 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { seeded } from "../_test_helpers.ts";
 import { ASSIGNORS, type Subscriber } from "./_assignors.ts";
 
@@ -9,8 +10,9 @@ const TOPICS = [7, 3, 12].map((partitions, i) => ({
   configs: {},
 }));
 
-Deno.test("each assignor gives every partition to one of its subscribers", () => {
-  for (let seed = 0; seed < 200; seed++) {
+Deno.test("each assignor gives every partition to one of its subscribers (seeded)", () => {
+  let assigned = 0;
+  for (const seed of drawSeeds(200, { first: 0 })) {
     const random = seeded(seed);
     const members = Array.from({ length: 1 + random(6) }, () => (
       { topics: TOPICS.filter(() => random(3) > 0), target: new Set([`${random(3)} ${random(3)}`]) }
@@ -20,6 +22,7 @@ Deno.test("each assignor gives every partition to one of its subscribers", () =>
     for (const [name, assign] of ASSIGNORS) {
       const shares = assign(members).map((share) => [...share]);
       assertEquals(shares.flat().sort(), wanted.sort(), `${name}, seed ${seed}`);
+      assigned += wanted.length;
       const isOwn = (place: string, number: number) =>
         members[number]!.topics.some(({ id }) => place.startsWith(`${id} `));
       assert(
@@ -28,6 +31,7 @@ Deno.test("each assignor gives every partition to one of its subscribers", () =>
       );
     }
   }
+  if (IS_SHORT_FORM) assertGreater(assigned, 200);
 });
 
 Deno.test("the uniform assignor moves only what a new member needs", () => {

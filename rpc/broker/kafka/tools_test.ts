@@ -2,11 +2,11 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { recordedCases, type Session } from "../../../_internal/testing/recorded_cases.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { seeded } from "../_test_helpers.ts";
 import { zstdDecompress, zstdStore } from "../../../_internal/bytes/zstd.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { standalone } from "../log/mod.ts";
 import { encodeBatch } from "../log/record_batch.ts";
 import { withNodeId } from "./_node_id.ts";
@@ -133,22 +133,23 @@ Deno.test("a jump of the clock expels no connected member, and ages no later rec
 });
 
 ifAllowed.test({
-  name: "`zstdDecompress()` reads what libzstd writes at all levels, and refuses what is cut off",
+  name:
+    "`zstdDecompress()` reads what libzstd writes at all levels, and refuses what is cut off (seeded)",
   ignore: !runtimeHas.zstd,
   fn() {
     const source = Deno.readFileSync(new URL("../amqp/testdata/management.cases", import.meta.url));
-    for (let seed = 0; seed < (IS_SOAK ? 40 : 15); seed++) {
+    for (const seed of drawSeeds(15, { first: 0 })) {
       const random = seeded(seed);
       const pieces = Array.from({ length: 1 + random(seed % 8 ? 40 : 3_000) }, () => {
         const start = random(source.length);
-        const noise = Array.from({ length: random(60) }, () => random(1 + seed * 6));
+        const noise = Array.from({ length: random(60) }, () => random(1 + seed % 43 * 6));
         return [...source.subarray(start, start + random(200)), ...noise];
       });
       const plain = Uint8Array.from(pieces.flat());
       const params = { [zlib.constants.ZSTD_c_compressionLevel]: [-5, 1, 3, 9, 19][seed % 5]! };
       const packed = zlib.zstdCompressSync(plain, { params });
       assertEquals(text(zstdDecompress(packed, plain.length)!), text(plain), `seed ${seed}`);
-      assertEquals(zstdDecompress(packed, plain.length - 1), undefined);
+      if (plain.length > 0) assertEquals(zstdDecompress(packed, plain.length - 1), undefined);
       assertThrows(() => zstdDecompress(packed.subarray(0, -1), Infinity));
       assert(zlib.zstdDecompressSync(zstdStore(plain)).equals(plain));
     }

@@ -1,7 +1,7 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { compact, retain } from "./cleaner.ts";
 import { COMPRESSIONS } from "./compression.ts";
@@ -41,8 +41,8 @@ Deno.test("a log finds every record by offset and by time, across segments and a
   assertEquals(log.findByTime(3000), undefined);
 });
 
-Deno.test("batches survive each compression, and bombs are stopped", () => {
-  const random = randomIntegers(1);
+function checkCompressions(seed: number): void {
+  const random = randomIntegers(seed);
   const records = Array.from({ length: 300 }, (_, offset) => ({
     offset,
     timestamp: 1e12 - offset,
@@ -66,6 +66,10 @@ Deno.test("batches survive each compression, and bombs are stopped", () => {
       }
     }
   }
+}
+
+Deno.test("batches survive each compression, and bombs are stopped (seeded)", () => {
+  for (const seed of drawSeeds(1)) checkCompressions(seed);
 });
 
 Deno.test("recovery cuts a torn tail, and names damage before it", async () => {
@@ -307,8 +311,9 @@ Deno.test("a replica ignores the commands that follow a lost one, also when it a
   assertEquals(contents(store.log("t")), ["0 a=1", "1 d=1"]);
 });
 
-Deno.test("no power cut loses an acknowledged record, or brings back what was dropped", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 500 : 10); seed++) {
+Deno.test("no power cut loses an acknowledged record, or brings back what was dropped (seeded)", async () => {
+  let compactedCuts = 0;
+  for (const seed of drawSeeds(10)) {
     const random = randomIntegers(seed);
     const fileSystem = new MemoryFileSystem();
     const store = LogStore.open("data", { fileSystem, segmentBytes: 3000 });
@@ -357,9 +362,11 @@ Deno.test("no power cut loses an acknowledged record, or brings back what was dr
       const found = contents(after.log("t"));
       const expected = written.slice(startOffset, endOffset);
       assertEquals(found, expected.filter((line) => found.includes(line)), where);
+      if (found.length < expected.length) compactedCuts++;
       const last = new Map(expected.map((line) => [line.split(/[ =]/)[1], line]));
       assert([...last.values()].every((line) => found.includes(line)), where);
       assertEquals(after.log("t").append([record("a", "1")]), endOffset, where);
     }
   }
+  if (IS_SHORT_FORM) assertGreater(compactedCuts, 0);
 });
