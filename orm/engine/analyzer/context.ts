@@ -22,7 +22,7 @@ export interface Analyzer {
 export interface AnalyzerContext extends CatalogContext {
   readonly analyzer: Analyzer;
   readonly database: { committedCatalog(): Catalog };
-  readonly settings: Pick<Settings, "withDefaults">;
+  readonly settings: Pick<Settings, "withDefaults" | "libraries">;
   readonly transaction: Pick<Transaction, "id" | "commandOf" | "lockerOf">;
   readonly sequences: Pick<Sequences, "asTable" | "next">;
   readonly cursors: { require(name: string): { currentRowId(name: string, table: Table): Value } };

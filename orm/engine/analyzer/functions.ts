@@ -232,6 +232,7 @@ function applyOverload(
     const holder = systemPrivileges(scope.backend.catalog, "function", functionKey(fn));
     requireExecute(scope, holder, fn.kind === "aggregate" && `aggregate ${fn.name}`);
   }
+  scope.analysis.useExtension(fn.extension);
   scope.use(
     scope.backend.catalog.extension(fn.extension) ?? fn.routine,
   );

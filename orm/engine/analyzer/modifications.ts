@@ -265,8 +265,13 @@ function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge"
   const marked = hasBySource && !(source.plan.kind === "scan" && source.entries[0]!.presence) &&
     project(outer, SINGLE_ROW, [{ name: "", expr: TRUE }]);
   const mark = marked ? marked.columns[0]!.expr : hasBySource && source.entries[0]!.presence;
-  const input = () =>
-    mergeJoin(node, marked ? join("inner", source.plan, marked.plan) : source.plan, plan(), on);
+  // If only matches have an action, a constant that rules them out leaves nothing to read.
+  const needsMatch = node.clauses.every(({ kind, matched, bySource }) =>
+    kind === "nothing" || (matched && !bySource)
+  );
+  const never = on.filter((test) => needsMatch && test.kind === "const" && test.value !== true);
+  const rows = marked ? join("inner", source.plan, marked.plan) : source.plan;
+  const input = () => filter(mergeJoin(node, rows, plan(), on), never);
   const tuple = entries[0]!.presence!;
   const actions = node.clauses.map((clause, i) => {
     const { matched, bySource } = clause;
@@ -344,6 +349,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
         slots: slotNumbers(slots),
         merge: node.kind === "merge",
         outcome,
+        unusedChecks: target.unusedChecks,
         ...parts,
         actions,
       }, returned),

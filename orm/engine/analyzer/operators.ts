@@ -186,6 +186,7 @@ export function applyOperator(
     );
   }
   if (scope.recording) scope.use(scope.backend.catalog.extension(found.extension));
+  scope.analysis.useExtension(found.extension);
   const run = found.bind({
     args: args.map(({ type }) => routine ? type : baseType(type)),
     result,

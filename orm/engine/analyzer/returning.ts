@@ -120,6 +120,9 @@ export function analyzeReturning(
   const action = scope.newSlot(t.text, "merge_action");
   const outcome: Outcome = { action: action.slot, old: [], new: [] };
   const inner = scope.with({ mergeAction: node.kind === "merge" ? action : undefined });
+  if (node.kind === "merge" && !scope.analysis.isDefinition) {
+    entries = entries.with(-1, { ...entries.at(-1)!, action });
+  }
   if (!needsVersions(scope, node)) return { columns: returningList(inner, node, entries), outcome };
   const version = (row: "old" | "new"): Version => {
     const values = tableEntry(scope, target.table, row).slots;

@@ -113,6 +113,8 @@ export class RowSecurity {
 
   /** Assertions about a new row, or with `existing` about the one that is to be changed. */
   checks(commands: PolicyCommand[], existing?: "new" | "target"): Expr[] {
+    this.scope.analysis.policies ??= [];
+
     const demands = commands.flatMap((command) =>
       this.#demands(command, existing || command === "select" ? "using" : "check")
     );

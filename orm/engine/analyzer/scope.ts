@@ -27,6 +27,7 @@ import {
   type TypeName,
   type Window,
 } from "../syntax/ast.ts";
+import { sessionOf } from "../state/running_session.ts";
 import type { Trampoline } from "../syntax/nesting.ts";
 import type * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
@@ -85,10 +86,26 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   untypedUses: Map<number, number> | undefined;
   /** Whether it calls a volatile function. */
   hasVolatileCall = false;
-  /** The conditions that policies put on the rows that it reads, if any do. */
+  /** The conditions that policies put on the rows that it reads. Absent if none applies. */
   policies: Expr[] | undefined;
+  #extensions: Set<string> | undefined;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}
+
+  /** Notes the extension of a function, an operator or a type, if it has one. */
+  useExtension(name: string | undefined): void {
+    if (name === undefined) return;
+    this.#extensions ??= new Set();
+    this.#extensions.add(name);
+    this.loadLibraries();
+  }
+
+  /** Marks its extensions as loaded in the running session, which may share another's plan. */
+  loadLibraries(): void {
+    if (this.#extensions === undefined) return;
+    const { libraries } = sessionOf(this.backend).settings;
+    for (const name of this.#extensions) libraries.add(name);
+  }
 }
 
 export interface NamedExpr {
@@ -124,6 +141,8 @@ export type RangeEntry =
     nullable: boolean;
     /** It is the row that an INSERT returns. */
     inserted: boolean;
+    /** For the row that a MERGE returns, the command that has changed it. */
+    action: Expr;
     /** It is `excluded`, which has no system columns. */
     proposed: boolean;
     /** It is NEW in the condition of a BEFORE trigger. */
@@ -359,6 +378,7 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
     const key = `${name.array ? "array" : "type"} ${nameText(name)}`;
     const type = catalog.type(this.bind(key, () => names.type(name, true).oid));
     if (this.recording) this.use(catalog.typeOwner(type.oid) ?? catalog.extension(type.extension));
+    this.analysis.useExtension(type.extension);
     if (name.modifiers.length === 0) return { type, typmod: -1 };
     if (!type.modifier) {
       throw new SqlError("42601", `type modifier is not allowed for type "${name.name}"`, {

@@ -170,13 +170,14 @@ export function systemColumn(
   const written = { id: name, print: () => name };
   if (presence) {
     (presence as Watched).onRead?.();
-    const needsCheck = entry.inserted && table.partitionKey && (type === t.xid || type === t.cid);
-    const run = (tuple: Tuple) => {
+    const needsCheck = table.partitionKey && (type === t.xid || type === t.cid);
+    const args = needsCheck && entry.action ? [presence, entry.action] : [presence];
+    const run = (tuple: Tuple, action?: string) => {
       const home = homeOf(table, tuple);
-      if (needsCheck) checkRouted(table, home.table);
+      if (needsCheck && (entry.inserted || action === "INSERT")) checkRouted(table, home.table);
       return read(rowVersion(home), backend);
     };
-    return call(type, [presence], { ...written, strict: true, run });
+    return call(type, args, { ...written, strict: true, run });
   }
 
   // The row is about to be stored, or is only named by a definition. In that case, one of its

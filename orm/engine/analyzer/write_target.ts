@@ -118,6 +118,8 @@ export class WriteTarget {
   readonly defaultOf: TargetView["defaultOf"];
   /** The table or view that the statement names. */
   readonly named: Table;
+  /** For MERGE, the checks of all policies, once `restrict()` has run. They test no row. */
+  readonly unusedChecks: Expr[] = [];
   readonly #path: TargetView;
   /** Whether the statement reads the table's columns, which brings in the policies for SELECT. */
   #isRead = false;
@@ -199,8 +201,11 @@ export class WriteTarget {
   /** MERGE fails for a recursive policy of any command, even if it has no such action. */
   #analyzeAllPolicies(slots: Slot[], tuple: Expr | undefined): void {
     const policies = this.#policies(slots, tuple);
-    policies?.checks(["update", "delete"], "target");
-    policies?.checks(["update", "insert"]);
+    if (policies === undefined) return;
+    this.unusedChecks.push(
+      ...policies.checks(["update", "delete"], "target"),
+      ...policies.checks(["update", "insert"]),
+    );
   }
 
   #commands(command: PolicyCommand): PolicyCommand[] {

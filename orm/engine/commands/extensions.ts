@@ -272,6 +272,7 @@ function install(
   }
 
   const saved = saveObject(backend, { ...head, chosenVersion: version });
+  backend.settings.libraries.add(name);
   applyDefaultPrivileges(backend, saved);
   const script = declarations(backend, name).concat(extension.script ?? []).join(";");
   if (script) createMembers(backend, saved, script);

@@ -222,6 +222,32 @@ function changedAcl(
 }
 
 const SYSTEM_COLUMNS = ["tableoid", "cmax", "xmax", "cmin", "xmin", "ctid"];
+const SEQUENCE_COLUMNS = [...SYSTEM_COLUMNS, "last_value", "log_cnt", "is_called"];
+
+/** Revoking from a relation also revokes from its columns, those of the system included. */
+function impliedOnColumns({ revoke }: GrantClauses, whole: string): string {
+  return letters((one) => revoke && whole.includes(one) && ACL_CLASSES.column.all.includes(one));
+}
+
+/** Checks the right to revoke privileges from columns that have no list of their own. */
+function checkFixedColumns(
+  backend: CommandContext,
+  node: GrantClauses,
+  relation: CatalogObject,
+  wanted: string,
+  columns: readonly string[],
+): void {
+  if (!wanted) return;
+
+  const { rights, catalog } = backend.names;
+  const owner = ownerOf(catalog, relation);
+  const { allowed } = authorityIn(rights, aclOf(catalog, relation), owner, wanted);
+  for (const name of columns) {
+    const label = `column "${name}" of relation "${relation.name}"`;
+    if (!allowed) requireAnyOnColumn(rights.held(relation), label);
+    warnOfShortfall(backend, node, wanted, allowed, label);
+  }
+}
 
 function changedColumns(
   backend: CommandContext,
@@ -232,17 +258,9 @@ function changedColumns(
   const listed = node.items.map(({ columns = [] }) =>
     columns.map((name) => columnIndex(table, name))
   );
-  // Revoking from a table also revokes from its columns, those of the system included.
-  const implied = letters((one) =>
-    node.revoke && whole.includes(one) && ACL_CLASSES.column.all.includes(one)
-  );
-  const { rights, catalog } = backend.names;
-  const { allowed } = authorityIn(rights, aclOf(catalog, table), ownerOf(catalog, table), implied);
-  for (const name of implied && table.kind !== "view" ? SYSTEM_COLUMNS : []) {
-    const label = `column "${name}" of relation "${table.name}"`;
-    if (!allowed) requireAnyOnColumn(rights.held(table), label);
-    warnOfShortfall(backend, node, implied, allowed, label);
-  }
+  const implied = impliedOnColumns(node, whole);
+  if (table.kind !== "view") checkFixedColumns(backend, node, table, implied, SYSTEM_COLUMNS);
+
   return table.columns.map((column, i) => {
     const given = lettersOf(
       backend,
@@ -352,6 +370,9 @@ function grantOn(
   }
   const whole = lettersOf(backend, node, node.items.filter(({ columns }) => !columns), kind);
   const changed = whole ? { ...object, acl: changedAcl(backend, node, object, whole) } : object;
+  if (kind === "sequence") {
+    checkFixedColumns(backend, node, object, impliedOnColumns(node, whole), SEQUENCE_COLUMNS);
+  }
   saveObject(
     backend,
     isTable(changed)

@@ -333,6 +333,7 @@ function* dispatch(
         namedPrivileges(backend.catalog, "language", "plpgsql"),
         "usage",
       );
+      backend.settings.libraries.add("plpgsql");
       yield* inBody(backend, statement.body, () => compileBlock(backend, statement.body));
       return "DO";
     case "maintain":

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { setting } from "../../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { findPrograms } from "../../postgres/_test_cluster.ts";
 import { run } from "../../testdata/run.ts";
 import { DATABASE } from "../_test_cases.ts";
@@ -21,13 +21,9 @@ const REFUSALS = [
   "invalid input syntax",
 ];
 
-/**
- * The known difference, by its seed. PostgreSQL drops the table of an unused LEFT JOIN, and with it
- * a policy that fails. The engine reads that table.
- */
-const KNOWN_REFUSAL = /^Seed 154, refused only here: .* LEFT JOIN notes .*\n +here: ERROR 22P02/;
+/** So many cases meet all of them, whatever their seeds. */
+const AMPLE_CASES = 5_000;
 
-const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
 const programs = findPrograms();
 const banner = programs && await run(`${programs}/postgres`, ["--version"]);
 const version = Number(banner?.match(/\d+/)?.[0]);
@@ -37,7 +33,7 @@ function describe(seed: number, { sql, verdict, ours, theirs }: Comparison): str
     `  PostgreSQL: ${theirs.error ?? theirs.rows}`;
 }
 
-async function compare(count: number): Promise<void> {
+async function compare(): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const engine = stack.use(await Engine.open(undefined, { database: DATABASE, version }));
   const server = stack.use(await startPostgres({ version }, programs));
@@ -49,35 +45,30 @@ async function compare(count: number): Promise<void> {
   }
 
   const totals: Partial<Record<Verdict, number>> = {};
-  const failures: string[] = [];
   let unmet = REFUSALS;
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + count / CASES_PER_SEED; seed++) {
+  let cases = 0;
+  for (const seed of drawSeeds(20)) {
+    const failures: string[] = [];
     for (const comparison of await comparePermissions(ours, theirs, generateScenario(seed))) {
       const { verdict, isSetup, theirs: { error } } = comparison;
       if (!isSetup) totals[verdict] = (totals[verdict] ?? 0) + 1;
       if (!verdict.endsWith("by both")) failures.push(describe(seed, comparison));
       unmet = unmet.filter((refusal) => !error?.includes(refusal));
     }
+    assert(failures.length === 0, failures.join("\n"));
+    cases += CASES_PER_SEED;
   }
 
   console.log(totals);
-  const unknown = failures.filter((failure) => !KNOWN_REFUSAL.test(failure));
-  assert(unknown.length === 0, unknown.join("\n"));
-  assertEquals(unmet, []);
-  assert(totals["allowed by both"]! > count / 4, "Too few statements were allowed");
+  if (IS_SHORT_FORM || cases >= AMPLE_CASES) {
+    assertEquals(unmet, []);
+    assert(totals["allowed by both"]! > cases / 4, "Too few statements were allowed");
+  }
 }
 
 ifAllowed.test({
-  name: `random roles may do what PostgreSQL lets them${
-    programs ? "" : " (ignored: needs PostgreSQL)"
-  }`,
+  name: "random roles may do what PostgreSQL lets them (seeded)" +
+    (programs ? "" : " (ignored: needs PostgreSQL)"),
   ignore: !programs,
-  fn: () => compare(500),
-});
-
-ifAllowed.test({
-  name: "5,000 random cases have the permissions of PostgreSQL 17 (soak)" +
-    (version === 17 ? "" : " (ignored: needs that version in GROUNDWORK_POSTGRES_BIN)"),
-  ignore: version !== 17,
-  fn: () => compare(5000),
+  fn: compare,
 });

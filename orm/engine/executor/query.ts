@@ -2,7 +2,7 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Analysis, Scope } from "../analyzer/scope.ts";
 import { contains, type Expr } from "../plan/expr.ts";
-import { type Plan, SINGLE_ROW } from "../plan/plan.ts";
+import { freeSlots, type Plan, SINGLE_ROW } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
 import { estimatedOperands } from "../planner/estimated_operands.ts";
 import {
@@ -13,6 +13,7 @@ import {
   unfoldedParts,
 } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
+import { withoutUnusedJoins } from "../planner/unused_joins.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
@@ -80,7 +81,7 @@ export class CompiledQuery {
   readonly #estimates: CompiledQuery | undefined;
   readonly #start: (execution: Execution) => RowStream;
 
-  constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
+  constructor(scope: Scope<ExecutorContext>, { plan: naive, columns }: Relation, counted = false) {
     if (scope.analysis.refusal) throw scope.analysis.refusal;
     const exprs = columns.map(({ expr }) => expr);
     this.outputs = exprs;
@@ -92,7 +93,12 @@ export class CompiledQuery {
     c.optimizer.isKept = !scope.analysis.isExplained;
     c.optimizer.isOfCursor = scope.analysis.isOfCursor;
     c.optimizer.hasClientParameters = !scope.analysis.lifted;
-    const operands = scope.analysis.policies ? estimatedOperands(c.optimizer, plan, exprs) : [];
+
+    const { policies } = scope.analysis;
+    const plan = policies
+      ? withoutUnusedJoins(c.optimizer, naive, exprs.flatMap(freeSlots))
+      : naive;
+    const operands = policies ? estimatedOperands(c.optimizer, plan, exprs) : [];
     this.plan = c.optimizer.optimize(plan);
     const listNodes = listNodesOf(this.plan);
     for (const node of listNodes) {
@@ -170,12 +176,14 @@ export class CompiledQuery {
   /** The row of a formula. It takes no snapshot, restart point or generator, which cost ten times as much. */
   compute(params: Row): Row {
     this.checkConstants();
+    this.analysis.loadLibraries();
     return this.#formula!({ params });
   }
 
   /** With `mayReusePlan`, PostgreSQL may run the statement without planning it again. */
   open(params: Row = [], mayReusePlan = false): QueryRun {
     this.checkConstants();
+    this.analysis.loadLibraries();
     if (!mayReusePlan) this.#checkEstimates(params);
     return new QueryRun(this.compiler.scope.analysis, this.#start, params);
   }

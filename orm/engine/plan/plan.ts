@@ -199,6 +199,8 @@ export type Plan =
     // Its slots have the old row while the actions are evaluated, and then the row for RETURNING.
     | { kind: "modify"; table: Table; actions: Action[]; merge: boolean }
       & Optional<{ tuple: Expr; conflict: Conflict; recheck: Recheck; outcome: Outcome }>
+      // PostgreSQL also plans the policies for the actions that a MERGE does not have.
+      & Optional<{ unusedChecks: Expr[] }>
   );
 
 /** The union of the scans of a table's partitions. */

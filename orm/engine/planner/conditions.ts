@@ -17,6 +17,10 @@ export function partition<T>(items: readonly T[], test: (item: T) => boolean): [
   return parts;
 }
 
+export function isNeverTrue(condition: Expr): boolean {
+  return condition.kind === "const" && condition.value !== true;
+}
+
 export function readsAny(expr: Expr, slots: readonly number[]): boolean {
   return freeSlots(expr).some((slot) => slots.includes(slot));
 }

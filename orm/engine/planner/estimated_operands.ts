@@ -1,11 +1,23 @@
 // To estimate a condition such as `org = current_setting('app.org')::uuid`, PostgreSQL computes its
 // stable operand while it plans. An error there fails the statement whether or not a row is tested.
-import { conjuncts, contains, type Expr, hasSubquery, sameExpr, type Slot } from "../plan/expr.ts";
-import { expressionsOf, isVolatile, outputsOf, type Plan } from "../plan/plan.ts";
+import {
+  comparisons,
+  conjuncts,
+  contains,
+  type Expr,
+  hasSubquery,
+  junction,
+  sameExpr,
+  type Slot,
+} from "../plan/expr.ts";
+import { expressionsOf, isCorrelated, isVolatile, outputsOf, type Plan } from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
-import { factor, readsAny } from "./conditions.ts";
+import { inlined, isJoined } from "./calls/mod.ts";
+import { factor, isNeverTrue, readsAny } from "./conditions.ts";
+import { isFoldable, listNodesOf, plannedExprs } from "./folding.ts";
 import type { Planner } from "./planner.ts";
 import { constantSlots, neededInputs, subqueriesOf } from "./removable.ts";
+import { fateIfUnused, isFlattened, scannedTable } from "./unused_joins.ts";
 
 const COMPARISON = /^(?:=|<>|[<>]=?|IS DISTINCT)(?: ANY| ALL)?$/;
 
@@ -46,58 +58,230 @@ function hasRival(test: Expr, tests: readonly Expr[]): boolean {
     tests.some((other) => columnOf(other) === column && !sameExpr(other, test));
 }
 
+/** Whether it equates a column with a constant or a parameter. */
+function fixesValue(test: Expr): boolean {
+  return comparisons(test).some(({ left, operator, right }) =>
+    operator === "=" && left.kind === "slot" && isFoldable(right, "param")
+  );
+}
+
+/** Whether the tests on a filter's columns may rule out each other, or a NOT NULL constraint. */
+function mayContradict({ backend }: Planner, plan: Plan, tests: readonly Expr[]): boolean {
+  const source = plan.inputs[0]!;
+  const local = tests.filter((test) => readsAny(test, outputsOf(plan)));
+  const fixed = local.filter(fixesValue);
+  const isImpossible = (test: Expr) =>
+    test.kind === "call" && test.id === "IS NULL" && backend.version >= 17 &&
+    slotsOf(test).some(({ slot }) =>
+      scannedTable(source)?.columns[source.slots.indexOf(slot)]?.notNull
+    );
+  return fixed.some((test) => hasRival(test, fixed)) || local.some(isImpossible);
+}
+
+function hasNullOperand(test: Expr): boolean {
+  return test.kind === "call" && test.strict &&
+    test.args.some((arg) => arg.kind === "const" && arg.value === null);
+}
+
 /** Whether a condition, or a part of it, may be decided before PostgreSQL estimates anything. */
 function mayBeDecided(test: Expr, constants: readonly number[]): boolean {
   if (test.kind === "const") return test.value !== true;
   if (test.kind === "subquery" || isStableValue(test)) return false;
 
-  const isNull = (arg: Expr) => arg.kind === "const" && arg.value === null;
-  if (test.kind === "call" && test.strict && test.args.some(isNull)) return true;
+  if (hasNullOperand(test)) return true;
   if (!hasSubquery(test) && slotsOf(test).every(({ slot }) => constants.includes(slot))) {
     return true;
   }
   return test.args.some((arg) => arg.type === bool && mayBeDecided(arg, constants));
 }
 
-/** The operands that any plan of PostgreSQL computes, if no parameter is NULL. */
-export function estimatedOperands(planner: Planner, root: Plan, outputs: readonly Expr[]): Expr[] {
-  const constants = constantSlots(root);
+/** Whether PostgreSQL may replace an expression by a constant. */
+function mayBeFolded(expr: Expr, constants: readonly number[]): boolean {
+  const isKnown = (arg: Expr) => mayBeFolded(arg, constants);
+  switch (expr.kind) {
+    case "const":
+    case "param":
+      return true;
+    case "slot":
+      return expr.boundTo ? isKnown(expr.boundTo) : constants.includes(expr.slot);
+    case "subquery":
+      return false;
+    case "call":
+      return mayLoseArguments(expr, constants) || (!expr.volatility && expr.args.every(isKnown));
+    case "let":
+      return isKnown(expr.args[1]!);
+    case "case":
+    case "coalesce":
+      return isKnown(expr.args[0]!);
+    default:
+      return expr.args.some(isKnown);
+  }
+}
 
-  const mayBeEmpty = (plan: Plan): boolean => {
-    // Version 15 still estimates the other policies of a table for which one is false.
-    const goesOn = planner.backend.version < 16 && plan.inputs[0]?.kind === "scan";
-    return "conditions" in plan &&
-      plan.conditions.some((test) =>
-        !(goesOn && test.kind === "const" && test.policyLevel !== undefined) &&
-        mayBeDecided(planner.foldStored(test), constants)
-      );
-  };
-  const hasEmptyPart = (plan: Plan): boolean => mayBeEmpty(plan) || plan.inputs.some(hasEmptyPart);
+/** Whether a constant argument may make the others needless. */
+function mayLoseArguments(expr: Expr, constants: readonly number[]): boolean {
+  return expr.args.some((arg, i) => {
+    if (expr.kind === "call") {
+      const hasValue = arg.kind === "param" || (arg.kind === "const" && arg.value !== null);
+      return expr.strict && !hasValue && mayBeFolded(arg, constants);
+    }
+    const isLast = i === expr.args.length - 1;
+    const isChoice = !isLast && (expr.kind === "coalesce" || (expr.kind === "case" && i % 2 === 0));
+    return (isChoice || expr.kind === "and" || expr.kind === "or") && mayBeFolded(arg, constants);
+  });
+}
 
-  const visit = (plan: Plan, above: readonly Expr[]): Expr[] => {
+function hasZeroLimit(planner: Planner, plan: Plan): boolean {
+  const count = plan.kind === "limit" ? planner.foldStored(plan.count) : undefined;
+  return (count?.kind === "const" && count.value === 0) ||
+    plan.inputs.some((input) => hasZeroLimit(planner, input));
+}
+
+function hasTable(plan: Plan): boolean {
+  return scannedTable(plan) !== undefined || (plan.inputs.length > 0 && hasTable(plan.inputs[0]!));
+}
+
+/** The search of one query for its operands. Each subquery in an expression has its own. */
+class OperandSearch {
+  readonly #planner: Planner;
+  readonly #constants: number[];
+  /** The query's own select list and aggregates. Those of a subquery in FROM may be left out. */
+  readonly #lists: Plan[];
+  /** The slots of the common tables that planned nodes read. */
+  readonly #commonTables: Set<number>;
+  readonly #mayNeverRun: boolean;
+
+  constructor(planner: Planner, root: Plan, outer?: OperandSearch) {
+    this.#planner = planner;
+    this.#constants = constantSlots(root).concat(outer ? outer.#constants : []);
+    this.#lists = listNodesOf(root.kind === "modify" ? root.inputs[0]! : root);
+    this.#commonTables = outer ? outer.#commonTables : new Set();
+    this.#mayNeverRun = outer !== undefined || this.#hasEmptyPart(root) ||
+      hasZeroLimit(planner, root);
+  }
+
+  /** `above` are the expressions that read the plan's rows; `testsAbove` also filter them. */
+  inPlan(plan: Plan, above: readonly Expr[], testsAbove: readonly Expr[] = []): Expr[] {
     const isWanted = (slot: number) => above.some((expr) => readsAny(expr, [slot]));
     const computed = expressionsOf(plan)
       .filter((_, i) => plan.kind !== "project" || isWanted(plan.slots[i]!))
-      .map((expr) => planner.foldStored(expr));
-    const isOuterJoin = plan.kind === "join" && plan.type === "left";
-    if (mayBeEmpty(plan)) {
-      return isOuterJoin ? visit(plan.inputs[0]!, above) : [];
+      .map((expr) => this.#planner.foldStored(expr));
+    const tests = "conditions" in plan ? computed.flatMap(conjuncts).flatMap(factor) : [];
+
+    const operands = this.#inTests(plan, tests, testsAbove)
+      .concat(this.#keptExpressions(plan, computed).flatMap((expr) => this.#inSubqueries(expr)));
+    if (plan.kind === "cteScan") this.#commonTables.add(plan.source.slot);
+
+    const readers = this.#mayBeEmpty(plan) ? above : [...above, ...computed];
+    const filters = plan.kind === "project"
+      ? testsAbove.map((test) => inlined(test, plan))
+      : [...testsAbove, ...tests];
+    for (const input of plan.inputs) {
+      if (this.#isEstimated(plan, input, above, testsAbove.length > 0)) {
+        operands.push(...this.inPlan(input, readers, filters));
+      } else if ("conditions" in plan) operands.push(...this.#inPolicies(input));
+    }
+    return operands;
+  }
+
+  #inTests(plan: Plan, tests: readonly Expr[], testsAbove: readonly Expr[]): Expr[] {
+    if (plan.kind !== "filter" || this.#hasEmptyPart(plan)) return [];
+    if (mayContradict(this.#planner, plan, [...tests, ...testsAbove])) return [];
+
+    // Two values of one column are compared with each other when the query starts to run.
+    const rivals = this.#mayNeverRun ? [...tests, ...testsAbove.filter(fixesValue)] : tests;
+    return tests.filter((test) => !hasRival(test, rivals))
+      .flatMap((test) => operandsIn(test, outputsOf(plan)));
+  }
+
+  #inSubqueries(expr: Expr): Expr[] {
+    if (!hasSubquery(expr) || mayLoseArguments(expr, this.#constants)) return [];
+    if (expr.kind !== "subquery") return expr.args.flatMap((arg) => this.#inSubqueries(arg));
+
+    const search = new OperandSearch(this.#planner, expr.plan, this);
+    return search.inPlan(expr.plan, expr.mode === "exists" ? [] : expr.args);
+  }
+
+  /** The subqueries of a table's policies are planned even if the table is then left out. */
+  #inPolicies(plan: Plan): Expr[] {
+    if (!isFlattened(plan)) return [];
+    return [
+      ...this.#policiesOf(plan).flatMap((policy) => this.#inSubqueries(policy)),
+      ...plan.inputs.flatMap((input) => this.#inPolicies(input)),
+    ];
+  }
+
+  /** The policies that a node tests. A constant in one does not simplify the others. */
+  #policiesOf(plan: Plan): Expr[] {
+    const conditions = plan.kind === "filter" ? plan.conditions : [];
+    const levels = new Set(conditions.flatMap(({ policyLevel }) => policyLevel ?? []));
+    return Array.from(levels, (level) => {
+      const parts = conditions.filter(({ policyLevel }) => policyLevel === level);
+      return this.#planner.foldStored(junction("and", parts));
+    });
+  }
+
+  /** The expressions of a node whose subqueries are planned. */
+  #keptExpressions(plan: Plan, computed: Expr[]): Expr[] {
+    if (plan.kind === "modify") {
+      return computed.concat(
+        plan.unusedChecks?.map((test) => this.#planner.foldStored(test)) ?? [],
+      );
+    }
+    if (plan === this.#lists[1]) return plannedExprs(plan, this.#lists[0]!);
+    if (!("conditions" in plan)) return plan === this.#lists[0] ? computed : [];
+
+    const policies = this.#policiesOf(plan);
+    if (policies.length > 0) return policies;
+    if (!this.#mayBeEmpty(plan)) return computed;
+
+    // An IN has become a join before the constants beside it count.
+    const isList = (test: Expr) => isJoined(test) && !subqueriesOf(test).some(isCorrelated);
+    return plan.kind === "filter" && hasTable(plan) ? plan.conditions.filter(isList) : [];
+  }
+
+  /** Whether PostgreSQL is sure to estimate an input. Those before it have been searched. */
+  #isEstimated(plan: Plan, input: Plan, above: readonly Expr[], isFiltered: boolean): boolean {
+    const isFirst = input === plan.inputs[0];
+    if (plan.kind === "limit" || (plan.kind === "with" && plan.writes)) return true;
+    if (plan.kind === "with" && plan.mayInline) {
+      return isFirst || this.#commonTables.has(plan.slots[0]!);
     }
 
-    // The conditions of an outer join do not keep its nullable side in the plan.
-    const inputs = plan.kind === "with" && plan.writes
-      ? plan.inputs
-      : neededInputs(plan, above, true);
-    const tests = plan.kind === "filter" && !hasEmptyPart(plan)
-      ? computed.flatMap(conjuncts).flatMap(factor)
-      : [];
-    return [
-      ...tests.filter((test) => !hasRival(test, tests)).flatMap((test) =>
-        operandsIn(test, outputsOf(plan))
-      ),
-      ...tests.flatMap(subqueriesOf).flatMap((query) => estimatedOperands(planner, query, [])),
-      ...inputs.flatMap((input) => visit(input, [...above, ...computed])),
-    ];
-  };
-  return visit(root, outputs);
+    const isLeftJoin = plan.kind === "join" && plan.type === "left";
+    if (this.#mayBeEmpty(plan) && !this.#isFalseJoin(plan)) return isLeftJoin && isFirst;
+    return neededInputs(plan, above, isFiltered).includes(input) ||
+      (isLeftJoin && fateIfUnused(this.#planner, plan) === "kept");
+  }
+
+  /** Whether FALSE rules out a join, which happens only after its tables have been estimated. */
+  #isFalseJoin(plan: Plan): boolean {
+    const isFalse = (test: Expr) => isNeverTrue(test) || hasNullOperand(test);
+    if (!expressionsOf(plan).some((test) => isFalse(this.#planner.foldStored(test)))) return false;
+    if (plan.kind === "fullJoin" || (plan.kind === "join" && plan.type === "left")) return true;
+
+    const joined = plan.kind === "filter" ? plan.inputs[0]! : plan;
+    return joined.kind === "join" && joined.inputs.every(hasTable) &&
+      (joined.type === "inner" || fateIfUnused(this.#planner, joined) === "kept");
+  }
+
+  #mayBeEmpty(plan: Plan): boolean {
+    // Version 15 still estimates the other policies of a table for which one is false.
+    const goesOn = this.#planner.backend.version < 16 && plan.inputs[0]?.kind === "scan";
+    return "conditions" in plan &&
+      plan.conditions.some((test) =>
+        !(goesOn && test.kind === "const" && test.policyLevel !== undefined) &&
+        mayBeDecided(this.#planner.foldStored(test), this.#constants)
+      );
+  }
+
+  #hasEmptyPart(plan: Plan): boolean {
+    return this.#mayBeEmpty(plan) || plan.inputs.some((input) => this.#hasEmptyPart(input));
+  }
+}
+
+/** The operands that any plan of PostgreSQL computes, if no parameter is NULL. */
+export function estimatedOperands(planner: Planner, root: Plan, outputs: readonly Expr[]): Expr[] {
+  const operands = new OperandSearch(planner, root).inPlan(root, outputs);
+  return operands.filter((expr, i) => !operands.slice(0, i).some((seen) => sameExpr(seen, expr)));
 }

@@ -20,7 +20,15 @@ import type { Of } from "../syntax/ast.ts";
 import { memoize } from "../types/memoize.ts";
 import * as t from "../types/mod.ts";
 import { Access, type JoinMethod, lookupCost, takesJoinConditions } from "./access.ts";
-import { factor, hashKeys, partition, readsAny, readsOnly, rejectsNulls } from "./conditions.ts";
+import {
+  factor,
+  hashKeys,
+  isNeverTrue,
+  partition,
+  readsAny,
+  readsOnly,
+  rejectsNulls,
+} from "./conditions.ts";
 import type { PlannerContext } from "./context.ts";
 import { asSemiJoin, joinLists } from "./decorrelation.ts";
 import { Estimates } from "./estimates.ts";
@@ -112,10 +120,6 @@ function isSingleRow(plan: Plan): boolean {
 
 function isAlwaysTrue(condition: Expr): boolean {
   return condition.kind === "const" && condition.value === true;
-}
-
-function isNeverTrue(condition: Expr): boolean {
-  return condition.kind === "const" && condition.value !== true;
 }
 
 /** A plan with the outputs of `input` and no rows. */

@@ -13,6 +13,7 @@ import type { SettingClause } from "../syntax/access_ast.ts";
 import { encodingName } from "../types/encodings.ts";
 import { canonicalSetting, type Value } from "../types/mod.ts";
 import type { StateContext } from "./context.ts";
+import { libraryOf, mayLoadImplicitly } from "./libraries.ts";
 import { listedDefault, listedSetting } from "./listed_settings.ts";
 import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./planner_settings.ts";
 import { type ServerSetting, serverSettings } from "./server_settings.ts";
@@ -304,6 +305,7 @@ export function displayName(name: string): string {
     name;
 }
 
+const PRELOAD_SETTINGS = ["shared_preload_libraries", "session_preload_libraries"];
 const SUPERUSER_SETTINGS =
   /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|event_triggers|plpgsql\.variable_conflict)$/;
 
@@ -441,6 +443,8 @@ export class Settings {
   loginRole = BOOTSTRAP_ROLE;
   /** Whether LOAD has closed the prefix `plpgsql` to custom settings. */
   isPlpgsqlLoaded = false;
+  /** The libraries that the session's statements have used. A rollback unloads none. */
+  readonly libraries = new Set<string>();
   #initial = NONE;
   #isStarting = true;
   #isConstructed = false;
@@ -754,8 +758,15 @@ export class Settings {
 
   /** A custom setting may turn out to be for superusers, so only they can store it for later. */
   #mayStore(name: string): boolean {
-    const isCustom = name.includes(".") && !DEFINITIONS.has(name);
+    const isCustom = name.includes(".") &&
+      !this.#mayBeLoaded(libraryOf(name, DEFINITIONS.has(name)));
     return isCustom ? this.backend.names.rights.role.superuser : this.#mayChange(name);
+  }
+
+  #mayBeLoaded(library: string | undefined): boolean {
+    if (library === undefined) return false;
+    return this.libraries.has(library) || mayLoadImplicitly(this.backend.catalog, library) ||
+      PRELOAD_SETTINGS.some((name) => this.find(name)?.includes(library));
   }
 
   resetValue(name: string): string {

@@ -23,6 +23,7 @@ export function loadLibrary({ names, settings, version }: CommandContext, path: 
     throw insufficientPrivilege(`access to library "${path}" is not allowed`);
   }
   const name = path.replace(/^\$libdir\/|\.so$/g, "");
+  settings.libraries.add(name);
   if (name === "plpgsql") settings.isPlpgsqlLoaded = true;
   if (HARMLESS.includes(name) || bundledExtension(name, version)) return;
   if (LACKING.includes(name)) throw unsupported(`library "${name}"`);

@@ -337,6 +337,7 @@ function checkPseudoTypes({ catalog }: CommandContext, routine: Routine): void {
 
 function validateBody(backend: CommandContext, routine: Routine): void {
   checkPseudoTypes(backend, routine);
+  if (routine.language === "plpgsql") backend.settings.libraries.add("plpgsql");
   if (backend.setting("check_function_bodies") === "off") return;
   if (routine.settings.some(([name, value]) => backend.settings.lacks(name, value))) return;
   if (routine.language === "sql") return validateSql(backend, routine);

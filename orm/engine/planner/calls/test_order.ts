@@ -41,7 +41,7 @@ export function needsGuard(condition: Expr): boolean {
 }
 
 /** Whether PostgreSQL's EXPLAIN shows an IN or EXISTS as a join, which follows all filters. */
-function isJoined(condition: Expr): boolean {
+export function isJoined(condition: Expr): boolean {
   const test = condition.kind === "let" ? condition.args[1]! : condition;
   const isList = test.kind === "subquery" && test.mode === "any" && !callsVolatile(condition) &&
     !readsOnly(test.args[0]!, outputsOf(test.plan));
