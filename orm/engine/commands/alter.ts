@@ -510,6 +510,10 @@ function* alterHierarchy(
   if (only && children.length > 0 && added?.kind === "check" && !added.noInherit) {
     throw new SqlError("42P16", "constraint must be added to child tables too");
   }
+  if (children.length > 0 && changesInheritedCheck(backend, object, change)) {
+    const heirs = only ? children : withDescendants(backend.catalog, object);
+    for (const heir of heirs) backend.names.rights.requireOwner(heir);
+  }
   if (oid === target) checkHierarchyChange(backend, object, change, only && children.length > 0);
   if (change.kind === "dropColumn") releaseChecksOn(backend, object, change.name, only);
   const isSkipped = change.kind === "addColumn" && change.ifNotExists &&
@@ -543,6 +547,21 @@ function* alterHierarchy(
       throw new SqlError("42P16", "column must be changed in child tables too");
     }
   }
+}
+
+/** Whether it adds, drops or renames a check that the tables below have too. */
+function changesInheritedCheck(
+  { catalog }: CommandContext,
+  table: Table,
+  change: Alteration,
+): boolean {
+  if (change.kind === "addConstraint") {
+    return change.constraint.kind === "check" && !change.constraint.noInherit;
+  }
+  if (change.kind !== "dropConstraint" && change.kind !== "renameConstraint") return false;
+  return catalog.children(table.oid, "constraint").some(({ name, type, noInherit }) =>
+    name === change.name && type === "check" && !noInherit
+  );
 }
 
 /** As in PostgreSQL, the parts of one statement run in passes: drops, types, new columns, keys, the rest. */

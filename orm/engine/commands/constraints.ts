@@ -242,8 +242,9 @@ function distinctNames(names: string[]): string[] {
 export function* createIndex(
   backend: CommandContext,
   node: Of<Definition, "createIndex">,
+  target?: Table,
 ): Task<Index | undefined> {
-  const index = defineIndex(backend, node);
+  const index = defineIndex(backend, node, target);
   if (index) yield* indexAccess(backend, index).fill();
   return index;
 }
@@ -252,6 +253,7 @@ export function* createIndex(
 export function defineIndex(
   backend: CommandContext,
   node: Of<Definition, "createIndex">,
+  target?: Table,
 ): Index | undefined {
   const { method, unique, nullsNotDistinct } = node;
   if (node.concurrently) refuseInBlock(backend, "CREATE INDEX CONCURRENTLY");
@@ -259,7 +261,8 @@ export function defineIndex(
   if (unique && method !== "btree") {
     throw new SqlError("0A000", `access method "${method}" does not support unique indexes`);
   }
-  const table = findOwnTable(backend, node.table, "table", "materialized view");
+  // The copy of an index needs no rights on its `target`, such as a partition of another role.
+  const table = target ?? findOwnTable(backend, node.table, "table", "materialized view");
   if (node.concurrently && table.partitionKey) {
     throw new SqlError(
       "0A000",

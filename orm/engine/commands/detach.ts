@@ -1,4 +1,5 @@
 // DETACH PARTITION CONCURRENTLY, which takes two transactions (PostgreSQL 15, ALTER TABLE).
+import { findTable } from "../catalog/find_table.ts";
 import { childrenOf, referencesInto } from "../catalog/inheritance.ts";
 import type { Table } from "../catalog/objects.ts";
 import { derivedKeyName } from "../executor/derived_keys.ts";
@@ -85,7 +86,7 @@ function markDetaching(backend: CommandContext, parent: Table, partition: Table)
 export function* startDetaching(backend: CommandContext, parentName: Name, name: Name): Task {
   refuseInBlock(backend, "ALTER TABLE ... DETACH CONCURRENTLY");
   const parent = findOwnTable(backend, parentName, "table");
-  markDetaching(backend, parent, findOwnTable(backend, name, "table"));
+  markDetaching(backend, parent, findTable(backend, name, "table"));
   yield* backend.endTransactionInRoutine("commit");
   yield* backend.retrying(() => awaitUsers(backend, parent, "all"));
   backend.transaction.releaseLocks(0);

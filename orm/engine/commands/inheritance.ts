@@ -455,7 +455,8 @@ export function* changeLineage(
     "attach" | "detach" | "inherit" | "disinherit"
   >,
 ): Task {
-  const other = findOwnTable(backend, name, "table");
+  const other = findTable(backend, name, "table");
+  if (kind === "attach" || kind === "inherit") backend.names.rights.requireOwner(other);
   const [parent, original] = kind === "attach" || kind === "detach"
     ? [table, other]
     : [other, table];

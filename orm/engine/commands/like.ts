@@ -103,17 +103,13 @@ export function expandLike(
 }
 
 export function* copyIndex(backend: CommandContext, index: Index, oid: number): Task<Index> {
-  const { name, schema } = backend.catalog.get(oid);
   const { definition } = parsePrinted(
     indexDefinition(backend, index),
     (p) => p.required("create", create),
     backend.version,
   );
-  return (yield* createIndex(backend, {
-    ...definition as Of<Definition, "createIndex">,
-    name: undefined,
-    table: { name, schema: backend.catalog.get(schema).name },
-  }))!;
+  const node = { ...definition as Of<Definition, "createIndex">, name: undefined };
+  return (yield* createIndex(backend, node, backend.catalog.get(oid)))!;
 }
 
 export function copyStatistics(backend: CommandContext, like: Like, oid: number): void {

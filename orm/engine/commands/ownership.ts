@@ -46,14 +46,23 @@ function checkTransfer(
     );
   }
   if (object.kind === "schema") rights.require(shared.currentDatabase, "create");
-  else if (object.kind === "database" && !rights.role.createdb) {
-    throw insufficientPrivilege("permission denied to change owner of database");
-  } else if (object.schema && !catalog.isTemporary(object)) {
+  else if (object.schema && !catalog.isTemporary(object)) {
     rights.of(role.oid).require(catalog.get(object.schema), "create");
   }
 }
 
+/** OWNER TO. Unlike REASSIGN OWNED, it needs CREATEDB to give away a database. */
 export function changeOwner(backend: CommandContext, object: CatalogObject, role: Role): void {
+  const { catalog, rights } = backend.names;
+  const mayCreate = rights.role.superuser || rights.role.createdb;
+  if (object.kind === "database" && !mayCreate && ownerOf(catalog, object) !== role.oid) {
+    rights.requireMember(role);
+    throw insufficientPrivilege("permission denied to change owner of database");
+  }
+  handOver(backend, object, role);
+}
+
+function handOver(backend: CommandContext, object: CatalogObject, role: Role): void {
   const { catalog } = backend;
   const old = ownerOf(catalog, object);
   if (old === role.oid) return;
@@ -128,7 +137,7 @@ export function reassignObjects(
   }
   for (const object of ownedBy(backend, owners)) {
     if (object.kind === "default privileges" || object.kind === "user mapping") continue;
-    changeOwner(backend, object, heir);
+    handOver(backend, object, heir);
   }
 }
 

@@ -225,8 +225,8 @@ export function* setConstraints(
 }
 
 function lockPrivileges(mode: TableLockMode, version: number): Privilege[] {
-  if (mode === "access share" && version < 16) return ["select"];
-  const privileges: Privilege[] = ["update", "delete", "truncate"];
+  if (mode === "access share" && version < 16) return ["maintain", "select"];
+  const privileges: Privilege[] = ["maintain", "update", "delete", "truncate"];
   if (mode === "access share") privileges.push("select");
   const isWeak = version >= 16 && (mode === "access share" || mode === "row share");
   return isWeak || mode === "row exclusive" ? [...privileges, "insert"] : privileges;
@@ -269,7 +269,7 @@ export function lockTables(
         detail: `This is not possible with ${kinds}.`,
       });
     }
-    backend.names.rights.require(named, "maintain", ...lockPrivileges(mode, backend.version));
+    backend.names.rights.require(named, ...lockPrivileges(mode, backend.version));
     for (const table of name.only ? [named] : relationsBehind(backend, named, mode)) {
       if (nowait && !backend.transaction.tryAcquire(-table.oid, TABLE_LOCKS[mode])) {
         throw new SqlError("55P03", `could not obtain lock on relation "${table.name}"`);

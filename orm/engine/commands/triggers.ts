@@ -1,5 +1,6 @@
 // CREATE TRIGGER.
 import { findTable } from "../catalog/find_table.ts";
+import { withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import type { Routine, StoredSql, Table } from "../catalog/objects.ts";
 import { firstRepeat } from "../refusals.ts";
@@ -186,7 +187,10 @@ function placeOf(backend: CommandContext, table: Table, { name, replace }: Node)
 export function createTrigger(backend: CommandContext, node: Node): void {
   const table = findTable(backend, node.table, "table", "view");
   const routine = triggerFunction(backend, node.routine, t.trigger);
-  backend.names.rights.require(table, "trigger");
+  const isHandedDown = table.partitionKey && node.traits.forEachRow;
+  for (const target of isHandedDown ? withDescendants(backend.catalog, table) : [table]) {
+    backend.names.rights.require(target, "trigger");
+  }
   backend.names.rights.require(routine, "execute");
 
   const repeated = firstRepeat(node.columns);

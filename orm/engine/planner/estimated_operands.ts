@@ -137,6 +137,11 @@ function hasZeroLimit(planner: Planner, plan: Plan): boolean {
     plan.inputs.some((input) => hasZeroLimit(planner, input));
 }
 
+function isOneQuery(plan: Plan): boolean {
+  return plan.kind === "scan" || plan.kind === "values" ||
+    (isFlattened(plan) && plan.inputs.every(isOneQuery));
+}
+
 function hasTable(plan: Plan): boolean {
   return scannedTable(plan) !== undefined || (plan.inputs.length > 0 && hasTable(plan.inputs[0]!));
 }
@@ -249,16 +254,17 @@ class OperandSearch {
     }
 
     const isLeftJoin = plan.kind === "join" && plan.type === "left";
-    if (this.#mayBeEmpty(plan) && !this.#isFalseJoin(plan)) return isLeftJoin && isFirst;
+    if (this.#mayBeEmpty(plan) && !this.#isEmptiedLate(plan)) return isLeftJoin && isFirst;
     return neededInputs(plan, above, isFiltered).includes(input) ||
       (isLeftJoin && fateIfUnused(this.#planner, plan) === "kept");
   }
 
-  /** Whether FALSE rules out a join, which happens only after its tables have been estimated. */
-  #isFalseJoin(plan: Plan): boolean {
+  /** Whether FALSE counts only after the estimates, as in a join, and in version 15 on a table. */
+  #isEmptiedLate(plan: Plan): boolean {
     const isFalse = (test: Expr) => isNeverTrue(test) || hasNullOperand(test);
     if (!expressionsOf(plan).some((test) => isFalse(this.#planner.foldStored(test)))) return false;
     if (plan.kind === "fullJoin" || (plan.kind === "join" && plan.type === "left")) return true;
+    if (this.#planner.backend.version < 16 && isOneQuery(plan)) return true;
 
     const joined = plan.kind === "filter" ? plan.inputs[0]! : plan;
     return joined.kind === "join" && joined.inputs.every(hasTable) &&
