@@ -36,7 +36,7 @@ export function pathFromRoot(path: string): string {
 }
 
 /** Folders whose files are not the project's own. */
-const SKIPPED: ReadonlySet<string> = new Set([".git", ".suites", "node_modules", "dist"]);
+const SKIPPED: ReadonlySet<string> = new Set([".git", ".soak", ".suites", "node_modules", "dist"]);
 
 /** Every file of the tree by its path from the root, sorted; `.git` and installed packages left out. */
 export function listFiles(folder = ROOT): string[] {

@@ -34,7 +34,7 @@ function read(path: string): string {
 }
 
 /** Tells whether a file, or a helper through which it registers tests, gives one a mark. */
-function hasMark(path: string, mark: string, seen = new Set<string>()): boolean {
+export function hasMark(path: string, mark: string, seen = new Set<string>()): boolean {
   if (seen.has(path)) return false;
   seen.add(path);
   const source = read(path);

@@ -2,12 +2,15 @@
 import { join } from "@std/path";
 import { fixedEnvironment } from "../../_internal/testing/environment.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import type { Progress } from "../../_internal/testing/seeds.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { ROOT } from "../_project.ts";
 import type { Timing } from "./_durations.ts";
 import { DEADLINES_MS, type Kind } from "./_kinds.ts";
 import { type Batch, isSlow, PROCESSES } from "./_plan.ts";
 import { type Case, count, line, readReport } from "./_report.ts";
+import type { Order } from "./soak/order.ts";
 
 export interface RunOptions {
   kind: Kind;
@@ -21,11 +24,18 @@ export interface RunOptions {
   isVerbose?: boolean;
   /** Of a slow file, runs only the tests that are marked as quick, or only the others. */
   share?: "quick" | "slow" | undefined;
+  order?: Order;
 }
 
 export interface Results {
   cases: Case[];
   timings: Timing[];
+}
+
+export interface BatchResults extends Results {
+  /** How far each generator has come, by its name. */
+  progress: Map<string, Progress>;
+  output: string;
 }
 
 /** A batch that is silent says, this often, which test it is in. */
@@ -46,7 +56,7 @@ function lastLine(output: string): string {
 }
 
 /** Returns the output of a batch's process when it has ended, and ends one that hangs. */
-async function watch(child: Deno.ChildProcess, kind: Kind, batch: Batch): Promise<string> {
+async function watch(child: Deno.ChildProcess, deadlineMs: number, batch: Batch): Promise<string> {
   let output = "";
   let silentMs = 0;
   const readers = [child.stdout, child.stderr].map((stream) =>
@@ -63,7 +73,7 @@ async function watch(child: Deno.ChildProcess, kind: Kind, batch: Batch): Promis
     if (silentMs > 0) console.log(`still running: ${lastLine(output) || batch.files[0]}`);
     silentMs += REMINDER_MS;
     // A test has its own deadline; this one is for a file that hangs while it loads or ends.
-    if (silentMs > DEADLINES_MS[kind] + REMINDER_MS) child.kill("SIGKILL");
+    if (silentMs > deadlineMs + REMINDER_MS) child.kill("SIGKILL");
   }, REMINDER_MS);
   await child.status;
   clearInterval(watchdog);
@@ -75,15 +85,21 @@ async function watch(child: Deno.ChildProcess, kind: Kind, batch: Batch): Promis
   return output;
 }
 
-async function runBatch(
+function readJsonLines<Value>(path: string): Value[] {
+  return Deno.readTextFileSync(path).split("\n").slice(0, -1).map((text) => JSON.parse(text));
+}
+
+export async function runBatch(
   batch: Batch,
-  { kind, flags, standIn, root, isVerbose, share }: RunOptions,
-): Promise<Results> {
+  { kind, flags, standIn, root, isVerbose, share, order }: RunOptions,
+): Promise<BatchResults> {
   using scratch = temporaryFolder();
   using home = temporaryFolder();
   const reportPath = join(scratch.path, "junit.xml");
   const timingsPath = join(scratch.path, "timings.jsonl");
-  for (const path of [reportPath, timingsPath]) Deno.writeTextFileSync(path, "");
+  const progressPath = join(scratch.path, "progress.jsonl");
+  for (const path of [reportPath, timingsPath, progressPath]) Deno.writeTextFileSync(path, "");
+  Deno.writeTextFileSync(join(scratch.path, "order.json"), JSON.stringify(order ?? null));
 
   const child = new Deno.Command(Deno.execPath(), {
     args: [
@@ -104,10 +120,14 @@ async function runBatch(
       },
       ...standIn && { GROUNDWORK_STAND_IN: standIn },
       ...root && { GROUNDWORK_BUILD: root },
-      ...kind === "soak" ? { GROUNDWORK_SOAK: "1" } : { DENO_V8_FLAGS: SHORT_RUN_FLAGS.join() },
+      ...kind === "soak" || IS_SOAK
+        ? { GROUNDWORK_SOAK: "1" }
+        : { DENO_V8_FLAGS: SHORT_RUN_FLAGS.join() },
     },
   }).spawn();
-  const output = isVerbose ? "" : await watch(child, kind, batch);
+  const output = isVerbose
+    ? ""
+    : await watch(child, order?.deadlineMs ?? DEADLINES_MS[kind], batch);
   const { success } = await child.status;
 
   const cases = readReport(Deno.readTextFileSync(reportPath));
@@ -116,8 +136,8 @@ async function runBatch(
     const name = `ended early, after "${lastLine(output)}"`;
     cases.push({ file: batch.files.join(" "), name, outcome: "failed" });
   }
-  const timings = Deno.readTextFileSync(timingsPath).split("\n").slice(0, -1);
-  return { cases, timings: timings.map((text) => JSON.parse(text)) };
+  const progress = new Map(readJsonLines<[string, Progress]>(progressPath));
+  return { cases, timings: readJsonLines(timingsPath), progress, output };
 }
 
 /**
@@ -128,7 +148,7 @@ export async function runBatches(batches: Batch[], options: RunOptions): Promise
   const all: Results = { cases: [], timings: [] };
   const waiting = batches.values();
   let finished = 0;
-  const length = options.kind === "soak" || options.isVerbose ? 1 : PROCESSES;
+  const length = options.isVerbose ? 1 : PROCESSES;
 
   await Promise.all(Array.from({ length }, async () => {
     for (const batch of waiting) {

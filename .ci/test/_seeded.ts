@@ -1,5 +1,5 @@
 /** Watches a test's loop over seeds, inside its process. */
-import { observeSeeds, type Progress } from "../../_internal/testing/seeds.ts";
+import { superviseSeeds, type Supervisor } from "../../_internal/testing/seeds.ts";
 import { SEEDED_MARK } from "./_kinds.ts";
 
 /**
@@ -9,12 +9,15 @@ import { SEEDED_MARK } from "./_kinds.ts";
 export async function watchSeeds(
   name: string,
   run: () => void | Promise<void>,
-  onProgress: (progress: Progress) => void,
+  supervisor: Supervisor,
 ): Promise<void> {
   let loops = 0;
-  observeSeeds((progress) => {
-    if (progress.state === "running") loops++;
-    onProgress(progress);
+  superviseSeeds({
+    ...supervisor,
+    onProgress(progress) {
+      if (progress.state === "running") loops++;
+      supervisor.onProgress(progress);
+    },
   });
   await run();
 

@@ -17,6 +17,8 @@ import { filesOfShard, parseShard } from "./_shards.ts";
 import { injectStalls } from "./_stalls.ts";
 import { writeStandIn } from "./_stand_in_command.ts";
 import { describeMissingSuites, findSuites } from "./_suites.ts";
+import { FullSizeRun } from "./soak/full_size.ts";
+import { joinValues, readSoakOptions, SOAK_FLAG, SOAK_USAGE } from "./soak/options.ts";
 
 const USAGE = `Takes files and folders, flags of \`deno test\` with their value after "=", and:
 
@@ -30,16 +32,16 @@ const USAGE = `Takes files and folders, flags of \`deno test\` with their value 
   --package=FOLDER   e2e: start the commands of this build, in place of a new one
   --runtime=PROGRAM  e2e: start them with this program, in place of node
   --source           e2e: start the clone's commands, on Deno
-  --skip=SUITE,…     conformance: the published suites that may be missing`;
+  --skip=SUITE,…     conformance: the published suites that may be missing
+${SOAK_USAGE}`;
 
 const OWN_FLAG =
   /^--(?:skip=|shard=|stalls=|package=|runtime=|(?:source|stalls|quick|verbose|times|save-times)$)/;
 const FILE_NAME = /\.(?:ts|md)$/;
 
-const [kind = "unit", ...args] = Deno.args as [Kind?, ...string[]];
-const filterAt = args.indexOf("--filter");
-if (filterAt >= 0) args.splice(filterAt, 2, `--filter=${args[filterAt + 1]}`);
-const flags = args.filter((argument) => argument.startsWith("--") && !OWN_FLAG.test(argument));
+const [kind = "unit", ...args] = joinValues(Deno.args) as [Kind?, ...string[]];
+const flags = args.filter((argument) => argument.startsWith("--") && !OWN_FLAG.test(argument))
+  .filter((argument) => kind !== "soak" || !SOAK_FLAG.test(argument));
 const targets = args.filter((argument) => !argument.startsWith("--"));
 const isFiltered = flags.some((argument) => argument.startsWith("--filter="));
 const isQuick = kind === "unit" && !args.includes("--save-times") &&
@@ -87,8 +89,11 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
 
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
-    const batches = planTests(kind, shard ? filesOfShard(kind, files, shard) : files);
-    const results = await runBatches(batches, { kind, flags, standIn, root, isVerbose, share });
+    const chosen = shard ? filesOfShard(kind, files, shard) : files;
+    const options = { kind, flags, standIn, root, isVerbose, share } as const;
+    const results = kind === "soak"
+      ? await new FullSizeRun(readSoakOptions(args), options).run(chosen)
+      : await runBatches(planTests(kind, chosen), options);
     all.cases.push(...results.cases);
     all.timings.push(...results.timings);
   }

@@ -3,14 +3,18 @@
  * every test at its full size on Deno, the unit tests on each version of Node.js, the previous release's
  * tests and examples, and plain `deno test` in each module, which also checks the types of its tests.
  *
- * `--only=full,node,release,plain` runs some of these four parts. Other flags go to the first, and
- * `--shard=2/3` runs nothing else, or each shard would repeat the other parts.
+ * `docs/contributing/soak.md` describes the parts and the flags.
  */
+import { createHash } from "node:crypto";
 import { deno, EXPORTED } from "../_project.ts";
 import { LOWEST_VERSIONS, MAJOR_VERSIONS } from "./_node_versions.ts";
+import { FULL_PARTS, joinValues, PARTS, readSoakOptions } from "./soak/options.ts";
+import { currentCommit, type Result, SoakRecord } from "./soak/record.ts";
 
-const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-const targets = Deno.args.filter((argument) => !argument.startsWith("--"))
+const args = joinValues(Deno.args);
+const { parts: wanted, resumes, recordFolder } = readSoakOptions(args);
+const std = args.filter((argument) => argument.startsWith("--import-map="));
+const targets = args.filter((argument) => !argument.startsWith("--"))
   .map((target) => target.replace(/\/$/, ""));
 const folders = [...EXPORTED].filter((path) => path.includes("/")).map((path) =>
   path.split("/")[0]!
@@ -18,20 +22,11 @@ const folders = [...EXPORTED].filter((path) => path.includes("/")).map((path) =>
 const modules = [...new Set(["_internal", ...folders])]
   .filter((module) => targets.length === 0 || targets.includes(module));
 
-const PARTS = ["full", "node", "release", "plain"];
-const only = Deno.args.find((argument) => argument.startsWith("--only"));
-const forRunner = Deno.args.filter((argument) => argument !== only);
-const isShard = Deno.args.some((argument) => argument.startsWith("--shard="));
-const wanted = only?.replace("--only=", "").split(",") ?? (isShard ? ["full"] : PARTS);
-if (!wanted.every((part) => PARTS.includes(part))) {
-  console.error(`Name some of the parts ${PARTS.join(", ")}, as in --only=node,plain.`);
-  Deno.exit(2);
-}
+const fullSize = ["run", "-A", ...std, ".ci/test/run_tests.ts", "soak", ...args];
+if (args.includes("--help")) Deno.exit(await deno(fullSize) ? 0 : 1);
 
+const fullParts = FULL_PARTS.filter((part) => wanted.includes(part));
 const runs = new Map<string, string[]>();
-if (wanted.includes("full")) {
-  runs.set("full size", ["run", "-A", ...std, ".ci/test/run_tests.ts", "soak", ...forRunner]);
-}
 if (wanted.includes("node") && modules.length > 0) {
   const onNode = ["run", "-A", ...std, ".ci/test/test_node.ts", ...std];
   runs.set("Node.js", [...onNode, `--node=${MAJOR_VERSIONS.join()}`, ...targets]);
@@ -48,17 +43,44 @@ if (wanted.includes("release")) {
 for (const module of wanted.includes("plain") ? modules : []) {
   runs.set(`deno test ${module}/`, ["test", "--no-prompt", "--reporter=dot", ...std, `${module}/`]);
 }
-if (runs.size === 0) {
+if (runs.size === 0 && fullParts.length === 0) {
   console.error("The parts node and plain run only for whole modules, such as cache.");
   Deno.exit(2);
 }
 
-const lines: string[] = [];
-for (const [name, args] of runs) {
+const record = new SoakRecord(recordFolder);
+const commit = currentCommit();
+
+async function run(name: string, command: string[]): Promise<Result> {
   const startMs = performance.now();
-  const success = await deno(args);
-  if (!success) Deno.exitCode = 1;
-  const seconds = Math.round((performance.now() - startMs) / 1_000);
-  lines.push(`${success ? "ok    " : "FAILED"} ${name} (${seconds} s)`);
+  const outcome = await deno(command) ? "passed" : "failed";
+  return { file: "", name, outcome, commit, seconds: (performance.now() - startMs) / 1_000 };
 }
-console.log(lines.join("\n"));
+
+/** The command has the run's files and folders, which its name lacks. */
+function keyOf(command: readonly string[]): [string, string] {
+  return ["other", createHash("sha256").update(command.join(" ")).digest("hex")];
+}
+
+for (const command of resumes ? [] : runs.values()) record.forget(...keyOf(command));
+
+const results = fullParts.length > 0 ? [await run(fullParts.join(", "), fullSize)] : [];
+for (const [name, command] of runs) {
+  const [earlier] = record.read(...keyOf(command)) ?? [];
+  const result = earlier?.outcome === "passed" ? earlier : await run(name, command);
+  record.write(...keyOf(command), [result]);
+  results.push(result);
+}
+
+for (const { name, outcome, seconds, commit } of results) {
+  const verdict = outcome === "passed" ? "ok    " : "FAILED";
+  console.log(`${verdict} ${name} (${Math.round(seconds)} s, at ${commit})`);
+  if (outcome === "passed") continue;
+
+  Deno.exitCode = 1;
+  if (runs.has(name)) console.log(`  deno ${runs.get(name)!.join(" ")}`);
+}
+
+const needsModule = modules.length === 0 ? ["node", "plain"] : [];
+const leftOut = PARTS.filter((part) => !wanted.includes(part) || needsModule.includes(part));
+if (leftOut.length > 0) console.log(`Parts that did not run: ${leftOut.join(", ")}.`);

@@ -31,7 +31,6 @@ async function makeRepository(folder: string, message: string): Promise<string> 
 
 /** Makes a clone's scripts take one commit for every earlier release. */
 function useAsReleases(folder: string, commit: string): void {
-  write(folder, ".ci/compatibility/previous_release", `${commit}\n`);
   const script = read(".ci/releases").replaceAll(/(?<=^unpack \w+ )[\da-f]+$/gm, commit);
   write(folder, ".ci/releases", script);
 }

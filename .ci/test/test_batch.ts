@@ -9,6 +9,7 @@
  * all of a file's tests.
  */
 import { join, toFileUrl } from "@std/path";
+import { openSync, writeSync } from "node:fs";
 import { examplesOf } from "./_examples.ts";
 import { ROOT } from "../_project.ts";
 import { definitionOf } from "./_definition.ts";
@@ -24,10 +25,14 @@ import {
 } from "./_kinds.ts";
 import { watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";
+import { isOrdered, type Order } from "./soak/order.ts";
 
 const [kind, scratch, ...files] = Deno.args as [Kind, string, ...string[]];
 const register = Deno.test;
 const stopwatch = new Stopwatch(join(scratch, "timings.jsonl"));
+/** It stays open, since a test may give up the permission to open it. */
+const progressFile = openSync(join(scratch, "progress.jsonl"), "a");
+const order: Order | null = JSON.parse(Deno.readTextFileSync(join(scratch, "order.json")));
 const realDeno = Deno.execPath();
 const standIn = Deno.env.get("GROUNDWORK_STAND_IN");
 const wantsQuick = Deno.env.get("GROUNDWORK_SHARE") === "quick";
@@ -40,6 +45,7 @@ function urlOf(file: string): string {
 }
 
 function isWanted(file: string, name: string): boolean {
+  if (order !== null) return isOrdered(order, file, name);
   if (slowFiles.includes(file) && name.includes(QUICK_MARK) !== wantsQuick) return false;
   if (kind !== "unit" && kind !== "e2e") return true;
   return (E2E_FILE.test(file) || name.includes(E2E_MARK)) === (kind === "e2e");
@@ -60,16 +66,22 @@ function useExecutable(path: string): void {
 function add(file: string, { name, fn, ...options }: Deno.TestDefinition): void {
   const executable = executableOf(file, name);
   register({
-    timeout: DEADLINES_MS[kind],
+    timeout: Math.ceil(order?.deadlineMs ?? DEADLINES_MS[kind]),
     ...options,
     ...name.includes(SOAK_MARK) && kind !== "soak" && kind !== "file" && { ignore: true },
     name: `${file}: ${name}`,
     async fn(context) {
+      if (order?.tests === "list") return;
+
       // For a test that starts its own file again.
       Object.defineProperty(Deno, "mainModule", { value: urlOf(file) });
       useExecutable(executable);
       using _timing = stopwatch.start(file, name);
-      await watchSeeds(name, () => fn(context), () => {});
+      await watchSeeds(name, () => fn(context), {
+        seconds: order?.seconds,
+        firstSeed: order?.firstSeeds?.[name],
+        onProgress: (progress) => writeSync(progressFile, `${JSON.stringify([name, progress])}\n`),
+      });
     },
   });
 }

@@ -21,11 +21,20 @@ const DEFAULT_SECONDS = 60;
 /** Whether generators get their fixed seeds. Only then can one be sure of what it reaches. */
 export const IS_SHORT_FORM: boolean = !IS_SOAK && setting("GROUNDWORK_SEEDS") === undefined;
 
-let observer: ((progress: Progress) => void) | undefined;
+/** The runner's hold on the loop of one test. */
+export interface Supervisor {
+  /** In place of `GROUNDWORK_SECONDS`. */
+  seconds?: number | undefined;
+  /** In place of a fresh seed. */
+  firstSeed?: number | undefined;
+  /** Called when the loop begins, and when it ends. */
+  onProgress(progress: Progress): void;
+}
 
-/** Tells the runner when a loop over seeds begins and ends. */
-export function observeSeeds(listener: typeof observer): void {
-  observer = listener;
+let supervisor: Supervisor | undefined;
+
+export function superviseSeeds(next: Supervisor): void {
+  supervisor = next;
 }
 
 function* range(first: number, last: number): Generator<number> {
@@ -61,10 +70,10 @@ function chooseSeeds(short: number | readonly number[], first: number): Iterable
   if (named !== undefined) return parseSeeds(named);
   if (!IS_SOAK) return typeof short === "number" ? range(first, first + short - 1) : short;
 
-  const seconds = Number(setting("GROUNDWORK_SECONDS") ?? DEFAULT_SECONDS);
+  const seconds = supervisor?.seconds ?? Number(setting("GROUNDWORK_SECONDS") ?? DEFAULT_SECONDS);
   if (!(seconds >= 0)) throw new RangeError("GROUNDWORK_SECONDS is not a number of seconds");
   const fresh = 1 + Math.floor(Math.random() * FRESH_SEEDS);
-  return seedsWithin(fresh, seconds * 1_000, () => performance.now());
+  return seedsWithin(supervisor?.firstSeed ?? fresh, seconds * 1_000, () => performance.now());
 }
 
 /**
@@ -76,7 +85,7 @@ export function* drawSeeds(
   short: number | readonly number[],
   { first = 1 }: { first?: number } = {},
 ): Generator<number> {
-  const report = observer;
+  const report = supervisor?.onProgress;
   let progress: Progress | undefined;
   let state: Progress["state"] = "left";
   try {

@@ -1,0 +1,58 @@
+/** The results of a soak on disk, from which it can be resumed. */
+import { dirname, join } from "@std/path";
+import { existsSync } from "node:fs";
+import { isInstalled } from "../../../_internal/testing/programs.ts";
+import type { Progress } from "../../../_internal/testing/seeds.ts";
+import { ROOT } from "../../_project.ts";
+import type { Case } from "../_report.ts";
+
+export interface Result extends Case {
+  commit: string;
+  seconds: number;
+  cpuSeconds?: number | undefined;
+  progress?: Progress | undefined;
+}
+
+/** Names the checkout's commit, with `-dirty` if a file has changed. */
+export function currentCommit(): string {
+  if (!isInstalled("git")) return "unknown";
+
+  const args = ["describe", "--always", "--dirty", "--exclude=*"];
+  const { stdout } = new Deno.Command("git", { args, cwd: ROOT }).outputSync();
+  return new TextDecoder().decode(stdout).trim() || "unknown";
+}
+
+/** Has one file for each part and test file, so that runs over different modules can share it. */
+export class SoakRecord {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = join(folder, "v1");
+  }
+
+  #pathOf(part: string, name: string): string {
+    const path = join(this.#folder, part, name.replaceAll(/[^\w./-]/g, "_"));
+    Deno.mkdirSync(dirname(path), { recursive: true });
+    return path;
+  }
+
+  read(part: string, file: string): Result[] | undefined {
+    const path = this.#pathOf(part, `${file}.json`);
+    return existsSync(path) ? JSON.parse(Deno.readTextFileSync(path)) : undefined;
+  }
+
+  write(part: string, file: string, results: readonly Result[]): void {
+    const path = this.#pathOf(part, `${file}.json`);
+    Deno.writeTextFileSync(`${path}.new`, JSON.stringify(results, null, 2));
+    Deno.renameSync(`${path}.new`, path);
+  }
+
+  forget(part: string, file: string): void {
+    const path = this.#pathOf(part, `${file}.json`);
+    if (existsSync(path)) Deno.removeSync(path);
+  }
+
+  appendLog(part: string, file: string, output: string): void {
+    Deno.writeTextFileSync(this.#pathOf(part, `${file}.log`), output, { append: true });
+  }
+}

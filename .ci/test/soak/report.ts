@@ -1,0 +1,54 @@
+/** What a soak prints at its end. */
+import type { Progress } from "../../../_internal/testing/seeds.ts";
+import { SEEDED_MARK } from "../_kinds.ts";
+import type { Result } from "./record.ts";
+
+function quote(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+/** Returns the seeds that repeat a failure, as a value of `GROUNDWORK_SEEDS`. */
+export function failingSeeds({ firstSeed, cases, state }: Progress): string {
+  if (state === "left") return `${firstSeed + cases}`;
+  // The process died or hung in an unknown case, or a check after the last case failed.
+  return state === "running" ? `${firstSeed}-` : `${firstSeed}-${firstSeed + cases - 1}`;
+}
+
+export function repeatCommand({ file, name, progress }: Result): string {
+  const seeds = progress === undefined ? "" : ` GROUNDWORK_SEEDS=${failingSeeds(progress)}`;
+  const filter = name.startsWith("ended early") ? "" : ` --filter ${quote(name)}`;
+  return `GROUNDWORK_SOAK=1${seeds} deno task test ${file}${filter}`;
+}
+
+function describeGenerators(results: readonly Result[]): string[] {
+  const generators = results.filter(({ name }) => name.includes(SEEDED_MARK));
+  if (generators.length === 0) return [];
+
+  const rows = generators.map(({ file, name, outcome, seconds, progress }) => {
+    const verdict = { passed: "ok", failed: "FAILED", skipped: "not run" }[outcome];
+    const cases = progress?.state === "running" ? "?" : progress?.cases ?? 0;
+    const cells = [verdict, cases, Math.round(seconds), progress?.firstSeed ?? "-"];
+    return `${cells.map((cell) => String(cell).padStart(11)).join("")}  ${file}: ${name}`;
+  });
+  const minutesOf = (field: "seconds" | "cpuSeconds"): string =>
+    (generators.reduce((sum, result) => sum + (result[field] ?? 0), 0) / 60).toFixed(1);
+  const begun = generators.filter(({ progress }) => progress !== undefined);
+
+  return [
+    ["result", "cases", "seconds", "first seed"].map((title) => title.padStart(11)).join(""),
+    ...rows,
+    `${begun.length} of ${generators.length} generators ran, for ${minutesOf("seconds")} minutes ` +
+    `(CPU: ${minutesOf("cpuSeconds")}).`,
+  ];
+}
+
+export function describeSoak(results: readonly Result[], commit: string): string[] {
+  const lines = describeGenerators(results);
+  for (const [other, { length }] of Map.groupBy(results, (result) => result.commit)) {
+    if (other !== commit) lines.push(`${length} results are from ${other}, not from ${commit}.`);
+  }
+
+  const failures = results.filter(({ outcome }) => outcome === "failed");
+  if (failures.length > 0) lines.push("To repeat the failures:");
+  return [...lines, ...failures.map((failure) => `  ${repeatCommand(failure)}`)];
+}
