@@ -2,7 +2,7 @@ import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/asser
 import { rounds } from "../_internal/testing/depth.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { CompiledMatcher, MAX_COMPILED_NODES } from "./_compiled_matcher.ts";
 import { decodeSegments, joinWildcard } from "./_path.ts";
 import { parsePattern, type PatternSegment, shapeOf } from "./_pattern.ts";
@@ -625,10 +625,9 @@ const PATH_SEGMENTS = [
   "a", "b", "ab", "abc", "b1", "1", "caf%C3%A9", "a%2Fb", "a/b", "12", "%61", "%61b", "", "zz", "a%25",
 ]; // deno-fmt-ignore
 
-Deno.test("`Router.match()` agrees with a naive matcher on random route sets", () => {
-  const isSoak = IS_SOAK;
-  const sets = isSoak ? 100_000 : rounds(300);
-  const seed = Number(setting("GROUNDWORK_SEED") ?? 1_234_567);
+Deno.test("`Router.match()` agrees with a naive matcher on random route sets (seeded)", () => {
+for (const seed of drawSeeds([1_234_567])) {
+  const sets = rounds(300);
   const random = randomIntegers(seed);
   const pick = <V>(values: readonly V[]): V => values[random(values.length)]!;
   let matched = 0;
@@ -672,33 +671,38 @@ Deno.test("`Router.match()` agrees with a naive matcher on random route sets", (
     }
   }
   assert(matched > sets, `too few requests match anything: ${matched}`);
+}
 });
 
-Deno.test("`Router.match()` gives the same by both matchers for stars and spanning constraints", () => {
-  const seed = Number(setting("GROUNDWORK_SEED") ?? 7_654_321);
-  const random = randomIntegers(seed);
-  const pick = <V>(values: readonly V[]): V => values[random(values.length)]!;
-  const choices = ["a", "b", "ab", "*", "a*", ":x", ":x?", ":x{.+}", ":x{[ab/]*}", "a:x{.+1}"];
-  let matched = 0;
-  for (let set = 0; set < rounds(200); set++) {
-    const trailingSlash = pick(["strict", "redirect", "ignore"] as const);
-    const routers = MATCHERS.map((matcher) => new Router<null>({ matcher, trailingSlash }));
-    for (let count = 1 + random(6); count > 0; count--) {
-      const segment = (_: unknown, depth: number) => pick(choices).replace(":x", `:p${depth}`);
-      const pattern = "/" + Array.from({ length: 1 + random(3) }, segment).join("/");
-      try {
-        for (const router of routers) router.add("GET", pattern, null);
-      } catch (error) {
-        assertInstanceOf(error, RoutePatternError);
+Deno.test("`Router.match()` gives the same by both matchers for stars and spanning constraints (seeded)", () => {
+  for (const seed of drawSeeds([7_654_321])) {
+    const random = randomIntegers(seed);
+    const pick = <V>(values: readonly V[]): V => values[random(values.length)]!;
+    const choices = ["a", "b", "ab", "*", "a*", ":x", ":x?", ":x{.+}", ":x{[ab/]*}", "a:x{.+1}"];
+    let matched = 0;
+    for (let set = 0; set < rounds(200); set++) {
+      const trailingSlash = pick(["strict", "redirect", "ignore"] as const);
+      const routers = MATCHERS.map((matcher) => new Router<null>({ matcher, trailingSlash }));
+      for (let count = 1 + random(6); count > 0; count--) {
+        const segment = (_: unknown, depth: number) => pick(choices).replace(":x", `:p${depth}`);
+        const pattern = "/" + Array.from({ length: 1 + random(3) }, segment).join("/");
+        try {
+          for (const router of routers) router.add("GET", pattern, null);
+        } catch (error) {
+          assertInstanceOf(error, RoutePatternError);
+        }
+      }
+
+      for (let request = 0; request < 12; request++) {
+        const path = "/" +
+          Array.from({ length: 1 + random(4) }, () => pick(PATH_SEGMENTS)).join("/");
+        const [walked, compiled] = routers.map((router) =>
+          JSON.stringify(router.match("GET", path))
+        );
+        assertEquals(compiled, walked, `seed ${seed}, set ${set}: ${path}`);
+        if (walked !== undefined) matched++;
       }
     }
-
-    for (let request = 0; request < 12; request++) {
-      const path = "/" + Array.from({ length: 1 + random(4) }, () => pick(PATH_SEGMENTS)).join("/");
-      const [walked, compiled] = routers.map((router) => JSON.stringify(router.match("GET", path)));
-      assertEquals(compiled, walked, `seed ${seed}, set ${set}: ${path}`);
-      if (walked !== undefined) matched++;
-    }
+    assert(matched > 0);
   }
-  assert(matched > 0);
 });

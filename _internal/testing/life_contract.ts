@@ -2,8 +2,7 @@
  * The contract for a store's whole life: deletions, expiry, background work and restarts of every
  * kind. A store joins with one call of {@linkcode lifeContract}.
  *
- * - `GROUNDWORK_SEED`: the seed of the first life. Each further life takes the next number.
- * - `GROUNDWORK_RESTARTS`: the number of restarts in all.
+ * - `GROUNDWORK_SEEDS`: the seeds, one for each life.
  * - `GROUNDWORK_TRACE`: how many lines of its history a failure shows.
  * - `GROUNDWORK_V0_4_0`: the source of the release whose folders this version must open.
  * - `GROUNDWORK_LIFE_SOURCE`: the source of a release to test instead of this version.
@@ -18,7 +17,7 @@ import { Life } from "./life/life.ts";
 import { observeFiles } from "./life/observe_files.ts";
 import type { Ending, LifeSubject } from "./life/subject.ts";
 import { ifAllowed } from "./permissions.ts";
-import { chooseSeed } from "./random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "./seeds.ts";
 import { IS_SOAK, setting } from "./settings.ts";
 
 const RESTARTS_PER_LIFE = 20;
@@ -66,7 +65,7 @@ async function live<Store, Model>(
     }
   } catch (cause) {
     const trace = life.trace.slice(-Number(setting("GROUNDWORK_TRACE") ?? 30)).join("\n  ");
-    throw new Error(`GROUNDWORK_SEED=${life.seed}: ${cause}\nAfter:\n  ${trace}`, { cause });
+    throw new Error(`GROUNDWORK_SEEDS=${life.seed}: ${cause}\nAfter:\n  ${trace}`, { cause });
   }
 }
 
@@ -84,24 +83,27 @@ async function checkLives<Store, Model>(subject: LifeSubject<Store, Model>, tota
   const missing = () => [...events, ...operations].filter((kind) => !counts.get(kind));
 
   // Timing decides part of what a life reaches, so a short run may need further lives.
-  const firstSeed = chooseSeed();
+  const shortLives = Math.ceil((total + SPARE_RESTARTS) / Math.min(RESTARTS_PER_LIFE, total)) + 1;
   let done = 0;
-  for (let seed = firstSeed; done < total + (missing().length > 0 ? SPARE_RESTARTS : 0); seed++) {
+  for (const seed of drawSeeds(shortLives)) {
     using life = new Life<Store, Model>(seed, counts);
-    const restarts = Math.min(RESTARTS_PER_LIFE, done < total ? total - done : total);
+    const wanted = done < total ? total - done : total;
+    const restarts = IS_SHORT_FORM ? Math.min(RESTARTS_PER_LIFE, wanted) : RESTARTS_PER_LIFE;
     await live(subject, life, { restarts, isUpgrade: false });
     done += restarts;
+    if (IS_SHORT_FORM && done >= total && missing().length === 0) break;
   }
 
   const summary = events.map((kind) => `${kind}: ${counts.get(kind) ?? 0}`).join("; ");
-  console.log(`${subject.name}: ${done} restarts from seed ${firstSeed} (${summary})`);
-  assertEquals(missing(), [], `Never happened: ${missing().join(", ")}`);
+  console.log(`${subject.name}: ${done} restarts (${summary})`);
+  if (IS_SHORT_FORM || done >= total + SPARE_RESTARTS) {
+    assertEquals(missing(), [], `Never happened: ${missing().join(", ")}`);
+  }
 }
 
-async function checkUpgrades<Store, Model>(subject: LifeSubject<Store, Model>, lives: number) {
-  const firstSeed = chooseSeed();
-  for (let index = 0; index < lives; index++) {
-    using life = new Life<Store, Model>(firstSeed + index);
+async function checkUpgrades<Store, Model>(subject: LifeSubject<Store, Model>) {
+  for (const seed of drawSeeds(2)) {
+    using life = new Life<Store, Model>(seed);
     await live(subject, life, { restarts: RESTARTS_AFTER_UPGRADE, isUpgrade: true });
   }
 }
@@ -109,7 +111,7 @@ async function checkUpgrades<Store, Model>(subject: LifeSubject<Store, Model>, l
 async function checkGrowth<Store, Model>(subject: LifeSubject<Store, Model>, workload: string) {
   const rounds = (subject.rounds ?? 30) * (IS_SOAK ? 5 : 1);
   for (const runs of [rounds, 1]) {
-    using life = new Life<Store, Model>(chooseSeed());
+    using life = new Life<Store, Model>(1);
     life.workload = workload;
     life.model = await subject.begin(life);
     await assertLevel(subject, life, { runs, roundsPerRun: rounds / runs });
@@ -128,14 +130,13 @@ export function lifeContract<Store, Model>(subject: LifeSubject<Store, Model>): 
     const name = `${subject.name} ${title}${reason ? ` (${reason})` : ""}`;
     ifAllowed.test(name, { ignore: reason !== undefined }, run);
   };
-  const usualRestarts = IS_SOAK ? 1_000 : subject.restarts ?? 40;
-  const restarts = Number(setting("GROUNDWORK_RESTARTS") ?? usualRestarts);
+  const restarts = subject.restarts ?? 40;
 
-  register("equals its model after every restart", () => checkLives(subject, restarts));
+  register("equals its model after every restart (seeded)", () => checkLives(subject, restarts));
 
   if (subject.notApplicable?.["previous release"] === undefined) {
-    const run = () => checkUpgrades(subject, Math.max(2, restarts / 100));
-    register("goes on from a folder of the previous release", run, upgradeObstacle());
+    const run = () => checkUpgrades(subject);
+    register("goes on from a folder of the previous release (seeded)", run, upgradeObstacle());
   }
 
   for (const workload of Object.keys(subject.steady)) {

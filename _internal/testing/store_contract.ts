@@ -8,6 +8,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { ifAllowed } from "./permissions.ts";
+import { drawSeeds } from "./seeds.ts";
 import { IS_SOAK } from "./settings.ts";
 import { CodedError, type ErrorKind } from "../coded_error.ts";
 import { LOST_FOLDER } from "../disk/lost_folder.ts";
@@ -46,6 +47,7 @@ export type StoreCaseName =
   | "damage after close"
   | "damage after kill"
   | "nothing gone for good"
+  | "damaged JSON"
   | "held folder"
   | "torn tail"
   | "failed replay"
@@ -105,7 +107,6 @@ const DAMAGES: Record<string, (path: string) => void> = {
 
 /** The files of any store that hold no records. */
 const BOOKKEEPING = /(^|[\\/])(INVENTORY|CURRENT|MANIFEST-\d+|[^\\/]*lock)$/i;
-const DAMAGE_SEEDS = IS_SOAK ? 120 : 4;
 
 const ignore: Log = () => {};
 
@@ -338,22 +339,31 @@ async function damageMemberNames(
 async function damageBySeeds(subject: StoreSubject): Promise<void> {
   using folder = temporaryFolder();
   const data = join(folder.path, "data");
-  const failures: string[] = [];
+  const copies: string[] = [];
   for (const isKilled of isWindows() ? [false] : [false, true]) {
-    const copy = join(folder.path, "copy");
+    const copy = join(folder.path, isKilled ? "killed" : "closed");
     fs.rmSync(data, { recursive: true, force: true });
     await fill(subject, data, copy, isKilled);
-
-    if (IS_SOAK && !isKilled) failures.push(...await damageMemberNames(subject, data, copy));
-    for (let seed = Number(isKilled); seed < DAMAGE_SEEDS; seed += 2) {
-      copyFolder(copy, data);
-      const [name, how] = damageAnyFile(data, new Random(seed));
-      const mayGoUnnoticed = how.startsWith("flipped") && subject.unchecked?.test(name) === true;
-      await checkNothingGone(subject, data, mayGoUnnoticed).catch((error: Error) => {
-        failures.push(`Seed ${seed}, ${name} ${how}: ${error.message}`);
-      });
-    }
+    copies.push(copy);
   }
+
+  for (const seed of drawSeeds(4, { first: 0 })) {
+    copyFolder(copies[seed % copies.length]!, data);
+    const [name, how] = damageAnyFile(data, new Random(seed));
+    const mayGoUnnoticed = how.startsWith("flipped") && subject.unchecked?.test(name) === true;
+    await checkNothingGone(subject, data, mayGoUnnoticed).catch((cause: Error) => {
+      throw new Error(`Seed ${seed}, ${name} ${how}: ${cause.message}`, { cause });
+    });
+  }
+}
+
+async function damageEachMemberName(subject: StoreSubject): Promise<void> {
+  using folder = temporaryFolder();
+  const data = join(folder.path, "data");
+  const copy = join(folder.path, "copy");
+  await fill(subject, data, copy, false);
+
+  const failures = await damageMemberNames(subject, data, copy);
   assert(failures.length === 0, failures.join("\n"));
 }
 
@@ -425,8 +435,14 @@ const CASES: Record<StoreCaseName, Case> = {
     run: (subject) => damageEachFile(subject, true),
   },
   "nothing gone for good": {
-    title: "has each record after a repair and two starts, or has reported and kept it (e2e)",
+    title:
+      "has each record after a repair and two starts, or has reported and kept it (e2e) (seeded)",
     run: damageBySeeds,
+  },
+  "damaged JSON": {
+    title: "loses nothing for good to a damaged name in a JSON file (e2e)",
+    obstacle: () => !IS_SOAK && "soak",
+    run: damageEachMemberName,
   },
   "held folder": {
     title: "refuses a folder that is in use, and leaves it to its owner",
@@ -574,6 +590,7 @@ export function storeContract(subject: StoreSubject): void {
     // Only a store with a log can tear it.
     const hasLog = subject.tear !== undefined && subject.notApplicable?.["torn tail"] === undefined;
     if (name === "failed replay" && !hasLog) continue;
+    if (name === "damaged JSON" && subject.notApplicable?.["nothing gone for good"]) continue;
 
     const reason = obstacle?.() || undefined;
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;

@@ -1,5 +1,6 @@
-import { assertEquals, assertThrows } from "@std/assert";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { assertEquals, assertGreater, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { JsonDocument } from "./document.ts";
 import { edit, editAll, type EditOptions } from "./edit.ts";
 import { JsonSyntaxError } from "./error.ts";
@@ -103,46 +104,50 @@ Deno.test("`edit()` writes the value that it was given, or refuses it", () => {
   assertThrows(() => edit("[1]", "/0", () => {}), JsonValueError);
 });
 
-Deno.test("`edit()` gives the text of the edited value, on random edits", () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  for (let round = 0; round < 60; round++) {
-    let text = [CONFIG, '{"a":[1,2,{"b":3}],"c":{}}', "[\n\t[1], // x\n\t{}\n]"][round % 3]!;
-    for (let step = 0; step < 15; step++) {
-      const value = parse(text, { dialect: "jsonc" });
-      const path: (string | number)[] = [];
-      let at = value;
-      while (typeof at === "object" && at !== null && random(4) > 0) {
-        const keys = Object.keys(at);
-        const key = keys.length === 0 || random(4) === 0
-          ? Array.isArray(at) ? "-" : `new${random(50)}`
-          : keys[random(keys.length)]!;
-        path.push(key);
-        if (!Object.hasOwn(at, key)) break;
-        at = (at as Record<string, unknown>)[key];
+Deno.test("`edit()` gives the text of the edited value, on random edits (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    let edits = 0;
+    for (let round = 0; round < 60; round++) {
+      let text = [CONFIG, '{"a":[1,2,{"b":3}],"c":{}}', "[\n\t[1], // x\n\t{}\n]"][round % 3]!;
+      for (let step = 0; step < 15; step++) {
+        const value = parse(text, { dialect: "jsonc" });
+        const path: (string | number)[] = [];
+        let at = value;
+        while (typeof at === "object" && at !== null && random(4) > 0) {
+          const keys = Object.keys(at);
+          const key = keys.length === 0 || random(4) === 0
+            ? Array.isArray(at) ? "-" : `new${random(50)}`
+            : keys[random(keys.length)]!;
+          path.push(key);
+          if (!Object.hasOwn(at, key)) break;
+          at = (at as Record<string, unknown>)[key];
+        }
+        if (path.length === 0) continue;
+        const exists = path.at(-1) !== "-" && !String(path.at(-1)).startsWith("new");
+        const item = exists && random(3) === 0
+          ? undefined
+          : [1, "x", [1, { y: 2 }], {}, null, { k: [] }][random(6)];
+        const parent = path.slice(0, -1)
+          .reduce<unknown>((node, key) => (node as Record<string, unknown>)[key], value);
+        const last = path.at(-1)!;
+        if (Array.isArray(parent)) {
+          if (item === undefined) parent.splice(Number(last), 1);
+          else parent[last === "-" ? parent.length : Number(last)] = item;
+        } else if (item === undefined) delete (parent as Record<string, unknown>)[last];
+        else (parent as Record<string, unknown>)[last] = item;
+        const before = text;
+        if (item === undefined && !exists) continue;
+        text = edit(text, path, item);
+        edits++;
+        assertEquals(
+          parse(text, { dialect: "jsonc" }),
+          value,
+          `seed ${seed}: ${path} in ${before}\n-> ${text}`,
+        );
       }
-      if (path.length === 0) continue;
-      const exists = path.at(-1) !== "-" && !String(path.at(-1)).startsWith("new");
-      const item = exists && random(3) === 0
-        ? undefined
-        : [1, "x", [1, { y: 2 }], {}, null, { k: [] }][random(6)];
-      const parent = path.slice(0, -1)
-        .reduce<unknown>((node, key) => (node as Record<string, unknown>)[key], value);
-      const last = path.at(-1)!;
-      if (Array.isArray(parent)) {
-        if (item === undefined) parent.splice(Number(last), 1);
-        else parent[last === "-" ? parent.length : Number(last)] = item;
-      } else if (item === undefined) delete (parent as Record<string, unknown>)[last];
-      else (parent as Record<string, unknown>)[last] = item;
-      const before = text;
-      if (item === undefined && !exists) continue;
-      text = edit(text, path, item);
-      assertEquals(
-        parse(text, { dialect: "jsonc" }),
-        value,
-        `seed ${seed}: ${path} in ${before}\n-> ${text}`,
-      );
     }
+    assertGreater(edits, 300);
   }
 });
 

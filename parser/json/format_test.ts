@@ -2,6 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { format } from "./format.ts";
 import { parse } from "./parse.ts";
@@ -56,38 +57,51 @@ Deno.test("`format()` gives plain texts as `stringify()` does, and refuses what 
   assertThrows(() => format("[1] // x"), JsonSyntaxError);
 });
 
-Deno.test("`format()` loses no comment and changes no value, on random texts", () => {
-  const random = randomIntegers(3);
-  let count = 0;
-  const gap = () =>
-    ["", " ", "\n", `/* ${++count} */`, ` // ${++count}\n`, `\n/* ${++count}\n x */ `][random(9)] ??
-      "";
-  const value = (depth: number): string => {
-    const kind = random(depth > 0 ? 5 : 2);
-    if (kind < 2) return ["1.50", '"a"'][kind]!;
-    const items = Array.from(
-      { length: random(4) },
-      (_, i) => kind === 4 ? value(depth - 1) : `"k${i}"${gap()}:${gap()}${value(depth - 1)}`,
-    );
-    const list = items.map((item) => gap() + item + gap()).join(",") +
-      (items.length > 0 && random(4) === 0 ? "," : "") + gap();
-    return kind === 4 ? `[${list}]` : `{${list}}`;
-  };
-  for (let round = 0; round < 500; round++) {
-    const text = gap() + value(3) + gap();
-    for (const indent of [2, 0]) {
-      const formatted = format(text, { dialect: "jsonc", indent });
-      assertEquals(parse(formatted, { dialect: "jsonc" }), parse(text, { dialect: "jsonc" }), text);
-      const numbers = (of: string) =>
-        [...tokenize(of, { dialect: "jsonc", comments: true })].filter(({ kind }) =>
-          kind === "COMMENT"
-        )
-          .map(({ lexeme }) => /\d+/.exec(lexeme)![0]).sort().join();
-      assertEquals(numbers(formatted), numbers(text), text);
-      assertEquals(format(formatted, { dialect: "jsonc", indent }), formatted, text);
+Deno.test("`format()` loses no comment and changes no value, on random texts (seeded)", () => {
+  for (const seed of drawSeeds([3])) {
+    const random = randomIntegers(seed);
+    let count = 0;
+    const gap = () =>
+      [
+        "",
+        " ",
+        "\n",
+        `/* ${++count} */`,
+        ` // ${++count}\n`,
+        `\n/* ${++count}\n x */ `,
+      ][random(9)] ??
+        "";
+    const value = (depth: number): string => {
+      const kind = random(depth > 0 ? 5 : 2);
+      if (kind < 2) return ["1.50", '"a"'][kind]!;
+      const items = Array.from(
+        { length: random(4) },
+        (_, i) => kind === 4 ? value(depth - 1) : `"k${i}"${gap()}:${gap()}${value(depth - 1)}`,
+      );
+      const list = items.map((item) => gap() + item + gap()).join(",") +
+        (items.length > 0 && random(4) === 0 ? "," : "") + gap();
+      return kind === 4 ? `[${list}]` : `{${list}}`;
+    };
+    for (let round = 0; round < 500; round++) {
+      const text = gap() + value(3) + gap();
+      for (const indent of [2, 0]) {
+        const formatted = format(text, { dialect: "jsonc", indent });
+        assertEquals(
+          parse(formatted, { dialect: "jsonc" }),
+          parse(text, { dialect: "jsonc" }),
+          text,
+        );
+        const numbers = (of: string) =>
+          [...tokenize(of, { dialect: "jsonc", comments: true })].filter(({ kind }) =>
+            kind === "COMMENT"
+          )
+            .map(({ lexeme }) => /\d+/.exec(lexeme)![0]).sort().join();
+        assertEquals(numbers(formatted), numbers(text), text);
+        assertEquals(format(formatted, { dialect: "jsonc", indent }), formatted, text);
+      }
     }
+    assert(count > 1000);
   }
-  assert(count > 1000);
   const deep = "[".repeat(100_000) + "/* x */" + "]".repeat(100_000);
   assertEquals(format(deep, { dialect: "jsonc", indent: 0 }), `${deep}\n`);
 });

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
-import { chooseSeed, randomFractions, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomFractions, randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { equal } from "./equal.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse, type ParseOptions, validate } from "./parse.ts";
@@ -22,33 +22,34 @@ Deno.test("`parse()` reads every kind of value", () => {
   assertEquals(parse(new TextEncoder().encode('{"é": "日本😀"}')), { "é": "日本😀" });
 });
 
-Deno.test("`parse()` agrees with the engine on random numbers", () => {
-  const seed = chooseSeed();
-  const random = randomFractions(seed);
-  const view = new DataView(new ArrayBuffer(8));
-  const count = IS_SOAK ? 5_000_000 : rounds(5_000);
-  for (let i = 0; i < count; i++) {
-    let text: string;
-    if (i % 2 === 0) {
-      view.setUint32(0, random() * 2 ** 32);
-      view.setUint32(4, random() * 2 ** 32);
-      const double = view.getFloat64(0);
-      if (!Number.isFinite(double)) continue;
-      text = String(double);
-    } else {
-      // 1 to 20 digits with a point somewhere, around the limits of the fast conversion.
-      let digits = String(1 + Math.floor(random() * 9));
-      const length = Math.floor(random() * 20);
-      for (let j = 0; j < length; j++) digits += Math.floor(random() * 10);
-      const point = Math.floor(random() * (digits.length + 1));
-      text = point === digits.length
-        ? digits
-        : `${digits.slice(0, point) || "0"}.${digits.slice(point)}`;
-      if (/^0[0-9]/.test(text)) continue;
-      if (random() < 0.3) text += `e${Math.floor(random() * 50) - 25}`;
-      if (random() < 0.3) text = "-" + text;
+Deno.test("`parse()` agrees with the engine on random numbers (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomFractions(seed);
+    const view = new DataView(new ArrayBuffer(8));
+    const count = rounds(5_000);
+    for (let i = 0; i < count; i++) {
+      let text: string;
+      if (i % 2 === 0) {
+        view.setUint32(0, random() * 2 ** 32);
+        view.setUint32(4, random() * 2 ** 32);
+        const double = view.getFloat64(0);
+        if (!Number.isFinite(double)) continue;
+        text = String(double);
+      } else {
+        // 1 to 20 digits with a point somewhere, around the limits of the fast conversion.
+        let digits = String(1 + Math.floor(random() * 9));
+        const length = Math.floor(random() * 20);
+        for (let j = 0; j < length; j++) digits += Math.floor(random() * 10);
+        const point = Math.floor(random() * (digits.length + 1));
+        text = point === digits.length
+          ? digits
+          : `${digits.slice(0, point) || "0"}.${digits.slice(point)}`;
+        if (/^0[0-9]/.test(text)) continue;
+        if (random() < 0.3) text += `e${Math.floor(random() * 50) - 25}`;
+        if (random() < 0.3) text = "-" + text;
+      }
+      assert(Object.is(parse(text), Number(text)), `seed ${seed}: ${text}`);
     }
-    assert(Object.is(parse(text), Number(text)), `seed ${seed}: ${text}`);
   }
 });
 
@@ -281,41 +282,45 @@ Deno.test("`parse()` calls a reviver like `JSON.parse`", () => {
   assertEquals(ours, theirs);
 });
 
-Deno.test("`parse()` agrees with `JSON.parse` on mutated documents", () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  const base = '{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0,123456789012],"t":true,"f":false,' +
-    '"z":null,"o":{"a":{"b":[]}},"日":"😀"}';
-  const alphabet = '{}[]",:0123456789.eE+-tfn\\u \n\té😀';
-  const count = IS_SOAK ? 2_000_000 : rounds(2_000);
-  for (let i = 0; i < count; i++) {
-    let text = base;
-    for (let j = random(3); j >= 0; j--) {
-      const at = random(text.length);
-      const piece = alphabet[random(alphabet.length)]!;
-      text = text.slice(0, at) + (random(2) === 0 ? piece : "") + text.slice(at + random(3));
+Deno.test("`parse()` agrees with `JSON.parse` on mutated documents (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const base = '{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0,123456789012],"t":true,"f":false,' +
+      '"z":null,"o":{"a":{"b":[]}},"日":"😀"}';
+    const alphabet = '{}[]",:0123456789.eE+-tfn\\u \n\té😀';
+    const count = rounds(2_000);
+    let valid = 0;
+    for (let i = 0; i < count; i++) {
+      let text = base;
+      for (let j = random(3); j >= 0; j--) {
+        const at = random(text.length);
+        const piece = alphabet[random(alphabet.length)]!;
+        text = text.slice(0, at) + (random(2) === 0 ? piece : "") + text.slice(at + random(3));
+      }
+      let expected = "error";
+      try {
+        expected = JSON.stringify(JSON.parse(text));
+      } catch {
+        // stays "error"
+      }
+      let actual = "error";
+      try {
+        actual = JSON.stringify(parse(text));
+      } catch (error) {
+        assertInstanceOf(error, JsonSyntaxError);
+      }
+      assertEquals(actual, expected, `seed ${seed}: ${text}`);
+      // The slow way says the same.
+      let slow = "error";
+      try {
+        slow = JSON.stringify(parse(text, { loneSurrogates: "replace" }));
+      } catch (error) {
+        assertInstanceOf(error, JsonSyntaxError);
+      }
+      if (expected === "error") assertEquals(slow, "error", `seed ${seed}: ${text}`);
+      else valid++;
     }
-    let expected = "error";
-    try {
-      expected = JSON.stringify(JSON.parse(text));
-    } catch {
-      // stays "error"
-    }
-    let actual = "error";
-    try {
-      actual = JSON.stringify(parse(text));
-    } catch (error) {
-      assertInstanceOf(error, JsonSyntaxError);
-    }
-    assertEquals(actual, expected, `seed ${seed}: ${text}`);
-    // The slow way says the same.
-    let slow = "error";
-    try {
-      slow = JSON.stringify(parse(text, { loneSurrogates: "replace" }));
-    } catch (error) {
-      assertInstanceOf(error, JsonSyntaxError);
-    }
-    if (expected === "error") assertEquals(slow, "error", `seed ${seed}: ${text}`);
+    assert(valid > count / 10 && valid < count * 0.9, `${valid} documents were valid`);
   }
 });
 

@@ -5,8 +5,7 @@ import { Ajv } from "npm:ajv@8.21.0";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Applicable, pathsOf } from "./_test_applicable.ts";
 import {
   AJV_OPTIONS,
@@ -17,7 +16,7 @@ import {
 } from "./_test_schemas.ts";
 import { JsonSchema } from "./mod.ts";
 
-const CASES = IS_SOAK ? 2_000 : 20;
+const CASES = 20;
 const VALUES_PER_CASE = 12;
 const DRAFT_07 = "http://json-schema.org/draft-07/schema#";
 
@@ -44,11 +43,10 @@ const KEYWORDS_07 = keywordsOf(new Ajv(), [DRAFT_07]);
 
 /** Runs the cases of a seed, and returns how often each of them said that it saw something. */
 function runCases(check) {
-  const seed = chooseSeed();
   const seen = {};
-  for (let index = 0; index < CASES; index++) {
+  for (const seed of drawSeeds(CASES)) {
     const see = (name) => seen[name] = (seen[name] ?? 0) + 1;
-    check(new Random(seed + index), `seed ${seed + index}`, see);
+    check(new Random(seed), `seed ${seed}`, see);
   }
   return seen;
 }
@@ -67,7 +65,7 @@ ifAllowed.test("The generator draws every keyword of the meta-schemas that check
   assertEquals([...KEYWORDS_2020, ...KEYWORDS_07].filter((name) => !known.includes(name)), []);
 });
 
-ifAllowed.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten for 2020-12", () => {
+ifAllowed.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten for 2020-12 (seeded)", () => {
   const ajv = new Ajv(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = { $schema: DRAFT_07, ...drawSchema(random, KEYWORDS_07) };
@@ -84,10 +82,10 @@ ifAllowed.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten fo
       see(isValid ? "valid" : "invalid");
     }
   });
-  assert(seen.valid > CASES && seen.invalid > CASES, JSON.stringify(seen));
+  if (IS_SHORT_FORM) assert(seen.valid > CASES && seen.invalid > CASES, JSON.stringify(seen));
 });
 
-ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open", () => {
+ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open (seeded)", () => {
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0 });
@@ -108,10 +106,12 @@ ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema 
       if (judge.isValid(expected)) see(expected === value ? "whole" : "reduced");
     }
   });
-  assert(seen.whole > CASES / 2 && seen.reduced > CASES / 2, JSON.stringify(seen));
+  if (IS_SHORT_FORM) {
+    assert(seen.whole > CASES / 2 && seen.reduced > CASES / 2, JSON.stringify(seen));
+  }
 });
 
-ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass does not change", () => {
+ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass does not change (seeded)", () => {
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {
     const source = drawSchema(random, judgedKeywords(random, KEYWORDS_2020), { default: 0.7 });
@@ -134,5 +134,5 @@ ifAllowed.test("`JsonSchema.strict()` returns a valid value, which a second pass
       if (pathsOf(result.value).some((path) => !pathsOf(value).includes(path))) see("filled");
     }
   });
-  assert(seen.filled > CASES / 8, JSON.stringify(seen));
+  if (IS_SHORT_FORM) assert(seen.filled > CASES / 8, JSON.stringify(seen));
 });

@@ -1,7 +1,14 @@
-import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertInstanceOf,
+  assertRejects,
+  assertThrows,
+} from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { JsonLinesParseStream, JsonLinesStringifyStream } from "./lines.ts";
 import { parse } from "./parse.ts";
@@ -245,47 +252,51 @@ Deno.test("`validateStream()` accepts and refuses without building", async () =>
   assertEquals(error.offset, 3);
 });
 
-Deno.test("`JsonParseStream` agrees with `parse()` on mutated documents cut at random", async () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
-  const base = '[{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0]},{"日":"😀","o":{"a":{"b":[]}}},' +
-    '\r\n[[true,[{}]],false],{"name":"x","n":[null]}]';
-  const alphabet = '{}[]",:0123.e-tfn\\u \n\té😀';
-  const outcome = async (read: () => unknown): Promise<string> => {
-    try {
-      return JSON.stringify(await read());
-    } catch (error) {
-      assertInstanceOf(error, JsonSyntaxError);
-      return `${error.code} at ${error.offset}, ${error.line}:${error.column}`;
+Deno.test("`JsonParseStream` agrees with `parse()` on mutated documents cut at random (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const base = '[{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0]},{"日":"😀","o":{"a":{"b":[]}}},' +
+      '\r\n[[true,[{}]],false],{"name":"x","n":[null]}]';
+    const alphabet = '{}[]",:0123.e-tfn\\u \n\té😀';
+    const outcome = async (read: () => unknown): Promise<string> => {
+      try {
+        return JSON.stringify(await read());
+      } catch (error) {
+        assertInstanceOf(error, JsonSyntaxError);
+        return `${error.code} at ${error.offset}, ${error.line}:${error.column}`;
+      }
+    };
+    const count = rounds(400);
+    let selected = 0;
+    for (let i = 0; i < count; i++) {
+      let text = base;
+      for (let j = random(3); j > 0; j--) {
+        const at = random(text.length);
+        text = text.slice(0, at) + (random(2) === 0 ? alphabet[random(alphabet.length)] : "") +
+          text.slice(at + random(3));
+      }
+      const bytes = encoder.encode(text);
+      const pieces: Uint8Array[] = [];
+      for (let at = 0; at < bytes.length;) {
+        const size = 1 + random(random(4) === 0 ? 200 : 20);
+        pieces.push(bytes.slice(at, at + size));
+        at += size;
+      }
+      const expected = await outcome(() => parse(bytes));
+      const whole = await outcome(async () =>
+        (await Array.fromAsync(ReadableStream.from(pieces).pipeThrough(new JsonParseStream())))[0]
+      );
+      assertEquals(whole, expected, `seed ${seed}: ${text}`);
+      if (!expected.startsWith("[")) continue;
+      const items = await outcome(() =>
+        Array.fromAsync(
+          ReadableStream.from(pieces).pipeThrough(new JsonParseStream({ select: "$[*]" })),
+        )
+      );
+      assertEquals(items, expected, `seed ${seed}: ${text}`);
+      selected++;
     }
-  };
-  const count = IS_SOAK ? 100_000 : rounds(400);
-  for (let i = 0; i < count; i++) {
-    let text = base;
-    for (let j = random(3); j > 0; j--) {
-      const at = random(text.length);
-      text = text.slice(0, at) + (random(2) === 0 ? alphabet[random(alphabet.length)] : "") +
-        text.slice(at + random(3));
-    }
-    const bytes = encoder.encode(text);
-    const pieces: Uint8Array[] = [];
-    for (let at = 0; at < bytes.length;) {
-      const size = 1 + random(random(4) === 0 ? 200 : 20);
-      pieces.push(bytes.slice(at, at + size));
-      at += size;
-    }
-    const expected = await outcome(() => parse(bytes));
-    const whole = await outcome(async () =>
-      (await Array.fromAsync(ReadableStream.from(pieces).pipeThrough(new JsonParseStream())))[0]
-    );
-    assertEquals(whole, expected, `seed ${seed}: ${text}`);
-    if (!expected.startsWith("[")) continue;
-    const items = await outcome(() =>
-      Array.fromAsync(
-        ReadableStream.from(pieces).pipeThrough(new JsonParseStream({ select: "$[*]" })),
-      )
-    );
-    assertEquals(items, expected, `seed ${seed}: ${text}`);
+    assertGreater(selected, count / 5);
   }
 });
 

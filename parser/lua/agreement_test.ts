@@ -1,11 +1,10 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { Buffer } from "node:buffer";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { HARNESS, ProgramGenerator } from "./_test_programs.ts";
 import { encodeLua, Lua, type LuaFunction } from "./mod.ts";
 
-const PROGRAMS = IS_SOAK ? 100_000 : 80;
-const BATCH = 500;
+const PROGRAMS = 80;
 /** Seeds of programs whose output depends on details of the reference compiler, or on addresses. */
 const RARE_SEEDS = [9_488, 18_643, 26_265, 38_249, 55_695];
 
@@ -32,7 +31,7 @@ async function reference(programs: readonly string[]): Promise<string[]> {
 }
 
 Deno.test({
-  name: `${PROGRAMS} random programs print what they do in Lua 5.1${
+  name: `Random programs print what they do in Lua 5.1 (seeded)${
     hasLua() ? "" : " (lua5.1 is missing)"
   }`,
   ignore: !hasLua(),
@@ -41,9 +40,9 @@ Deno.test({
     lua.run(HARNESS);
     const run = lua.globals.get("run") as LuaFunction;
     const differing: number[] = [];
-    const all = [...new Set([...RARE_SEEDS, ...Array(PROGRAMS).keys()])];
-    while (all.length > 0) {
-      const seeds = all.splice(0, BATCH);
+    for (const batch of drawSeeds([0])) {
+      const seeds = Array.from({ length: PROGRAMS }, (_, index) => batch * PROGRAMS + index);
+      if (batch === 0) seeds.push(...RARE_SEEDS);
       const programs = seeds.map((seed) => new ProgramGenerator(seed).next());
       const expected = await reference(programs);
       programs.forEach((program, i) => {
@@ -52,7 +51,8 @@ Deno.test({
         differing.push(seeds[i]!);
         console.log(JSON.stringify({ seed: seeds[i]!, printed, expected: expected[i] }));
       });
+      assertEquals(differing, [], "seeds of programs that differ");
+      assertGreater(new Set(expected).size, PROGRAMS / 2);
     }
-    assertEquals(differing, [], "seeds of programs that differ");
   },
 });

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import {
   inspect,
   Monkey,
@@ -647,15 +648,19 @@ Deno.test("hostile sources end in a syntax error and nothing else", () => {
   }
 });
 
-Deno.test("random bytes and broken programs never crash the parser", () => {
+Deno.test("random bytes and broken programs never crash the parser (seeded)", () => {
   const good =
     'let f = fn(x, y) { if (x < y) { [x, {"k": "a${y}b"}] } else { while (x) { x -= 1; break } } }; f(1, 2)[0]';
-  const next = randomIntegers(12345);
-  for (let i = 0; i < 3000; i++) {
-    const chars = [...good];
-    for (let k = next(6); k >= 0; k--) chars[next(chars.length)] = '(){}[];,"$+-=fn 1xé'[next(19)]!;
-    const { diagnostics } = parseMonkey(chars.join(""));
-    assert(diagnostics.length < 100);
+  for (const seed of drawSeeds([12345])) {
+    const next = randomIntegers(seed);
+    for (let i = 0; i < 3000; i++) {
+      const chars = [...good];
+      for (let k = next(6); k >= 0; k--) {
+        chars[next(chars.length)] = '(){}[];,"$+-=fn 1xé'[next(19)]!;
+      }
+      const { diagnostics } = parseMonkey(chars.join(""));
+      assert(diagnostics.length < 100);
+    }
   }
 });
 

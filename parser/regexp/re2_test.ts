@@ -1,5 +1,6 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertGreater, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Re2, Re2Error } from "./mod.ts";
 
 Deno.test("`Re2` reads flags, escapes and classes as RE2 does", () => {
@@ -124,9 +125,10 @@ Deno.test("`Re2` stays correct when an expression has more states than its cache
   assertEquals(expression.exec(`${text}a${"я".repeat(16)}c`)?.start, text.length);
 });
 
-Deno.test("`Re2` agrees with JavaScript on random patterns", () => {
+Deno.test("`Re2` agrees with JavaScript on random patterns (seeded)", () => {
   const atoms = ["a", "b", "🙂", ".", "[^a]", "\\w", "(?:a\\b)", "(?:^b)", "(?:b$)"];
-  for (let seed = 1; seed <= 2_000; seed++) {
+  let matches = 0;
+  for (const seed of drawSeeds(2_000)) {
     const below = randomIntegers(seed);
     const pick = (choices: string[]) => choices[below(choices.length)]!;
     // The two differ by design on repeated groups and on loops over what can be empty.
@@ -144,12 +146,15 @@ Deno.test("`Re2` agrees with JavaScript on random patterns", () => {
       expected && [...expected],
       `seed ${seed}: ${pattern}`,
     );
+    if (expected) matches++;
   }
+  if (IS_SHORT_FORM) assertGreater(matches, 500);
 });
 
-Deno.test("`Re2` throws only `Re2Error` for random text as a pattern", () => {
+Deno.test("`Re2` throws only `Re2Error` for random text as a pattern (seeded)", () => {
   const pieces = [..."()[]{}\\^$|*+?-:<>,.Pp1xQEia🙂\ud800", "(?", "[:", ":]", "\\p{", "\\x{"];
-  for (let seed = 1; seed <= 5_000; seed++) {
+  let accepted = 0;
+  for (const seed of drawSeeds(5_000)) {
     const below = randomIntegers(seed);
     const pattern = Array.from({ length: 1 + below(7) }, () => pieces[below(pieces.length)]).join(
       "",
@@ -157,8 +162,10 @@ Deno.test("`Re2` throws only `Re2Error` for random text as a pattern", () => {
     try {
       const expression = new Re2(pattern);
       assertEquals(expression.test("a1🙂-"), expression.exec("a1🙂-") !== undefined);
+      accepted++;
     } catch (error) {
       assertEquals(error instanceof Re2Error, true, `seed ${seed}: ${pattern}: ${error}`);
     }
   }
+  if (IS_SHORT_FORM) assertGreater(accepted, 500);
 });

@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { type HeaderField, HpackDecoder, HpackEncoder, secretField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
 
@@ -70,9 +71,9 @@ Deno.test("HpackDecoder.decode() spends no memory on a bomb of indexes", () => {
   assertEquals(decoder.decode(Uint8Array.of(0xbe))!.length, 1);
 });
 
-Deno.test("HpackEncoder and HpackDecoder agree on any fields, table sizes and order", () => {
-  for (let seed = 1; seed <= 60; seed++) {
-    const random = randomIntegers(seed * 2_654_435_761 % 2 ** 32);
+Deno.test("HpackEncoder and HpackDecoder agree on any fields, table sizes and order (seeded)", () => {
+  for (const seed of drawSeeds(60)) {
+    const random = randomIntegers(seed);
     const text = (most: number, from: number, to: number) =>
       String.fromCharCode(...Array.from({ length: random(most) }, () => from + random(to - from)));
     const encoder = new HpackEncoder(16_384);

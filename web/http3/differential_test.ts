@@ -5,14 +5,13 @@ import { join } from "@std/path";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { Http2Client } from "../http2/client.ts";
 import { http2 } from "../http2/server.ts";
 import { FIELDS, makeHandler, PATHS, QUERIES } from "../testdata/handlers.ts";
 import { ca, encode, quicTest, start } from "./_test_rig.ts";
 
-const REQUESTS = IS_SOAK ? 10_000 : 80;
-const SEED = Number(setting("SEED") ?? 9_114);
+const REQUESTS = 80;
 /** Framing is each version's own, and only those on TCP announce HTTP/3. */
 const OWN_FIELDS = new Set([
   "connection",
@@ -61,7 +60,7 @@ async function summary(response) {
   };
 }
 
-quicTest(`all three versions of HTTP answer ${REQUESTS} seeded requests alike`, async () => {
+quicTest(`all three versions of HTTP answer random requests alike (seeded)`, async () => {
   using folder = temporaryFolder();
   await Deno.writeTextFile(join(folder.path, "file.txt"), "0123456789");
   // A new file's entity tag turns from weak to strong, which may happen between two requests.
@@ -70,14 +69,16 @@ quicTest(`all three versions of HTTP answer ${REQUESTS} seeded requests alike`, 
   await using rig = await start(makeHandler(folder.path), { http2: http2() });
   await using second = await Http2Client.connect(rig.server.url, { tls: { caCerts: [ca] } });
   using client = Deno.createHttpClient({ caCerts: [ca], http2: false });
-  const pick = randomIntegers(SEED);
-  for (let sent = 0; sent < REQUESTS; sent++) {
-    const [target, init] = makeRequest(pick);
-    const expected = await summary(await fetch(rig.server.url + target, { ...init(), client }));
-    for (const other of [second, rig.client]) {
-      const message =
-        `seed ${SEED}, request ${sent}, ${other.constructor.name}: ${init().method} ${target}`;
-      assertEquals(await summary(await other.fetch(target, init())), expected, message);
+  for (const seed of drawSeeds([9_114])) {
+    const pick = randomIntegers(seed);
+    for (let sent = 0; sent < REQUESTS; sent++) {
+      const [target, init] = makeRequest(pick);
+      const expected = await summary(await fetch(rig.server.url + target, { ...init(), client }));
+      for (const other of [second, rig.client]) {
+        const message =
+          `seed ${seed}, request ${sent}, ${other.constructor.name}: ${init().method} ${target}`;
+        assertEquals(await summary(await other.fetch(target, init())), expected, message);
+      }
     }
   }
 });

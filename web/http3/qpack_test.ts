@@ -3,6 +3,7 @@ import { assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@st
 import { decodeHex, encodeHex } from "@std/encoding";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { QpackDecoder } from "./_qpack_decoder.ts";
 import { encodeSection } from "./_qpack_encoder.ts";
 import { STATIC_TABLE } from "./_qpack_static_table.ts";
@@ -69,23 +70,25 @@ Deno.test("`QpackDecoder` refuses what is invalid with the protocol's code", () 
   assertEquals(make({ sectionBytes: 50 }).decode(0, decodeHex("0000c1c1")), undefined);
 });
 
-Deno.test("`encodeSection()` round-trips, and damaged sections throw only `Http3Error`", () => {
-  const pick = randomIntegers(9_204);
-  const text = () =>
-    String.fromCharCode(...Array.from({ length: pick(200) }, () => pick(2) ? 97 : pick(256)));
-  for (let round = 0; round < 300; round++) {
-    const fields = Array.from({ length: pick(6) }, () => {
-      const known = STATIC_TABLE[pick(99)];
-      return [known, [known[0], text()], [text(), text()]][pick(3)];
-    });
-    const sink = new ByteWriter();
-    encodeSection(sink, [], fields);
-    assertEquals(make().decode(0, sink.view()), fields, `round ${round}`);
-    sink.bytes[pick(sink.length)] = pick(256);
-    try {
-      make().decode(0, sink.view());
-    } catch (error) {
-      assertInstanceOf(error, Http3Error, `round ${round}`);
+Deno.test("`encodeSection()` round-trips, and damaged sections throw only `Http3Error` (seeded)", () => {
+  for (const seed of drawSeeds([9_204])) {
+    const pick = randomIntegers(seed);
+    const text = () =>
+      String.fromCharCode(...Array.from({ length: pick(200) }, () => pick(2) ? 97 : pick(256)));
+    for (let round = 0; round < 300; round++) {
+      const fields = Array.from({ length: pick(6) }, () => {
+        const known = STATIC_TABLE[pick(99)];
+        return [known, [known[0], text()], [text(), text()]][pick(3)];
+      });
+      const sink = new ByteWriter();
+      encodeSection(sink, [], fields);
+      assertEquals(make().decode(0, sink.view()), fields, `round ${round}`);
+      sink.bytes[pick(sink.length)] = pick(256);
+      try {
+        make().decode(0, sink.view());
+      } catch (error) {
+        assertInstanceOf(error, Http3Error, `round ${round}`);
+      }
     }
   }
 });

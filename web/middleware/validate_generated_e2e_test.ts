@@ -5,8 +5,7 @@ import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { z } from "npm:zod@4.6.7";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Applicable } from "../../parser/json/_test_applicable.ts";
 import {
   AJV_OPTIONS,
@@ -19,7 +18,7 @@ import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import { validate } from "./validate.ts";
 
-const CASES = IS_SOAK ? 2_000 : 16;
+const CASES = 16;
 const VALUES_PER_CASE = 10;
 
 const ajv = new Ajv2020(AJV_OPTIONS);
@@ -39,10 +38,9 @@ function routeOf(schema) {
 
 /** Sends valid values of each drawn schema, and compares what arrives with the judge's reduction. */
 async function runCases(draw) {
-  const seed = chooseSeed();
   const seen = { sent: 0, withheld: 0 };
-  for (let index = 0; index < CASES; index++) {
-    const random = new Random(seed + index);
+  for (const seed of drawSeeds(CASES)) {
+    const random = new Random(seed);
     const { schema, source, judged, isLibrary } = draw(random);
     const judge = new Applicable(ajv, judged, { isResponse: true, isLibrary });
     const send = routeOf(schema);
@@ -55,12 +53,14 @@ async function runCases(draw) {
       const expected = marked.has("")
         ? { logged: "Cannot send the 200 response: all of it is writeOnly" }
         : { sent: judge.reduce(value) };
-      const context = `seed ${seed + index}: ${JSON.stringify({ source, value })}`;
+      const context = `seed ${seed}: ${JSON.stringify({ source, value })}`;
       assertEquals(await send(value), expected, context);
       if (!marked.has("")) seen[marked.size > 0 ? "withheld" : "sent"]++;
     }
   }
-  assert(seen.sent > CASES / 2 && seen.withheld > CASES / 4, JSON.stringify(seen));
+  if (IS_SHORT_FORM) {
+    assert(seen.sent > CASES / 2 && seen.withheld > CASES / 4, JSON.stringify(seen));
+  }
 }
 
 /**
@@ -88,7 +88,7 @@ function relaxed(schema) {
   return copy;
 }
 
-ifAllowed.test("A strict route sends what a JSON Schema declares, and nothing that is `writeOnly`", () =>
+ifAllowed.test("A strict route sends what a JSON Schema declares, and nothing that is `writeOnly` (seeded)", () =>
   runCases((random) => {
     const keywords = judgedKeywords(random, KEYWORDS_2020_12);
     const chances = { default: 0, propertyNames: 0, writeOnly: 0.15 };
@@ -172,7 +172,7 @@ function drawZod(random, depth) {
   return random.pick(ZOD_COMPOSITES)({ part, shape, object: () => z.object(shape()) });
 }
 
-ifAllowed.test("A strict route sends what a schema of zod declares, and nothing that is `writeOnly`", () =>
+ifAllowed.test("A strict route sends what a schema of zod declares, and nothing that is `writeOnly` (seeded)", () =>
   runCases((random) => {
     const schema = drawZod(random, 2);
     const { $schema: _, ...source } = z.toJSONSchema(schema);

@@ -6,14 +6,13 @@ import { createConfig, lintFromString } from "npm:@redocly/openapi-core@2.76.0";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { z } from "npm:zod@4.6.7";
 import { Random } from "../../_internal/random.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { CREDENTIALS, LOGINS, MIDDLEWARE } from "../middleware/_test_catalog.ts";
 import { App, every, except, HttpError, some, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
 
-const APPLICATIONS = IS_SOAK ? 2_000 : 12;
+const APPLICATIONS = 12;
 const REQUESTS_PER_ROUTE = 6;
 const REDOCLY = await createConfig({ extends: ["spec"] });
 
@@ -223,10 +222,9 @@ async function checkResponse(ajv, operation, request, response) {
   }
 }
 
-Deno.test("the document declares what a random application does, and Redocly accepts it", async () => {
-  const first = chooseSeed();
+Deno.test("the document declares what a random application does, and Redocly accepts it (seeded)", async () => {
   const statuses = new Set();
-  for (let seed = first; seed < first + APPLICATIONS; seed++) {
+  for (const seed of drawSeeds(APPLICATIONS)) {
     const random = new Random(seed);
     const { app, document, routes, titles } = drawApplication(random);
 
@@ -251,5 +249,6 @@ Deno.test("the document declares what a random application does, and Redocly acc
       }
     }
   }
+  if (!IS_SHORT_FORM) return;
   assertEquals([200, 204, 400, 401, 403, 409, 415].filter((status) => !statuses.has(status)), []);
 });

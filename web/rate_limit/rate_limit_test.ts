@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import {
   App,
   FixedWindow,
@@ -15,8 +15,6 @@ import {
   SlidingWindow,
   TokenBucket,
 } from "../mod.ts";
-
-const EVENTS = IS_SOAK ? 1_000_000 : 20_000;
 
 /** One key by the textbook definition, in BigInt microseconds. */
 interface Model {
@@ -91,8 +89,8 @@ function compareWithModel(name: string, seed: number, events: number): void {
 }
 
 for (const name of RATE_LIMITERS.keys()) {
-  Deno.test(`${name} equals a BigInt model over ${EVENTS} events`, () => {
-    for (let seed = 0; seed < EVENTS / 500; seed++) compareWithModel(name, seed, 500);
+  Deno.test(`${name} equals a BigInt model (seeded)`, () => {
+    for (const seed of drawSeeds(40, { first: 0 })) compareWithModel(name, seed, 500);
   });
 }
 

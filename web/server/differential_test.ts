@@ -3,18 +3,17 @@
  * a fault, or stands in `KNOWN_FIELDS` with its reason. Some hundred requests by default, 10,000 with
  * `GROUNDWORK_SOAK=1`.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { join } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { serve } from "./http1.ts";
 import { FIELDS, makeHandler, PATHS, QUERIES } from "../testdata/handlers.ts";
 
-const REQUESTS = IS_SOAK ? 10_000 : 400;
-const SEED = Number(setting("SEED") ?? 20_250_110);
+const REQUESTS = 400;
 
 /** What a response is, whoever framed it. */
 interface Answer {
@@ -179,7 +178,7 @@ function makeRequest(pick: (below: number) => number, isLast: boolean): [Buffer,
   return [Buffer.concat([...parts, Buffer.from("0\r\n\r\n")]), method];
 }
 
-ifAllowed.test(`\`serve()\` and \`Deno.serve()\` answer ${REQUESTS} seeded requests alike`, async () => {
+ifAllowed.test(`\`serve()\` and \`Deno.serve()\` answer random requests alike (seeded)`, async () => {
   const root = await Deno.makeTempDir();
   const path = join(root, "file.txt");
   await Deno.writeTextFile(path, "0123456789");
@@ -189,46 +188,54 @@ ifAllowed.test(`\`serve()\` and \`Deno.serve()\` answer ${REQUESTS} seeded reque
   const onError = () => new Response("failed", { status: 500 });
   const ours = serve({ port: 0, onError }, handler);
   const theirs = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {}, onError }, handler);
-  const pick = randomIntegers(SEED);
   try {
-    for (let sent = 0; sent < REQUESTS;) {
-      const batches = Array.from({ length: 8 }, (): Batch => {
-        const count = 1 + pick(3);
-        const made = Array.from(
-          { length: count },
-          (_, index) => makeRequest(pick, index === count - 1),
-        );
-        const requests = made.map(([bytes]) => bytes);
-        const length = requests.reduce((sum, bytes) => sum + bytes.length, 0);
-        const manners: Manner[] = ["whole", "whole", "cut", "half-closed", "gone"];
-        const manner = manners[pick(manners.length)]!;
-        sent += count;
-        const unread = requests.map((bytes) => leavesBody(bytes.toString("latin1")));
-        return {
-          unread,
-          requests,
-          methods: made.map(([, method]) => method),
-          manner,
-          cutAt: pick(length),
-        };
-      });
-      await Promise.all(batches.map(async (batch) => {
-        const [own, other] = await Promise.all([
-          send(ours.addr.port, batch),
-          // It drops the requests of a client that ended its half, who may still read: what ours sends
-          // to that one is what it would send to any other.
-          send(theirs.addr.port, { ...batch, manner: batch.manner === "gone" ? "gone" : "whole" }),
-        ]);
-        const text = batch.requests.map((bytes) => bytes.toString("latin1").slice(0, 400)).join(
-          "\n",
-        );
-        const message = `seed ${SEED}, request ${sent}, ${batch.manner}: ${text}`;
-        // `Deno.serve` ends a connection after a body that no handler read to its end, and responses may
-        // be lost to the reset; ours goes on.
-        const isCutOff = batch.unread.includes(true) && other.length < own.length;
-        const compared = isCutOff ? own.slice(0, other.length) : own;
-        assertEquals(compared.map(normalize), other.map(normalize), message);
-      }));
+    for (const seed of drawSeeds([20_250_110])) {
+      const pick = randomIntegers(seed);
+      let responses = 0;
+      for (let sent = 0; sent < REQUESTS;) {
+        const batches = Array.from({ length: 8 }, (): Batch => {
+          const count = 1 + pick(3);
+          const made = Array.from(
+            { length: count },
+            (_, index) => makeRequest(pick, index === count - 1),
+          );
+          const requests = made.map(([bytes]) => bytes);
+          const length = requests.reduce((sum, bytes) => sum + bytes.length, 0);
+          const manners: Manner[] = ["whole", "whole", "cut", "half-closed", "gone"];
+          const manner = manners[pick(manners.length)]!;
+          sent += count;
+          const unread = requests.map((bytes) => leavesBody(bytes.toString("latin1")));
+          return {
+            unread,
+            requests,
+            methods: made.map(([, method]) => method),
+            manner,
+            cutAt: pick(length),
+          };
+        });
+        await Promise.all(batches.map(async (batch) => {
+          const [own, other] = await Promise.all([
+            send(ours.addr.port, batch),
+            // It drops the requests of a client that ended its half, who may still read: what ours sends
+            // to that one is what it would send to any other.
+            send(theirs.addr.port, {
+              ...batch,
+              manner: batch.manner === "gone" ? "gone" : "whole",
+            }),
+          ]);
+          const text = batch.requests.map((bytes) => bytes.toString("latin1").slice(0, 400)).join(
+            "\n",
+          );
+          const message = `seed ${seed}, request ${sent}, ${batch.manner}: ${text}`;
+          // `Deno.serve` ends a connection after a body that no handler read to its end, and responses may
+          // be lost to the reset; ours goes on.
+          const isCutOff = batch.unread.includes(true) && other.length < own.length;
+          const compared = isCutOff ? own.slice(0, other.length) : own;
+          assertEquals(compared.map(normalize), other.map(normalize), message);
+          responses += compared.length;
+        }));
+      }
+      assertGreater(responses, REQUESTS / 4);
     }
   } finally {
     await ours.shutdown();

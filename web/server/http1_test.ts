@@ -11,14 +11,14 @@ import {
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { rounds } from "../../_internal/testing/depth.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 import { type HttpServer, ListenError, serve, type ServeOptions } from "./http1.ts";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
 import { readPublic, readResponse, readsSlots } from "./http1_response.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 
 const HOST = "Host: a.test\r\n";
 
@@ -957,9 +957,7 @@ Deno.test("`readResponse()` says what the public interface says", async () => {
   assertThrows(() => readResponse(used), TypeError, "has been read");
 });
 
-ifAllowed.test("Random mutations of valid requests neither crash the server nor leak a connection", async () => {
-  const seed = chooseSeed();
-  const random = randomIntegers(seed);
+ifAllowed.test("Random mutations of valid requests neither crash the server nor leak a connection (seeded)", async () => {
   const valid = [
     `GET /a?b=c HTTP/1.1\r\n${HOST}Accept: */*\r\n\r\n`,
     `POST / HTTP/1.1\r\n${HOST}Content-Length: 5\r\n\r\nhello`,
@@ -982,31 +980,37 @@ ifAllowed.test("Random mutations of valid requests neither crash the server nor 
   await using server = serve({ port: 0, limits, onError: report }, async (request) => {
     return new Response(await request.text());
   });
-  const mutations = IS_SOAK ? 20_000 : rounds(400);
-  for (let round = 0; round < mutations; round++) {
-    let text = Array.from({ length: 1 + random(3) }, () => valid[random(valid.length)]!).join("");
-    for (let change = 0; change <= random(4); change++) {
-      const at = random(text.length);
-      const kind = random(3);
-      const piece = pieces[random(pieces.length)]!;
-      if (kind === 0) text = text.slice(0, at) + piece + text.slice(at);
-      else if (kind === 1) text = text.slice(0, at) + text.slice(at + 1 + random(5));
-      else text = text.slice(0, at) + String.fromCharCode(random(256)) + text.slice(at + 1);
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const seen = new Set<number>();
+    const mutations = rounds(400);
+    for (let round = 0; round < mutations; round++) {
+      let text = Array.from({ length: 1 + random(3) }, () => valid[random(valid.length)]!).join("");
+      for (let change = 0; change <= random(4); change++) {
+        const at = random(text.length);
+        const kind = random(3);
+        const piece = pieces[random(pieces.length)]!;
+        if (kind === 0) text = text.slice(0, at) + piece + text.slice(at);
+        else if (kind === 1) text = text.slice(0, at) + text.slice(at + 1 + random(5));
+        else text = text.slice(0, at) + String.fromCharCode(random(256)) + text.slice(at + 1);
+      }
+      using client = await Client.connect(server);
+      await client.send(text).catch(() => {});
+      await client.closeWrite().catch(() => {});
+      const answer = await client.rest();
+      for (const status of statuses(answer)) {
+        seen.add(status);
+        assert(
+          status < 500 || status === 501 || status === 505,
+          `seed ${seed}, round ${round}: ${status}`,
+        );
+      }
     }
-    using client = await Client.connect(server);
-    await client.send(text).catch(() => {});
-    await client.closeWrite().catch(() => {});
-    const answer = await client.rest();
-    for (const status of statuses(answer)) {
-      assert(
-        status < 500 || status === 501 || status === 505,
-        `seed ${seed}, round ${round}: ${status}`,
-      );
-    }
+    for (let wait = 0; wait < 100 && server.stats().connections > 0; wait++) await delay(20);
+    assertEquals(server.stats().connections, 0, `seed ${seed}`);
+    assertEquals(server.stats().active, 0, `seed ${seed}`);
+    assert(seen.has(200) && seen.has(400), `seed ${seed}: ${[...seen]}`);
   }
-  for (let wait = 0; wait < 100 && server.stats().connections > 0; wait++) await delay(20);
-  assertEquals(server.stats().connections, 0, `seed ${seed}`);
-  assertEquals(server.stats().active, 0, `seed ${seed}`);
 });
 
 ifAllowed.test("Many slow clients hold up no other, and all of them time out", async () => {

@@ -1,6 +1,7 @@
 import {
   assert,
   assertEquals,
+  assertGreater,
   assertMatch,
   assertRejects,
   assertStringIncludes,
@@ -8,6 +9,7 @@ import {
 import { join } from "@std/path";
 import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/http1.ts";
 import { isHashedName } from "./cache_rule.ts";
@@ -167,7 +169,7 @@ ifAllowed.test("`staticFiles()` does not let a raw target with dot segments out"
   assertEquals(response.status, 404);
 });
 
-ifAllowed.test("`staticFiles()` never leaves the root whatever the path is made of", async () => {
+ifAllowed.test("`staticFiles()` never leaves the root whatever the path is made of (seeded)", async () => {
   using site = new Site({ "a.txt": "inside", "d/b.txt": "inside" });
   for (const name of ["secret.txt", "a.txt", "b.txt"]) {
     Deno.writeTextFileSync(join(site.base, name), "secret");
@@ -201,19 +203,23 @@ ifAllowed.test("`staticFiles()` never leaves the root whatever the path is made 
     "C:",
     "~",
   );
-  const seed = 7_031;
-  const random = randomIntegers(seed);
-  for (let round = 0; round < 2_000; round++) {
-    let path = "/";
-    for (let i = random(8); i >= 0; i--) {
-      path += pieces[random(pieces.length)]! + (random(2) ? "/" : "");
+  for (const seed of drawSeeds([7_031])) {
+    const random = randomIntegers(seed);
+    let served = 0;
+    for (let round = 0; round < 2_000; round++) {
+      let path = "/";
+      for (let i = random(8); i >= 0; i--) {
+        path += pieces[random(pieces.length)]! + (random(2) ? "/" : "");
+      }
+      // Unlike `Request`, a server may hand a target over as it came.
+      const request = { method: "GET", url: "http://x" + path, headers: new Headers() } as Request;
+      const response = await handler(request);
+      assert([200, 301, 400, 404].includes(response.status), `seed ${seed}: ${path}`);
+      const text = await response.text();
+      assert(!text.includes("secret"), `seed ${seed}: ${path}`);
+      if (text === "inside") served++;
     }
-    // Unlike `Request`, a server may hand a target over as it came.
-    const request = { method: "GET", url: "http://x" + path, headers: new Headers() } as Request;
-    const response = await handler(request);
-    assert([200, 301, 400, 404].includes(response.status), `seed ${seed}: ${path}`);
-    const text = await response.text();
-    assert(!text.includes("secret"), `seed ${seed}: ${path}`);
+    if (IS_SHORT_FORM) assertGreater(served, 0);
   }
 });
 

@@ -8,16 +8,15 @@ import { BasicTracerProvider } from "npm:@opentelemetry/sdk-trace-base@2.12.2";
 import * as conventions from "npm:@opentelemetry/semantic-conventions@1.45.0";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { inClientSpan } from "../../_internal/trace/active_trace.ts";
 import { toOtelSpan } from "../../_internal/trace/lent_span.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { App } from "../app.ts";
 import { encodeSpans } from "./_otlp_json.ts";
 import { trace, Tracer, traceRequest } from "./mod.ts";
 
-const CASES = IS_SOAK ? 2_000 : 300;
+const CASES = 300;
 
 const KEYS = ["a", "b", "error.type", ""];
 const VALUES = ["x", "", 0, 1.5, true, false, undefined, null, { a: 1 }, ["x", "y"]];
@@ -61,7 +60,7 @@ function asOurs(attributes = {}) {
   );
 }
 
-ifAllowed.test("our span has each method of OpenTelemetry's, and records what its SDK does", () => {
+ifAllowed.test("our span has each method of OpenTelemetry's, and records what its SDK does (seeded)", () => {
   const methods = Object.getOwnPropertyNames(
     Object.getPrototypeOf(otel.wrapSpanContext(INVALID_SPAN_CONTEXT)),
   );
@@ -69,8 +68,7 @@ ifAllowed.test("our span has each method of OpenTelemetry's, and records what it
 
   using warnings = collectWarnings();
   const sdk = new BasicTracerProvider().getTracer("test");
-  const first = chooseSeed();
-  for (let seed = first; seed < first + CASES; seed++) {
+  for (const seed of drawSeeds(CASES)) {
     const random = new Random(seed);
     const exported = [];
     const [ours, theirs] = [
@@ -102,6 +100,7 @@ ifAllowed.test("our span has each method of OpenTelemetry's, and records what it
     }, `seed ${seed}: ${names}`);
   }
 
+  if (!IS_SHORT_FORM) return;
   for (const lacking of ["links", "the time", "the array"]) {
     assert(warnings.messages.some((message) => message.includes(lacking)), lacking);
   }
@@ -142,9 +141,8 @@ function summaryOf({ name, error, attributes }) {
   return { name, hasFailed: error !== undefined, attributes };
 }
 
-Deno.test("the spans of requests follow OpenTelemetry's conventions for HTTP", async () => {
-  const first = chooseSeed();
-  for (let seed = first; seed < first + CASES; seed++) {
+Deno.test("the spans of requests follow OpenTelemetry's conventions for HTTP (seeded)", async () => {
+  for (const seed of drawSeeds(CASES)) {
     const random = new Random(seed);
     const method = random.pick(random.below(2) ? SENT_METHODS : ["GET", "POST"]);
     const outcome = random.below(6) ? random.pick(STATUSES) : new RangeError("broken");

@@ -1,7 +1,14 @@
-import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import {
   loadTemplates,
   safeAttribute,
@@ -366,9 +373,7 @@ Deno.test("`TemplateSet.render()` stays usable after an error", () => {
   assertEquals(set.render("t", ["ab"]), "2");
 });
 
-Deno.test("`TemplateSet` never throws anything but `TemplateError` on damaged templates", () => {
-  const seed = 20_250_110;
-  const random = randomIntegers(seed);
+Deno.test("`TemplateSet` never throws anything but `TemplateError` on damaged templates (seeded)", () => {
   const pieces = [
     ...INJECTIONS.map(([template]) => template),
     "{{if .}}",
@@ -392,18 +397,24 @@ Deno.test("`TemplateSet` never throws anything but `TemplateError` on damaged te
     ")",
     "|",
   ];
-  for (let round = 0; round < 3_000; round++) {
-    let text = "";
-    for (let i = random(6) + 1; i > 0; i--) {
-      const piece = pieces[random(pieces.length)]!;
-      const cut = random(4) === 0 ? random(piece.length + 1) : piece.length;
-      text += piece.slice(0, cut);
+  for (const seed of drawSeeds([20_250_110])) {
+    const random = randomIntegers(seed);
+    let rendered = 0;
+    for (let round = 0; round < 3_000; round++) {
+      let text = "";
+      for (let i = random(6) + 1; i > 0; i--) {
+        const piece = pieces[random(pieces.length)]!;
+        const cut = random(4) === 0 ? random(piece.length + 1) : piece.length;
+        text += piece.slice(0, cut);
+      }
+      try {
+        render(text, "<x>'\"");
+        rendered++;
+      } catch (error) {
+        assert(error instanceof TemplateError, `seed ${seed}, round ${round}: ${text}: ${error}`);
+      }
     }
-    try {
-      render(text, "<x>'\"");
-    } catch (error) {
-      assert(error instanceof TemplateError, `seed ${seed}, round ${round}: ${text}: ${error}`);
-    }
+    assertGreater(rendered, 300);
   }
 });
 

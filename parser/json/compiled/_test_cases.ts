@@ -1,14 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 /** Draws strict schemas that can mostly be compiled, with values that are not always JSON. */
 import { Random } from "../../../_internal/random.ts";
-import { chooseSeed } from "../../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { drawSchema, drawValue, KEYWORDS_2020_12 } from "../_test_schemas.ts";
 import { JsonNumber, JsonSchema, JsonSchemaError } from "../mod.ts";
 
 export { CALLS_BEFORE_COMPILING } from "./when_hot.ts";
 
-export const CASES = IS_SOAK ? 10_000 : 60;
+export const CASES = 60;
 /** Fewer than it takes to compile a schema, which thus serves as the judge. */
 const VALUES_PER_CASE = 12;
 
@@ -52,9 +51,8 @@ function withBareUnions(schema) {
 }
 
 export function* drawCases() {
-  const seed = chooseSeed();
-  for (let index = 0; index < CASES;) {
-    const random = new Random(seed * CASES + index++);
+  for (const seed of drawSeeds(CASES, { first: 60 })) {
+    const random = new Random(seed);
     const chances = { required: 0.6, oneOf: 0.15, anyOf: 0.15, const: 0.1, default: 0.1 };
     const drawn = drawSchema(random, random.chance(0.8) ? COMPILED : KEYWORDS_2020_12, chances);
     const source = random.chance(0.8) ? withBareUnions(drawn) : drawn;
@@ -70,6 +68,6 @@ export function* drawCases() {
       const value = drawValue(random, source);
       return random.chance(0.3) ? withOddValues(random, value) : value;
     });
-    yield { source, values, name: `seed ${seed}, case ${index}: ${JSON.stringify(source)}` };
+    yield { source, values, name: `seed ${seed}: ${JSON.stringify(source)}` };
   }
 }
