@@ -1,6 +1,6 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertGreater, assertThrows } from "@std/assert";
 import { Random } from "../_internal/random.ts";
-import { IS_SOAK } from "../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { fromByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
@@ -106,17 +106,17 @@ function* below(walk: TreeWalk, roots: readonly ObjectId[]): Generator<string> {
   }
 }
 
-Deno.test("`TreeWalk` comes to every object once, in order, with the path it is found at first", () => {
-  const seeds = IS_SOAK ? 100 : 2;
-  for (let seed = 1; seed <= seeds; seed++) {
+Deno.test("`TreeWalk` comes to every object once, in order, with the path it is found at first (seeded)", () => {
+  for (const seed of drawSeeds(2)) {
     const { store, roots } = history(seed, 80);
     const wanted = [...plainly(store, roots, new Set())];
+    if (IS_SHORT_FORM) assertGreater(wanted.length, 2 * roots.length);
     assertEquals([...below(new TreeWalk(store, {}), roots)], wanted, `seed ${seed}`);
   }
 });
 
-Deno.test("`TreeWalk.skipTree()` leaves out a tree and all below it", () => {
-  for (let seed = 20; seed <= 21; seed++) {
+Deno.test("`TreeWalk.skipTree()` leaves out a tree and all below it (seeded)", () => {
+  for (const seed of drawSeeds([20, 21])) {
     const { store, roots } = history(seed, 40);
     const known = new Set(
       [...plainly(store, roots.slice(20, 22), new Set())].map((line) => line.slice(0, 40)),

@@ -1,5 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { bytesWhere, POSIX_CLASSES } from "./tests/_test_classes.ts";
 import { matchesGlob } from "./glob.ts";
 
@@ -86,17 +87,24 @@ function slowly(pattern: string, text: string, p = 0, t = 0): boolean {
   return slowly(pattern, text, p + 1, t + 1);
 }
 
-Deno.test("`matchesGlob()` agrees with trying everything", () => {
-  const random = randomIntegers(1);
-  const word = (letters: string, length: number): string =>
-    Array.from({ length: random(length) }, () => letters[random(letters.length)]).join("");
-  for (let i = 0; i < 30_000; i++) {
-    const pattern = word("ab/*?**", 10), text = word("aab/", 9);
-    assertEquals(
-      matchesGlob(pattern, text, { pathname: true }),
-      slowly(pattern, text),
-      `${pattern} on ${text}, number ${i}`,
-    );
+Deno.test("`matchesGlob()` agrees with trying everything (seeded)", () => {
+  for (const seed of drawSeeds(1)) {
+    const random = randomIntegers(seed);
+    const word = (letters: string, length: number): string =>
+      Array.from({ length: random(length) }, () => letters[random(letters.length)]).join("");
+
+    let matches = 0;
+    for (let i = 0; i < 30_000; i++) {
+      const pattern = word("ab/*?**", 10), text = word("aab/", 9);
+      const expected = slowly(pattern, text);
+      if (expected) matches++;
+      assertEquals(
+        matchesGlob(pattern, text, { pathname: true }),
+        expected,
+        `${pattern} on ${text}, number ${i}`,
+      );
+    }
+    assertGreater(matches, 1_000);
   }
 });
 

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds } from "../_internal/testing/seeds.ts";
 import { HistoryGraph } from "./graph.ts";
 
 /** Draws commits, one line each where nothing more is needed. */
@@ -67,8 +68,8 @@ function edgesOf(rows: readonly string[]): string[] {
   return edges.sort();
 }
 
-Deno.test("`HistoryGraph` draws exactly the edges from commits to their parents", () => {
-  for (let seed = 1; seed <= 500; seed++) {
+Deno.test("`HistoryGraph` draws exactly the edges from commits to their parents (seeded)", () => {
+  for (const seed of drawSeeds(500)) {
     const random = randomIntegers(seed);
     const commits: [string, ...string[]][] = [];
     for (let id = 30; id >= 0; id--) {

@@ -1,5 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { Attributes } from "./attributes.ts";
 import { IgnoreRules, parseIgnore } from "./ignore.ts";
 import { HAVE_GIT } from "./tests/_test_support.ts";
@@ -36,43 +37,48 @@ Deno.test("`IgnoreRules` takes the last rule, and directories hide what is in th
   ) assertEquals(ignore.isIgnored(path, false), wanted, path);
 });
 
+async function compareWithGit(seed: number): Promise<void> {
+  const cwd = await Deno.makeTempDir();
+  try {
+    await new Deno.Command("git", { args: ["init", "-q"], cwd }).output();
+    const random = randomIntegers(seed);
+    const word = (letters: string, length: number): string =>
+      Array.from({ length: 1 + random(length) }, () => letters[random(letters.length)]).join("");
+    const patterns = Array.from({ length: 60 }, () => word("abc*?/!\\[] ", 7));
+    const paths = new Set(Array.from({ length: 3000 }, () => word("abc/", 8)));
+    const clean = [...paths].filter((path) => !/^\/|\/\/|\/$/.test(path));
+    await Deno.writeTextFile(`${cwd}/.gitignore`, `${patterns.join("\n")}\n`);
+    const child = new Deno.Command("git", {
+      args: ["check-ignore", "--no-index", "-v", "-n", "--stdin"],
+      cwd,
+      stdin: "piped",
+      stdout: "piped",
+    }).spawn();
+    const writer = child.stdin.getWriter();
+    await writer.write(new TextEncoder().encode(`${clean.join("\n")}\n`));
+    await writer.close();
+    const { stdout } = await child.output();
+    const ignore = rules(`${patterns.join("\n")}\n`);
+    const ours = clean.map((path) => {
+      const found = ignore.match(path, false);
+      return found === undefined
+        ? `::\t${path}`
+        : `.gitignore:${found.line}:${found.text}\t${path}`;
+    });
+    assertEquals(ours, new TextDecoder().decode(stdout).trimEnd().split("\n"));
+    if (IS_SHORT_FORM) assert(ours.some((line) => line.startsWith(".gitignore:")));
+  } finally {
+    await Deno.remove(cwd, { recursive: true });
+  }
+}
+
 Deno.test({
-  name: `\`IgnoreRules\` decide as git does (e2e)${
+  name: `\`IgnoreRules\` decide as git does (seeded) (e2e)${
     HAVE_GIT ? "" : " (ignored: git is not installed)"
   }`,
   ignore: !HAVE_GIT,
   async fn() {
-    const cwd = await Deno.makeTempDir();
-    try {
-      await new Deno.Command("git", { args: ["init", "-q"], cwd }).output();
-      const random = randomIntegers(7);
-      const word = (letters: string, length: number): string =>
-        Array.from({ length: 1 + random(length) }, () => letters[random(letters.length)]).join("");
-      const patterns = Array.from({ length: 60 }, () => word("abc*?/!\\[] ", 7));
-      const paths = new Set(Array.from({ length: 3000 }, () => word("abc/", 8)));
-      const clean = [...paths].filter((path) => !/^\/|\/\/|\/$/.test(path));
-      await Deno.writeTextFile(`${cwd}/.gitignore`, `${patterns.join("\n")}\n`);
-      const child = new Deno.Command("git", {
-        args: ["check-ignore", "--no-index", "-v", "-n", "--stdin"],
-        cwd,
-        stdin: "piped",
-        stdout: "piped",
-      }).spawn();
-      const writer = child.stdin.getWriter();
-      await writer.write(new TextEncoder().encode(`${clean.join("\n")}\n`));
-      await writer.close();
-      const { stdout } = await child.output();
-      const ignore = rules(`${patterns.join("\n")}\n`);
-      const ours = clean.map((path) => {
-        const found = ignore.match(path, false);
-        return found === undefined
-          ? `::\t${path}`
-          : `.gitignore:${found.line}:${found.text}\t${path}`;
-      });
-      assertEquals(ours, new TextDecoder().decode(stdout).trimEnd().split("\n"));
-    } finally {
-      await Deno.remove(cwd, { recursive: true });
-    }
+    for (const seed of drawSeeds([7])) await compareWithGit(seed);
   },
 });
 

@@ -3,9 +3,9 @@
  * Tries each option of Git's manual pages in the scenes of its command. An option is ignored if it
  * changes Git's output, exit code or files, and changes nothing of ours.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { IN_MEMORY, ourCall, Player, realCall } from "../tests/_test_player.ts";
@@ -149,8 +149,7 @@ ifAllowed.test({
     const commands = new Set(all.map(({ command }) => command));
     assertEquals([...commands].filter((command) => placesOf(command).length === 0), []);
 
-    const seed = chooseSeed();
-    const draw = randomIntegers(seed);
+    const draw = randomIntegers(1);
     const options = IS_SOAK ? all : Array.from({ length: 25 }, () => all[draw(all.length)]!);
     const programs = programsWith(ourCall);
 
@@ -162,7 +161,8 @@ ifAllowed.test({
       else counts[verdict] = (counts[verdict] ?? 0) + 1;
     }
     if (IS_SOAK) console.log(`${all.length} options of ${commands.size} commands:`, counts);
-    assertEquals(ignored, [], `seed ${seed}`);
+    assertEquals(ignored, []);
+    assertGreater(counts["takes effect"] ?? 0, 2, JSON.stringify(counts));
   },
 });
 

@@ -1,6 +1,8 @@
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { compare, type Step } from "../tests/_test_compare.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { assertSameSteps, compare, type Step } from "../tests/_test_compare.ts";
+import { HAVE_GIT } from "../tests/_test_support.ts";
 
 const START = `sh git init -qb main; c() { echo $1 >$1; git add $1; git commit -qm $1; }; c A`;
 const GRAPH: Step = "sh git log --graph --format='%h %s%d' HEAD; git status -s";
@@ -36,13 +38,20 @@ function randomHistory(seed: number): string {
   return `${lines.join("\n")} > /dev/null`;
 }
 
-for (const seed of IS_SOAK ? [1, 2, 3, 4, 5, 6] : [1]) {
-  compare(`\`rebase --rebase-merges\` rebuilds the random history of seed ${seed}`, [
-    randomHistory(seed),
-    { run: "rebase -q -r main", code: 0 },
-    GRAPH,
-    "reset -q --hard old",
-    { run: "rebase -q --rebase-merges=rebase-cousins main", code: 0 },
-    GRAPH,
-  ], { err: false });
-}
+ifAllowed.test({
+  name: "`rebase --rebase-merges` rebuilds random histories, as in git (seeded)" +
+    (HAVE_GIT ? "" : " (ignored: git is not installed)"),
+  ignore: !HAVE_GIT,
+  async fn() {
+    for (const seed of drawSeeds(1)) {
+      await assertSameSteps([
+        randomHistory(seed),
+        { run: "rebase -q -r main", code: 0 },
+        GRAPH,
+        "reset -q --hard old",
+        { run: "rebase -q --rebase-merges=rebase-cousins main", code: 0 },
+        GRAPH,
+      ], { err: false });
+    }
+  },
+});

@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { fromByteString } from "../_bytes.ts";
 import { breakRewrites, rejoinHalves } from "./break_rewrites.ts";
 import { formatCombined } from "./combined_diff.ts";
@@ -159,9 +160,9 @@ Deno.test("`formatCombined()` shows what differs from every parent", () => {
   assertEquals(formatCombined(store, "f", parents, result("a\nB\nc\n"), true, OPTIONS), "");
 });
 
-Deno.test("`formatCombined()` has each parent and the result in its columns", () => {
-  const store = new MemoryObjectStore();
-  for (let seed = 1; seed <= 200; seed++) {
+Deno.test("`formatCombined()` has each parent and the result in its columns (seeded)", () => {
+  for (const seed of drawSeeds(200)) {
+    const store = new MemoryObjectStore();
     const random = randomIntegers(seed);
     const texts = [0, 1, 2, 3].map((version) =>
       `${version}\n${Array.from({ length: random(12) }, () => `${"abcd"[random(4)]}\n`).join("")}`

@@ -1,13 +1,12 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { fromByteString, splitLines, toByteString } from "../_bytes.ts";
 import { applyHunks } from "./apply_hunks.ts";
 import { parsePatches } from "./apply_patch.ts";
 import { type DiffFormatOptions, formatHunks } from "./diff_format.ts";
 import { diffLines, type LineDiffOptions, withoutIgnoredSpace } from "./line_diff.ts";
 
-const ROUNDS = IS_SOAK ? 20_000 : 300;
 const LINES = ["a\n", "b\n", " a\n", "a \r\n", "\n", "\t\n", "c\n", "d\n"];
 
 function randomText(random: (below: number) => number, count: number): string {
@@ -51,8 +50,8 @@ function hunks(before: string, after: string, options: Partial<DiffFormatOptions
   return formatHunks(fromByteString(before), fromByteString(after), options);
 }
 
-Deno.test("`diffLines()` gives a correct script under all options, and by default the shortest", () => {
-  for (let seed = 1; seed <= ROUNDS; seed++) {
+Deno.test("`diffLines()` gives a correct script under all options, and by default the shortest (seeded)", () => {
+  for (const seed of drawSeeds(300)) {
     const random = randomIntegers(seed);
     const [before, after] = [randomText(random, random(25)), randomText(random, random(25))];
     assertEquals(checkedLength(before, after, {}), shortestLength(before, after), `seed ${seed}`);
@@ -81,8 +80,9 @@ Deno.test("`diffLines()` is not misled by one unique line that moved across many
   assert(checkedLength(`unique\n${lines.join("")}`, `${edited.join("")}unique\n`, {}) <= 2002);
 });
 
-Deno.test("`applyHunks()` applies what `formatHunks()` writes, however the hunks are cut", () => {
-  for (let seed = 1; seed <= ROUNDS; seed++) {
+Deno.test("`applyHunks()` applies what `formatHunks()` writes, however the hunks are cut (seeded)", () => {
+  let withSeveralHunks = 0;
+  for (const seed of drawSeeds(300)) {
     const random = randomIntegers(seed);
     const before = randomText(random, random(40));
     const after = splitLines(before).map((line) =>
@@ -96,7 +96,9 @@ Deno.test("`applyHunks()` applies what `formatHunks()` writes, however the hunks
       unidiffZero: options.context === 0,
     });
     assertEquals(toByteString(applied), after, `seed ${seed}`);
+    if (patch !== undefined && patch.hunks.length > 1) withSeveralHunks++;
   }
+  if (IS_SHORT_FORM) assertGreater(withSeveralHunks, 30);
 });
 
 Deno.test("`diffLines()` starts an added block at its comment, not inside the next one", () => {

@@ -5,11 +5,12 @@
  * The input is made from seeds. `GROUNDWORK_GIT_HISTORIES` names real repositories instead,
  * separated by colons. They are only read, and the figures are printed.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { type ByteString, fromByteString, joinLines, toByteString } from "../_bytes.ts";
 import { HAVE_GIT } from "../tests/_test_support.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
@@ -30,10 +31,11 @@ import { type DiffPair, diffTrees } from "./tree_diff.ts";
 fixEnvironment();
 
 const REAL_HISTORIES = setting("GROUNDWORK_GIT_HISTORIES")?.split(":");
-const SEEDS = IS_SOAK ? 2000 : 40;
-/** By default, four of each of the seven kinds of files. */
-const DATA_MERGES = IS_SOAK ? 5000 : 28;
-const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
+const HISTORIES_PER_CASE = 40;
+/** Four of each of the seven kinds of files. */
+const DATA_MERGES_PER_CASE = 28;
+/** Among fewer cases of fresh seeds, a tolerance may be exceeded by chance. */
+const MIN_SAMPLE = 20;
 /** How much longer our diffs may be, and how much more often we may conflict. */
 const TOLERANCE = 1.02;
 /** How many commits or merges one run of Git gets. */
@@ -98,20 +100,29 @@ function overlay(lower: ObjectStore): ObjectStore {
   };
 }
 
+/** The seeds of a case's inputs, which no other case has. */
+function inputSeeds(seed: number, length: number): number[] {
+  return Array.from({ length }, (_, i) => (seed - 1) * length + 1 + i);
+}
+
+function isEnough(cases: number): boolean {
+  return IS_SHORT_FORM || cases >= MIN_SAMPLE;
+}
+
 /** Fills a repository with random histories, and returns the names of the commits to merge. */
-async function importRandomHistories(directory: string): Promise<CommitPair[]> {
-  const histories = Array.from({ length: SEEDS }, (_, i) => new RandomHistory(FIRST_SEED + i));
+async function importRandomHistories(directory: string, seed: number): Promise<CommitPair[]> {
+  const histories = inputSeeds(seed, HISTORIES_PER_CASE).map((seed) => new RandomHistory(seed));
   const merges = histories.flatMap((history) => history.build());
   await git(directory, ["init", "-q", "--bare"]);
   await git(directory, ["fast-import", "--quiet"], histories.map(({ stream }) => stream).join(""));
   return merges;
 }
 
-async function forEachInput(check: (input: Input) => Promise<void>): Promise<void> {
+async function checkCase(seed: number, check: (input: Input) => Promise<void>): Promise<void> {
   for (const source of REAL_HISTORIES ?? [undefined]) {
     const directory = await Deno.makeTempDir();
     try {
-      const named = source === undefined ? await importRandomHistories(directory) : undefined;
+      const named = source === undefined ? await importRandomHistories(directory, seed) : undefined;
       if (source !== undefined) {
         await git(".", ["clone", "-q", "--bare", "--shared", source, directory]);
       }
@@ -131,6 +142,16 @@ async function forEachInput(check: (input: Input) => Promise<void>): Promise<voi
       await Deno.remove(directory, { recursive: true });
     }
   }
+}
+
+/** Returns the number of cases. */
+async function forEachInput(check: (input: Input) => Promise<void>): Promise<number> {
+  let cases = 0;
+  for (const seed of drawSeeds(1)) {
+    await checkCase(seed, check);
+    cases++;
+  }
+  return cases;
 }
 
 /** Applies Git's patch of a commit, and checks each file against the id that the patch gives it. */
@@ -205,12 +226,12 @@ async function mergeWithGit(
 
 function test(name: string, check: () => Promise<object>): void {
   ifAllowed.test(
-    name + (HAVE_GIT ? "" : " (ignored: git is not in PATH)"),
+    `${name} (seeded)` + (HAVE_GIT ? "" : " (ignored: git is not in PATH)"),
     { ignore: !HAVE_GIT },
     async () => {
       const figures = await check();
       // deno-lint-ignore no-console
-      if (REAL_HISTORIES || IS_SOAK) console.log(JSON.stringify(figures));
+      if (REAL_HISTORIES || !IS_SHORT_FORM) console.log(JSON.stringify(figures));
     },
   );
 }
@@ -220,7 +241,7 @@ for (const [algorithm, options] of Object.entries(ALGORITHMS)) {
     const total = { commits: 0, files: 0, ourLines: 0, gitsLines: 0 };
     const args = ["diff-tree", "--stdin", "--always", "-p", "-M", "--binary", "--full-index"];
 
-    await forEachInput(async ({ directory, store, steps }) => {
+    const cases = await forEachInput(async ({ directory, store, steps }) => {
       for (const batch of batches(steps)) {
         const commits = joinLines(batch.map(([, commit]) => commit));
         const output = await git(directory, [...args, `--diff-algorithm=${algorithm}`], commits);
@@ -241,6 +262,7 @@ for (const [algorithm, options] of Object.entries(ALGORITHMS)) {
       }
     });
 
+    if (!isEnough(cases)) return total;
     assert(total.files > 0 && total.ourLines <= total.gitsLines * TOLERANCE, JSON.stringify(total));
     return total;
   });
@@ -251,9 +273,8 @@ for (const directoryRenames of DIRECTORY_RENAMES) {
 
   test(`Clean merges have Git's tree, and we hardly conflict more often (${settings[1]})`, async () => {
     const total = { merges: 0, bothClean: 0, ourConflicts: 0, gitsConflicts: 0, samePaths: 0 };
-    const disagreements: string[] = [];
 
-    await forEachInput(async ({ directory, store, merges }) => {
+    const cases = await forEachInput(async ({ directory, store, merges }) => {
       const related = merges.filter(([a, b]) => mergeBases(store, a, [b]).length > 0);
       for (const batch of batches(related)) {
         const results = await mergeWithGit(directory, settings, batch);
@@ -269,7 +290,7 @@ for (const directoryRenames of DIRECTORY_RENAMES) {
           if (!gits.clean) total.gitsConflicts++;
           if (result.clean && gits.clean) {
             total.bothClean++;
-            if (result.tree !== gits.tree) disagreements.push(`${ours} ${theirs}`);
+            assertEquals(result.tree, gits.tree, `${ours} ${theirs}`);
           } else if (!result.clean && !gits.clean) {
             const unmerged = result.conflicts.map(({ path }) => path);
             if (unmerged.join("\0") === gits.unmerged.join("\0")) total.samePaths++;
@@ -278,8 +299,9 @@ for (const directoryRenames of DIRECTORY_RENAMES) {
       }
     });
 
-    const figures = `${JSON.stringify(total)}, from seed ${FIRST_SEED}`;
-    assertEquals(disagreements, [], figures);
+    if (!isEnough(cases)) return total;
+    const figures = JSON.stringify(total);
+    assertGreater(total.gitsConflicts, 0, figures);
     assert(total.bothClean > 0 && total.ourConflicts <= total.gitsConflicts * TOLERANCE, figures);
     assert(total.samePaths >= total.gitsConflicts * 0.9, figures);
     return total;
@@ -301,9 +323,10 @@ test("A merge of large files with few distinct lines is the intended one, or con
     ours: { intended: 0, conflicts: 0, wrong: 0 },
     gits: { intended: 0, conflicts: 0, wrong: 0 },
   };
-  const wrongSeeds: number[] = [];
+  let cases = 0;
 
-  for (const seeds of batches(Array.from({ length: DATA_MERGES }, (_, i) => FIRST_SEED + i))) {
+  for (const caseSeed of drawSeeds(1)) {
+    const seeds = inputSeeds(caseSeed, DATA_MERGES_PER_CASE);
     using folder = temporaryFolder();
     await git(folder.path, ["init", "-q", "--bare"]);
     const importer = ["-c", "pack.compression=1", "fast-import", "--quiet"];
@@ -322,14 +345,16 @@ test("A merge of large files with few distinct lines is the intended one, or con
 
       const labels = { ours: "ours", theirs: "theirs" };
       const outcome = outcomeOf(mergeCommits(store, tip("ours"), tip("theirs"), labels));
-      if (outcome === "wrong") wrongSeeds.push(seed);
+      assert(outcome !== "wrong", `dataMerge(${seed}) has a wrong result`);
       total.ours[outcome]++;
       total.gits[outcomeOf(gitsResults[i]!)]++;
     }
+    cases++;
   }
 
-  const figures = `${JSON.stringify(total)}, from seed ${FIRST_SEED}`;
-  assertEquals(wrongSeeds, [], figures);
+  if (!isEnough(cases)) return total;
+  const figures = JSON.stringify(total);
+  assertGreater(total.ours.intended, total.ours.conflicts, figures);
   assert(total.ours.conflicts <= total.gits.conflicts * TOLERANCE, figures);
   return total;
 });

@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { fromByteString, toByteString } from "../_bytes.ts";
 import { ourGitHere } from "../tests/_test_support.ts";
 import { dataMerge } from "./_test_data_merges.ts";
@@ -70,9 +70,9 @@ Deno.test("`mergeFile()` finds a line again behind a removed block of any size",
   }
 });
 
-Deno.test("`mergeFile()` changes the right one of 1,200 similar records", () => {
+Deno.test("`mergeFile()` changes the right one of 1,200 similar records (seeded)", () => {
   const linesOf = (records: string[]) => records.flatMap((record) => record.split("\n"));
-  for (let seed = 1; seed <= (IS_SOAK ? 30 : 1); seed++) {
+  for (const seed of drawSeeds(1)) {
     const random = randomIntegers(seed);
     const base = Array.from(
       { length: 1200 },
@@ -106,8 +106,8 @@ Deno.test("`mergeFile()` conflicts where equally good diffs give different resul
   assertMerge(records.map((text) => text.split(" ")), undefined);
 });
 
-Deno.test("`mergeFile()` conflicts on an edit inside a block that was removed or replaced", () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 200 : 3); seed++) {
+Deno.test("`mergeFile()` conflicts on an edit inside a block that was removed or replaced (seeded)", () => {
+  for (const seed of drawSeeds(3)) {
     const base = randomLines(seed, 1500, 2 + seed % 3);
     const edited = base.with(150 + randomIntegers(seed)(400), "EDIT");
     assertMerge([base, withoutBlock(base, 100, 500), edited], undefined, `seed ${seed}`);
@@ -123,16 +123,17 @@ Deno.test("`mergeFile()` conflicts if a side is too large and too different to s
   assertEquals(merged(versions.map(textOf)), undefined);
 });
 
-Deno.test("`mergeFile()` gives generated merges their intended result or a conflict", () => {
-  const count = IS_SOAK ? 1000 : 21;
+Deno.test("`mergeFile()` gives generated merges their intended result or a conflict (seeded)", () => {
+  let count = 0;
   let conflicts = 0;
-  for (let seed = 1; seed <= count; seed++) {
+  for (const seed of drawSeeds(21)) {
     const { base, ours, theirs, intended } = dataMerge(seed);
     const result = merged([base, ours, theirs]);
     if (result === undefined) conflicts++;
     else assert(result === intended, `seed ${seed}`);
+    count++;
   }
-  assert(conflicts < count / 5, `${conflicts} conflicts`);
+  if (IS_SHORT_FORM || count >= 200) assert(conflicts < count / 5, `${conflicts} conflicts`);
 });
 
 Deno.test("`diffLines()` shows a large block that was cut from repeated lines as one change", () => {

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../tests/_test_support.ts";
@@ -18,10 +19,9 @@ async function contents(git: Git): Promise<Record<string, string>> {
   return files;
 }
 
-ifAllowed.test("`Git.commitFiles()` agrees with a map of files", async () => {
+async function compareWithMap(seed: number): Promise<void> {
   using root = temporaryDirectory();
   const git = await Git.init(root.path, OPTIONS);
-  const seed = chooseSeed();
   const draw = randomIntegers(seed);
   const names = ["a", "a.b", "[é] *"];
   const drawPath = () => Array.from({ length: 1 + draw(3) }, () => names[draw(3)]).join("/");
@@ -29,7 +29,8 @@ ifAllowed.test("`Git.commitFiles()` agrees with a map of files", async () => {
     paths.some((p) => p.startsWith(`${folder}/`));
 
   let model: Record<string, string> = {};
-  for (let step = 0; step < (IS_SOAK ? 2000 : 60); step++) {
+  const counts = { commits: 0, conflicts: 0 };
+  for (let step = 0; step < (IS_SOAK ? 300 : 60); step++) {
     const files: Record<string, string | null> = { count: `${step}` };
     for (const path of Object.keys(model)) {
       if (path !== "count" && draw(3) === 0) files[path] = null;
@@ -41,6 +42,7 @@ ifAllowed.test("`Git.commitFiles()` agrees with a map of files", async () => {
     const call = () => git.commitFiles("Edit", files);
     if (paths.some((path) => isBelow(paths, path))) {
       assertEquals((await assertRejects(call, GitError)).code, "conflict", `seed ${seed}`);
+      counts.conflicts++;
     } else {
       await call();
       const next = Object.fromEntries(kept) as typeof model;
@@ -50,10 +52,16 @@ ifAllowed.test("`Git.commitFiles()` agrees with a map of files", async () => {
         `seed ${seed}`,
       );
       model = next;
+      counts.commits++;
     }
     assertEquals(await contents(git), model, `seed ${seed}`);
   }
   await git.run(["fsck", "--strict"]);
+  if (IS_SHORT_FORM) assert(counts.commits > 10 && counts.conflicts > 0, JSON.stringify(counts));
+}
+
+ifAllowed.test("`Git.commitFiles()` agrees with a map of files (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await compareWithMap(seed);
 });
 
 ifAllowed.test("`Git.commitFiles()` refuses an edit of a file that has changed since `base`", async () => {

@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { constants, deflateSync, inflateSync } from "node:zlib";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { inflate, inflated, inflateInto } from "./inflate.ts";
 import { GitError } from "../errors.ts";
 
@@ -15,8 +16,7 @@ function* samples(seed: number): Generator<Uint8Array> {
   }
 }
 
-Deno.test("`inflateInto()` gives back what zlib made, at every level and strategy", () => {
-  const seed = 7;
+function checkWholeStreams(seed: number): void {
   for (const data of samples(seed)) {
     for (
       const options of [
@@ -46,10 +46,14 @@ Deno.test("`inflateInto()` gives back what zlib made, at every level and strateg
       assertEquals(half, data.subarray(0, half.length), where);
     }
   }
+}
+
+Deno.test("`inflateInto()` gives back what zlib made, at every level and strategy (seeded)", () => {
+  for (const seed of drawSeeds([7])) checkWholeStreams(seed);
 });
 
-Deno.test("`inflateInto()` refuses streams that are cut, damaged, or of another size", () => {
-  for (const data of samples(11)) {
+function checkDamagedStreams(seed: number): void {
+  for (const data of samples(seed)) {
     if (data.length > 1100) continue;
     const packed = new Uint8Array(deflateSync(data));
     const step = Math.max(1, packed.length >> 5);
@@ -78,4 +82,8 @@ Deno.test("`inflateInto()` refuses streams that are cut, damaged, or of another 
       }
     }
   }
+}
+
+Deno.test("`inflateInto()` refuses streams that are cut, damaged, or of another size (seeded)", () => {
+  for (const seed of drawSeeds([11])) checkDamagedStreams(seed);
 });

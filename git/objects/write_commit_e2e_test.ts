@@ -4,8 +4,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { encodeText } from "../_bytes.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ENV, HAVE_GIT, realGit, shell } from "../tests/_test_support.ts";
@@ -147,37 +147,40 @@ const SETUP = "git init -qb main; echo a >a; git add a; git commit -qm a; git sw
   "echo b >b; git add b; git commit -qm b; git switch -q main; echo c >c; git add c; " +
   "git commit -qm c; git tag start; git config core.logAllRefUpdates false; rm -r .git/logs";
 
+async function checkInputs(seed: number): Promise<void> {
+  using directory = temporaryDirectory();
+  const { path } = directory;
+  await shell(path, SETUP);
+  const stored = async () => {
+    const { out } = await realGit(path, "cat-file", "--batch-all-objects", "--batch-check");
+    return out.match(/ (commit|tag) /g)!.length;
+  };
+  const draw = randomIntegers(seed);
+
+  for (const [name, door] of Object.entries(DOORS)) {
+    const before = await stored();
+    const drawn = Array.from({ length: 5 }, () => drawInput(draw));
+    for (const input of [PLAIN, { ...PLAIN, date: "20210101100000" }, ...drawn]) {
+      try {
+        await door(path, input);
+      } catch (error) {
+        if (!(error instanceof GitError)) throw error;
+      }
+      if (/^(am|rebase)/.test(name)) await run(path, [name.split(" ")[0]!, "--quit"], "");
+      await run(path, ["checkout", "-qfB", "main", "start"], "");
+    }
+
+    const { code, err } = await realGit(path, "fsck", "--strict", "--no-dangling");
+    assertEquals([code, err], [0, ""], `${name}, seed ${seed}: ${err}`);
+    assert(await stored() > before, `${name} refused everything`);
+  }
+}
+
 ifAllowed.test({
-  name: `no input makes a commit that fsck refuses${HAVE_GIT ? "" : " (needs git)"}`,
+  name: `no input makes a commit that fsck refuses (seeded)${HAVE_GIT ? "" : " (needs git)"}`,
   ignore: !HAVE_GIT,
   async fn() {
-    using directory = temporaryDirectory();
-    const { path } = directory;
-    await shell(path, SETUP);
-    const stored = async () => {
-      const { out } = await realGit(path, "cat-file", "--batch-all-objects", "--batch-check");
-      return out.match(/ (commit|tag) /g)!.length;
-    };
-    const seed = chooseSeed();
-    const draw = randomIntegers(seed);
-
-    for (const [name, door] of Object.entries(DOORS)) {
-      const before = await stored();
-      const drawn = Array.from({ length: IS_SOAK ? 150 : 5 }, () => drawInput(draw));
-      for (const input of [PLAIN, { ...PLAIN, date: "20210101100000" }, ...drawn]) {
-        try {
-          await door(path, input);
-        } catch (error) {
-          if (!(error instanceof GitError)) throw error;
-        }
-        if (/^(am|rebase)/.test(name)) await run(path, [name.split(" ")[0]!, "--quit"], "");
-        await run(path, ["checkout", "-qfB", "main", "start"], "");
-      }
-
-      const { code, err } = await realGit(path, "fsck", "--strict", "--no-dangling");
-      assertEquals([code, err], [0, ""], `${name}, seed ${seed}: ${err}`);
-      assert(await stored() > before, `${name} refused everything`);
-    }
+    for (const seed of drawSeeds(1)) await checkInputs(seed);
   },
 });
 

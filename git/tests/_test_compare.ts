@@ -73,32 +73,38 @@ export function compare(
   Deno.test({
     name: `${name}, as in git (e2e)${missing ? ` (ignored: ${missing} is not installed)` : ""}`,
     ignore: missing !== undefined,
-    async fn() {
-      using real = temporaryDirectory(), ours = temporaryDirectory();
-      for (const { path } of [real, ours]) makeDirectories(`${path}/r`);
-      const differences: string[] = [];
-      for (const step of steps) {
-        const expected = await runStep(realPath(real.path), step, false);
-        const actual = await runStep(realPath(ours.path), step, true);
-        if (typeof step !== "string" && expected.code !== (step.code ?? expected.code)) {
-          differences.push(`git itself ends ${JSON.stringify(step)} with ${expected.code}\n`);
-        }
-        if (String(step).endsWith(" > /dev/null")) continue;
-        for (const key of ["code", "out", "err"] as const) {
-          if (
-            actual[key] === expected[key] ||
-            (key === "err" && options.err === false && actual.code === expected.code)
-          ) continue;
-          differences.push(
-            `${key} of ${JSON.stringify(step)}\n${
-              describeDifference(`${expected[key]}\n`, `${actual[key]}\n`)
-            }`,
-          );
-        }
-      }
-      assert(differences.length === 0, `- git, + ours\n${differences.slice(0, 8).join("")}`);
-    },
+    fn: () => assertSameSteps(steps, options),
   });
+}
+
+/** Runs the steps of {@linkcode compare} inside a test. */
+export async function assertSameSteps(
+  steps: readonly Step[],
+  options: { err?: boolean },
+): Promise<void> {
+  using real = temporaryDirectory(), ours = temporaryDirectory();
+  for (const { path } of [real, ours]) makeDirectories(`${path}/r`);
+  const differences: string[] = [];
+  for (const step of steps) {
+    const expected = await runStep(realPath(real.path), step, false);
+    const actual = await runStep(realPath(ours.path), step, true);
+    if (typeof step !== "string" && expected.code !== (step.code ?? expected.code)) {
+      differences.push(`git itself ends ${JSON.stringify(step)} with ${expected.code}\n`);
+    }
+    if (String(step).endsWith(" > /dev/null")) continue;
+    for (const key of ["code", "out", "err"] as const) {
+      if (
+        actual[key] === expected[key] ||
+        (key === "err" && options.err === false && actual.code === expected.code)
+      ) continue;
+      differences.push(
+        `${key} of ${JSON.stringify(step)}\n${
+          describeDifference(`${expected[key]}\n`, `${actual[key]}\n`)
+        }`,
+      );
+    }
+  }
+  assert(differences.length === 0, `- git, + ours\n${differences.slice(0, 8).join("")}`);
 }
 
 function describeDifference(expected: string, actual: string): string {

@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { TextLineStream } from "@std/streams";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
@@ -25,7 +26,7 @@ async function removeLocks(folder: string): Promise<void> {
 /** Starts the program again and again and kills it at some moment after its first success. */
 async function killAgainAndAgain(
   mode: "commit" | "maintain" | "worktree",
-  kills: number,
+  shortKills: number,
 ): Promise<void> {
   const cwd = await Deno.makeTempDir();
   try {
@@ -39,7 +40,8 @@ async function killAgainAndAgain(
     }
     const acknowledged: string[] = [];
     let next = 1;
-    for (let kill = 0; kill < kills; kill++) {
+    let kills = 0;
+    for (const seed of drawSeeds(shortKills)) {
       const script = new URL("../testdata/crash_writer.ts", import.meta.url).href;
       const child = new Deno.Command(Deno.execPath(), {
         args: ["run", "-A", "--no-check", "--quiet", script, cwd, String(next), mode],
@@ -49,7 +51,7 @@ async function killAgainAndAgain(
       }).spawn();
       const errors = new Response(child.stderr).text();
       let timer: ReturnType<typeof setTimeout> | undefined;
-      const delayMs = Math.random() * (mode === "commit" ? 450 : 1200);
+      const delayMs = randomFractions(seed)() * (mode === "commit" ? 450 : 1200);
       const lines = child.stdout.pipeThrough(new TextDecoderStream())
         .pipeThrough(new TextLineStream());
       for await (const line of lines) {
@@ -62,7 +64,8 @@ async function killAgainAndAgain(
       assertEquals(status.signal, "SIGKILL", await errors);
       await errors;
       next = 1 + acknowledged.length;
-      const label = `${mode}, kill ${kill}, ${delayMs.toFixed(1)} ms after the first commit`;
+      kills++;
+      const label = `${mode}, seed ${seed}, ${delayMs.toFixed(1)} ms after the first commit`;
       const left = await locks(`${cwd}/.git`);
       if (left.some((path) => path.endsWith("/.git/index.lock"))) {
         const refused = await ourGitHere(cwd, "add", "-A");
@@ -74,7 +77,7 @@ async function killAgainAndAgain(
       // Objects, refs, reflogs and the index are whole.
       const fsck = await realGit(cwd, "fsck", "--strict", "--no-dangling");
       assertEquals([fsck.code, fsck.out], [0, ""], `${label}: ${fsck.err}`);
-      if (IS_SOAK || kill === kills - 1) {
+      if (!IS_SHORT_FORM || kills === shortKills) {
         const own = await ourGitHere(cwd, "fsck", "--strict", "--no-dangling");
         assertEquals([own.code, own.out], [0, ""], `${label}: ${own.err}`);
       }
@@ -108,16 +111,15 @@ async function killAgainAndAgain(
 }
 
 for (
-  const [mode, what, few] of [
+  const [mode, what, shortKills] of [
     ["commit", "committing, moving refs and repacking", 2],
     ["maintain", "packing refs and objects, pruning, expiring and collecting garbage", 1],
     ["worktree", "switching, merging, rebasing, picking and stashing", 1],
   ] as const
 ) {
-  const kills = IS_SOAK ? 100 : few;
   ifAllowed.test({
-    name: `${kills} times SIGKILL while ${what} loses nothing${suffix}`,
+    name: `SIGKILL while ${what} loses nothing (seeded)${suffix}`,
     ignore: !HAVE_GIT,
-    fn: () => killAgainAndAgain(mode, kills),
+    fn: () => killAgainAndAgain(mode, shortKills),
   });
 }

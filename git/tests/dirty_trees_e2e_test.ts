@@ -1,18 +1,12 @@
-/**
- * On a dirty tree, each uncommitted byte that the real Git keeps, ours keeps.
- *
- * `GIT_SEEDS=100-200` runs those seeds.
- */
-import { assert, assertEquals } from "@std/assert";
+/** On a dirty tree, each uncommitted byte that the real Git keeps, ours keeps. */
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { DIRTY_SCENE } from "./_test_dirty_scene.ts";
 import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
 
-const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-2000" : "1-2");
-const SEEDS_PER_TEST = 100;
 const STEPS = 4;
 
 function test(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
@@ -73,19 +67,14 @@ test("an autostash keeps both a staged file and the folder in its place", async 
   assertEquals(await twins.replay(steps), undefined);
 });
 
-const [first = 1, last = first] = SEEDS.split("-").map(Number);
-for (let from = first; from <= last; from += SEEDS_PER_TEST) {
-  const to = Math.min(from + SEEDS_PER_TEST - 1, last);
-  test(`sequences ${from} to ${to} on a dirty tree lose nothing that git keeps`, async () => {
-    await using twins = new Twins("losses", DIRTY_SCENE.setup);
+test("sequences on a dirty tree lose nothing that git keeps (seeded)", async () => {
+  await using twins = new Twins("losses", DIRTY_SCENE.setup);
 
-    const failures: string[] = [];
-    for (let seed = from; seed <= to; seed++) {
-      const loss = await twins.replay(randomSteps(seed, STEPS, () => twins.state, DIRTY_SCENE));
-      if (loss !== undefined) failures.push(`seed ${seed}: ${loss}`);
-    }
+  for (const seed of drawSeeds(2)) {
+    const loss = await twins.replay(randomSteps(seed, STEPS, () => twins.state, DIRTY_SCENE));
+    assert(loss === undefined, `seed ${seed}: ${loss}`);
+  }
 
-    console.log(`${failures.length} lose work;`, twins.counts);
-    assert(failures.length === 0, failures.join("\n"));
-  });
-}
+  console.log(twins.counts);
+  if (IS_SHORT_FORM) assertGreater(twins.counts.commands, STEPS);
+});

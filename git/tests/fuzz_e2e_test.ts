@@ -1,7 +1,8 @@
 import { TextLineStream } from "@std/streams";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { concatBytes } from "../_bytes.ts";
 import { ourGitHere } from "./_test_support.ts";
@@ -133,30 +134,32 @@ async function makeSamples(root: string): Promise<string[]> {
   return found.sort();
 }
 
-const MUTATIONS = IS_SOAK ? 3_000 : 30;
+const MUTATIONS = IS_SOAK ? 150 : 30;
 
-ifAllowed.test("damaged files: every parser throws `GitError` or succeeds, in time and memory", async () => {
+ifAllowed.test("damaged files: every parser throws `GitError` or succeeds, in time and memory (seeded)", async () => {
   const root = await Deno.realPath(await Deno.makeTempDir());
-  const seed = chooseSeed(1);
   try {
     const samples = await makeSamples(root);
     const kinds = samples.map((path) => path.slice(path.lastIndexOf("/") + 1));
     for (const kind of ["index", "multi-pack-index", "packed-refs", "config", "all.bundle"]) {
       assert(kinds.includes(kind), `no ${kind} among ${kinds.join(", ")}`);
     }
-    const next = randomIntegers(seed);
-    const inputs: string[] = [];
-    for (let i = 0; i < MUTATIONS; i++) {
-      const sample = samples[i % samples.length]!;
-      const path = `${root}/${i}-${sample.slice(sample.lastIndexOf("/") + 1)}`;
-      await Deno.writeFile(path, mutate(await Deno.readFile(sample), next));
-      inputs.push(path);
+
+    for (const seed of drawSeeds(1)) {
+      const next = randomIntegers(seed);
+      const inputs: string[] = [];
+      for (let i = 0; i < MUTATIONS; i++) {
+        const sample = samples[i % samples.length]!;
+        const path = `${root}/${i}-${sample.slice(sample.lastIndexOf("/") + 1)}`;
+        await Deno.writeFile(path, mutate(await Deno.readFile(sample), next));
+        inputs.push(path);
+      }
+      const totals = await watch(inputs).catch((error) => {
+        throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
+      });
+      assertEquals(totals.files, MUTATIONS);
+      assert(totals.runs >= MUTATIONS);
     }
-    const totals = await watch(inputs).catch((error) => {
-      throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
-    });
-    assertEquals(totals.files, MUTATIONS);
-    assert(totals.runs >= MUTATIONS);
   } finally {
     await Deno.remove(root, { recursive: true });
   }

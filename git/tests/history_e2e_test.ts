@@ -1,13 +1,13 @@
 /** Walks over seeded random histories, beside the real Git. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { compare } from "./_test_compare.ts";
 import { scratchFolder } from "./_test_scratch.ts";
 import { HAVE_GIT, ourGitHere, realGit, shell } from "./_test_support.ts";
 
-const SEEDS = IS_SOAK ? 15 : 2;
 const COMMITS = 40;
 
 /** A repository whose commit number `n` is the branch `c<n>`. */
@@ -51,8 +51,9 @@ function historyTest(
   clocks: "right" | "wrong",
   check: (history: History) => Promise<void>,
 ): void {
-  ifAllowed.test({ name, ignore: !HAVE_GIT }, async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+  ifAllowed.test({ name: `${name} (seeded)`, ignore: !HAVE_GIT }, async () => {
+    let answered = 0;
+    for (const seed of drawSeeds(2)) {
       using folder = scratchFolder();
       const { path } = folder;
       const random = randomIntegers(seed);
@@ -74,11 +75,13 @@ function historyTest(
           const answers = [await ours(line), await git(line)];
           if (order !== undefined) answers.forEach((lines) => lines.sort());
           assertEquals(answers[0], answers[1], line);
+          if (answers[0]!.length > 0) answered++;
         },
       }).catch((cause) => {
         throw new Error(`Seed ${seed} fails`, { cause });
       });
     }
+    if (IS_SHORT_FORM) assertGreater(answered, 0);
   });
 }
 

@@ -4,11 +4,18 @@
  * written outside the worktree or into the Git directory by content, errors are typed, and limits
  * are kept.
  */
-import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { deflateSync } from "node:zlib";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "../_bytes.ts";
 import { BINARY_PARSERS, removeScratch, runParsers, withChecksum } from "./_test_fuzz.ts";
@@ -975,36 +982,53 @@ function wholeFiles(algorithm: HashAlgorithm): [name: string, data: Uint8Array][
   ];
 }
 
-Deno.test("files of every kind that are cut short or changed anywhere give typed errors", async () => {
-  const changes = IS_SOAK ? 20_000 : rounds(12);
-  const parsers = IS_SOAK
-    ? BINARY_PARSERS
-    : BINARY_PARSERS.filter(([name]) => name !== "receive-pack");
-  const random = randomIntegers(20231);
-  for (const algorithm of [SHA1, SHA256]) {
-    for (const [name, data] of wholeFiles(algorithm)) {
-      if (data.length === 0) continue;
-      const attempt = async (changed: Uint8Array, label: string): Promise<void> => {
-        try {
-          await runParsers(changed, parsers);
-        } catch (error) {
-          throw new Error(`${name} ${algorithm.name} ${label}: ${error}`, { cause: error });
-        }
-      };
-      await attempt(data, "whole");
-      const step = IS_SOAK ? 1 : 1 + Math.floor(data.length / 10);
-      for (let end = 0; end < data.length; end += step) {
-        await attempt(data.subarray(0, end), `cut at ${end}`);
-        // Cut, but with a checksum that holds.
-        await attempt(withChecksum(data.subarray(0, end), algorithm), `cut at ${end} and sealed`);
-      }
-      for (let i = 0; i < changes; i++) {
+const FILE_PARSERS = IS_SOAK
+  ? BINARY_PARSERS
+  : BINARY_PARSERS.filter(([name]) => name !== "receive-pack");
+
+/** A file of every kind for each hash function. */
+function sampleFiles() {
+  return [SHA1, SHA256].flatMap((algorithm) =>
+    [...wholeFiles(algorithm)].filter(([, data]) => data.length > 0)
+      .map(([name, data]) => ({ name: `${name} ${algorithm.name}`, data, algorithm }))
+  );
+}
+
+async function parseDamaged(data: Uint8Array, label: string): Promise<void> {
+  try {
+    await runParsers(data, FILE_PARSERS);
+  } catch (error) {
+    throw new Error(`${label}: ${error}`, { cause: error });
+  }
+}
+
+Deno.test("files of every kind that are cut short give typed errors", async () => {
+  for (const { name, data, algorithm } of sampleFiles()) {
+    await parseDamaged(data, `${name} whole`);
+    const step = IS_SOAK ? 1 : 1 + Math.floor(data.length / 10);
+    for (let end = 0; end < data.length; end += step) {
+      const cut = data.subarray(0, end);
+      await parseDamaged(cut, `${name} cut at ${end}`);
+      await parseDamaged(withChecksum(cut, algorithm), `${name} cut at ${end} and sealed`);
+    }
+  }
+  removeScratch();
+});
+
+Deno.test("files of every kind that are changed anywhere give typed errors (seeded)", async () => {
+  const files = sampleFiles();
+  assertGreater(files.length, 4);
+
+  for (const seed of drawSeeds([20231])) {
+    const random = randomIntegers(seed);
+    for (const { name, data, algorithm } of files) {
+      for (let i = 0; i < rounds(12); i++) {
         const changed = data.slice(0, data.length - algorithm.rawSize);
         const at = random(changed.length || 1);
         for (let n = 1 + random(4); n > 0; n--) {
           changed[(at + random(4)) % changed.length] = [0, 1, 0x7f, 0x80, 0xff][random(5)]!;
         }
-        await attempt(withChecksum(changed, algorithm), `change ${i} with seed 20231`);
+        await parseDamaged(withChecksum(changed, algorithm), `${name}, seed ${seed}, change ${i}`);
       }
     }
   }

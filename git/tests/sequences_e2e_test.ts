@@ -1,17 +1,15 @@
 /**
  * Random sequences of commands, run by the real Git and by ours, and the differences they have found.
  *
- * `GIT_SEEDS=100-200` runs those seeds. A sequence takes about a second.
+ * A sequence takes about a second.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
 
-const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-5000" : "1");
-const SEEDS_PER_TEST = 100;
 const STEPS = 30;
 
 function test(name: string, fn: (twins: Twins, t: Deno.TestContext) => Promise<void>): void {
@@ -25,22 +23,15 @@ function test(name: string, fn: (twins: Twins, t: Deno.TestContext) => Promise<v
   });
 }
 
-const [first = 1, last = first] = SEEDS.split("-").map(Number);
-for (let from = first; from <= last; from += SEEDS_PER_TEST) {
-  const to = Math.min(from + SEEDS_PER_TEST - 1, last);
-  test(`random sequences ${from} to ${to} end as in git`, async (twins) => {
-    const failures: string[] = [];
-    for (let seed = from; seed <= to; seed++) {
-      const difference = await twins.replay(randomSteps(seed, STEPS, () => twins.state));
-      if (difference !== undefined) failures.push(`seed ${seed}: ${difference}`);
-    }
-    if (last - first >= SEEDS_PER_TEST - 1) {
-      console.log(`${failures.length} differ;`, twins.counts, Object.fromEntries(twins.intended));
-      for (const failure of failures) console.log(failure);
-    }
-    assert(failures.length === 0, failures.join("\n"));
-  });
-}
+test("random sequences end as in git (seeded)", async (twins) => {
+  for (const seed of drawSeeds(1)) {
+    const difference = await twins.replay(randomSteps(seed, STEPS, () => twins.state));
+    assert(difference === undefined, `seed ${seed}: ${difference}`);
+  }
+
+  console.log(twins.counts, Object.fromEntries(twins.intended));
+  if (IS_SHORT_FORM) assertGreater(twins.counts.commands - twins.counts.differing, STEPS / 2);
+});
 
 const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' rebase -i`;
 

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomFractions } from "../../_internal/testing/random.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "../tests/_test_support.ts";
@@ -8,7 +9,6 @@ import { Repository } from "../repository.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { createGitHost } from "./host.ts";
 
-const KILLS = IS_SOAK ? 100 : 1;
 const COMMITS = IS_SOAK ? 600 : 60;
 
 function start(cwd: string, ...args: string[]): Deno.ChildProcess {
@@ -84,9 +84,7 @@ async function timed(child: Deno.ChildProcess): Promise<number> {
   return performance.now() - started;
 }
 
-ifAllowed.test("a client that is killed while it fetches or pushes leaves both sides sound", async () => {
-  const seed = chooseSeed(7);
-  const next = randomFractions(seed);
+ifAllowed.test("a client that is killed while it fetches or pushes leaves both sides sound (seeded)", async () => {
   const root = await Deno.makeTempDir();
   await using server = listen(createGitHost({ root }));
   try {
@@ -109,8 +107,9 @@ ifAllowed.test("a client that is killed while it fetches or pushes leaves both s
       await copy(`${root}/first-target.git`, `${root}/trial-target.git`);
       pushMs = await timed(start(`${root}/source.git`, ...pushTo("trial-target.git")));
     }
-    for (let i = 0; i < KILLS; i++) {
-      const context = `seed ${seed}, kill ${i}`;
+    for (const seed of drawSeeds([7])) {
+      const next = randomFractions(seed);
+      const context = `seed ${seed}`;
       await copy(`${root}/first`, `${root}/copy`);
       await killAfter(start(`${root}/copy`, ...fetchArgs), fetchMs * (0.4 + 0.6 * next()));
       await assertSound(`${root}/copy`, context);
@@ -120,7 +119,7 @@ ifAllowed.test("a client that is killed while it fetches or pushes leaves both s
         pushMs * (0.4 + 0.6 * next()),
       );
       await assertSound(`${root}/target.git`, context);
-      if (i % 10 === 0) {
+      if (IS_SHORT_FORM || seed % 4 === 0) {
         // What was left does not stand in the way.
         removeLocks(`${root}/copy`);
         assertEquals((await ourGitHere(`${root}/copy`, ...fetchArgs)).code, 0, context);
@@ -138,9 +137,7 @@ ifAllowed.test("a client that is killed while it fetches or pushes leaves both s
   }
 });
 
-ifAllowed.test("a host that is killed during a push is sound, and gc removes what was left", async () => {
-  const seed = chooseSeed(11);
-  const next = randomFractions(seed);
+ifAllowed.test("a host that is killed during a push is sound, and gc removes what was left (seeded)", async () => {
   const root = await Deno.makeTempDir();
   const serving = async (): Promise<{ child: Deno.ChildProcess; url: string }> => {
     const child = start(root, "serve", "--root", root, "--port", "0");
@@ -171,11 +168,11 @@ ifAllowed.test("a host that is killed during a push is sound, and gc removes wha
       return performance.now() - started;
     };
     let usualMs = 300;
-    for (let i = 0; i < KILLS; i++) {
-      const context = `seed ${seed}, kill ${i}`;
+    for (const seed of drawSeeds([11])) {
+      const context = `seed ${seed}`;
       const { child, url } = await serving();
-      const pushed = push(url, `n${i}`).then((took) => void (usualMs = took), () => {});
-      await killAfter(child, usualMs * (0.2 + 0.8 * next()));
+      const pushed = push(url, `n${seed}`).then((took) => void (usualMs = took), () => {});
+      await killAfter(child, usualMs * (0.2 + 0.8 * randomFractions(seed)()));
       await pushed;
       await assertSound(`${root}/target.git`, context);
       removeLocks(`${root}/target.git`);
