@@ -1,7 +1,7 @@
 // Slow: each seed generates and applies the migrations of several branches.
-import { assert, assertEquals, assertInstanceOf } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertInstanceOf } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { compareNames } from "./_order.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
@@ -226,14 +226,19 @@ async function runSeed(seed: number, { server, use }: Databases, counts: Counts)
   }
 }
 
-async function runSeeds(databases: Databases, from: number, to: number): Promise<void> {
+/** Among fewer merges of fresh seeds, a tenth may be refused by chance. */
+const MIN_SAMPLE = 100;
+
+async function runSeeds(databases: Databases, shortCases: number): Promise<void> {
   const counts: Counts = { merges: 0, refused: 0, apart: 0, refusedApart: 0 };
-  for (let seed = from; seed < to; seed++) {
+  for (const seed of drawSeeds(shortCases, { first: 0 })) {
     await runSeed(seed, databases, counts).catch((cause) => {
       throw new Error(`Seed ${seed}: ${cause.message}`, { cause });
     });
   }
-  console.log(`${to - from} seeds: ${JSON.stringify(counts)}`);
+
+  console.log(JSON.stringify(counts));
+  if (!IS_SHORT_FORM && counts.apart < MIN_SAMPLE) return;
   assert(counts.apart > 0 && counts.refusedApart <= counts.apart / 10, JSON.stringify(counts));
 }
 
@@ -262,40 +267,38 @@ async function runLine(seed: number, { server }: Databases): Promise<void> {
     if (made !== undefined) migrations.push(made);
   }
 
+  if (IS_SHORT_FORM) assertGreater(migrations.length, 5);
   assertEquals(await orm.findBranches(migrations, server), undefined, `Seed ${seed}`);
   const rest = await orm.generateMigration(migrations, build(model).values(), "rest", {}, server);
   assertEquals(rest, undefined, `Seed ${seed}`);
 }
 
-Deno.test("`findBranches()` finds none among random migrations that follow each other", async () => {
-  for (let seed = 0; seed < (IS_SOAK ? 100 : 1); seed++) await runLine(seed, SQLITE);
+Deno.test("`findBranches()` finds none among random migrations that follow each other (seeded)", async () => {
+  for (const seed of drawSeeds([0])) await runLine(seed, SQLITE);
 });
 
-postgresTest("`findBranches()` finds none among such migrations on PostgreSQL", async () => {
-  await using db = orm.open(await cluster.createDatabase(), { maxConnections: 1 });
-  for (let seed = 0; seed < (IS_SOAK ? 30 : 1); seed++) await runLine(seed, onServer(db));
-});
+postgresTest(
+  "`findBranches()` finds none among such migrations on PostgreSQL (seeded)",
+  async () => {
+    await using db = orm.open(await cluster.createDatabase(), { maxConnections: 1 });
+    for (const seed of drawSeeds([0])) await runLine(seed, onServer(db));
+  },
+);
 
 const NAME =
   "`migrateUp()` merges random branches in every order, or refuses before it changes anything";
 
-/** The seeds come in blocks, each of which ends well within the deadline of a test. */
-const BLOCK_SEEDS = 100;
+Deno.test(`${NAME} (seeded) (SQLite)`, () => runSeeds(SQLITE, 6));
 
-for (let from = 0; from < (IS_SOAK ? 1_000 : 1); from += BLOCK_SEEDS) {
-  Deno.test(`${NAME} (SQLite, from seed ${from})`, () =>
-    runSeeds(SQLITE, from, from + (IS_SOAK ? BLOCK_SEEDS : 6)));
-
-  postgresTest(`${NAME} (PostgreSQL, from seed ${from})`, async () => {
-    await using db = orm.open(await cluster.createDatabase(), {
-      maxConnections: 1,
-      postgres: { settings: FAST },
-    });
-    await runSeeds(onServer(db), from, from + (IS_SOAK ? BLOCK_SEEDS : 2));
+postgresTest(`${NAME} (seeded) (PostgreSQL)`, async () => {
+  await using db = orm.open(await cluster.createDatabase(), {
+    maxConnections: 1,
+    postgres: { settings: FAST },
   });
-}
+  await runSeeds(onServer(db), 2);
+});
 
-Deno.test(`${NAME} (engine) (soak)`, async () => {
+Deno.test(`${NAME} (seeded) (engine) (soak)`, async () => {
   await using db = orm.open("engine::memory:");
-  await runSeeds(onServer(db), 0, 20);
+  await runSeeds(onServer(db), 2);
 });

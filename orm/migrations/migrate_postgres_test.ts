@@ -1,8 +1,8 @@
 // Slow: it dumps, migrates or restores whole schemas.
-import { assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { toFileUrl } from "@std/path";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { fillModels, randomModels } from "../testdata/random_models.ts";
 import {
   checkSchema,
@@ -31,10 +31,6 @@ import {
   text,
 } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
-
-const PAIRS = IS_SOAK ? 2_000 : 8;
-const ENGINE_PAIRS = IS_SOAK ? 2 : 1;
-const KILLED_PAIRS = IS_SOAK ? 50 : 1;
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });
 const posts1 = table("posts", {
@@ -155,13 +151,13 @@ CREATE INDEX CONCURRENTLY t_b ON t ((a + 1));
 );
 
 serverTest(
-  "`modelSource()` writes models that make the PostgreSQL schema they were read from (Deno)",
+  "`modelSource()` writes models that make the PostgreSQL schema they were read from (Deno) (seeded)",
   async () => {
     await using db = open(await cluster.createDatabase());
     const folder = await Deno.makeTempDir();
     const module = new URL("../mod.ts", import.meta.url).href;
     try {
-      for (let seed = 1; seed <= (IS_SOAK ? 200 : cluster.isInProcess ? 2 : 3); seed++) {
+      for (const seed of drawSeeds(cluster.isInProcess ? 2 : 3)) {
         const schema = await describeModels(randomModels(randomIntegers(seed)), db);
         const source = modelSource(schema).replace("@groundwork/std/orm", module);
         const file = `${folder}/models_${seed}.ts`;
@@ -186,16 +182,16 @@ async function countRows(db: Database, target: SchemaDescription): Promise<[stri
 }
 
 serverTest(
-  "Random pairs of schemas on PostgreSQL: the difference makes the target, rows stay",
+  "Random pairs of schemas on PostgreSQL: the difference makes the target, rows stay (seeded)",
   async () => {
     await using db = open(await cluster.createDatabase());
-    const pairs = cluster.isInProcess ? ENGINE_PAIRS : PAIRS;
-    for (let seed = 1; seed <= pairs; seed++) {
+    for (const seed of drawSeeds(cluster.isInProcess ? 1 : 8)) {
       const pick = randomIntegers(seed);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await fillModels(db, before);
       const source = await introspect(db);
       const target = await describeModels(after, db);
+      if (IS_SHORT_FORM) assert(fingerprint(source) !== fingerprint(target), `seed ${seed}`);
       const up = migrationText(await diffSchemas(source, target, {}, db));
       try {
         await migrateUp(db, [{ name: "0001", up, down: "" }], { allowLoss: true });
@@ -212,10 +208,10 @@ serverTest(
 );
 
 serverTest(
-  "A migration on PostgreSQL whose client is lost at any statement leaves nothing, and the next run goes on",
+  "A migration on PostgreSQL whose client is lost at any statement leaves nothing, and the next run goes on (seeded)",
   async () => {
     const url = await cluster.createDatabase();
-    for (let seed = 1; seed <= KILLED_PAIRS; seed++) {
+    for (const seed of drawSeeds(1)) {
       const pick = randomIntegers(seed * 31);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await using db = open(url);
@@ -223,6 +219,7 @@ serverTest(
       const source = await introspect(db);
       const target = await describeModels(after, db);
       const { statements, losses } = await diffSchemas(source, target, {}, db);
+      if (IS_SHORT_FORM) assertGreater(statements.length, 1);
       const first = cluster.isInProcess ? statements.length : 0;
       for (let stop = first; stop <= statements.length; stop++) {
         const cut = statements.toSpliced(stop, 0, "SELECT pg_terminate_backend(pg_backend_pid())");

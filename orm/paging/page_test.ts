@@ -1,6 +1,7 @@
 // Slow: it walks through many orders, also on the SQL engine.
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import * as orm from "../mod.ts";
 import { asc, count, DatabaseError, desc, eq, integer, sql, table, text } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -67,12 +68,11 @@ async function walk<Row>(
   return pages.flatMap((page) => page.rows);
 }
 
-databaseTest("`page()` gives the rows of `find()` in orders of every kind", async (db) => {
-  const random = new Random(1);
+async function checkOrders(db: orm.Database, seed: number): Promise<void> {
+  const random = new Random(seed);
   const pick = <T>(items: readonly T[]) => random.pick(items);
   const names = Object.keys(KINDS);
   const valueOf = (name: string) => pick([...KINDS[name]![1], ...name === "always" ? [] : [null]]);
-  await db.createTable(things);
   await db.insert(things).values(
     Array.from(
       { length: 16 },
@@ -90,12 +90,21 @@ databaseTest("`page()` gives the rows of `find()` in orders of every kind", asyn
       const query = db.select().from(things).orderBy(...orders);
       const tie = orders.at(-1)!.direction === "ASC" ? asc(things.id) : desc(things.id);
       const expected = await query.orderBy(...orders, tie).find();
+      assertEquals(expected.length, 16);
       assertEquals(
         await walk((options) => query.page(options), pick([2, 5])),
         expected,
         `${chosen}`,
       );
     }
+  }
+}
+
+databaseTest("`page()` gives the rows of `find()` in orders of every kind (seeded)", async (db) => {
+  await db.createTable(things);
+  for (const seed of drawSeeds(1)) {
+    await checkOrders(db, seed);
+    await db.delete(things).all();
   }
 });
 

@@ -2,8 +2,8 @@ import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/asse
 import { delay } from "@std/async";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { DatabaseError } from "../errors.ts";
 import { fakeServer, join, message, WELCOME } from "./_test_server.ts";
 import { PostgresConnection } from "./connection.ts";
@@ -283,8 +283,7 @@ ifAllowed.test("a loss tells whether the statement was sent, was a commit, and m
   assertEquals(await lose(["DELETE FROM t"], "T"), [harmless]);
 });
 
-ifAllowed.test("random damage to a server's bytes gives errors of the database and nothing else", async () => {
-  const seed = chooseSeed();
+async function checkDamagedAnswers(seed: number): Promise<void> {
   const random = randomIntegers(seed);
   const rows = join(...Array.from({ length: 20 }, () => ROW));
   const whole = join(WELCOME, DESCRIPTION, rows, COMPLETE, READY);
@@ -303,7 +302,7 @@ ifAllowed.test("random damage to a server's bytes gives errors of the database a
     await client.connection.closeWrite().catch(() => {});
     await client.receive();
   });
-  for (let i = 0; i < (IS_SOAK ? 20_000 : rounds(150)); i++) {
+  for (let i = 0; i < rounds(150); i++) {
     try {
       const connection = await PostgresConnection.connect({
         port: server.port,
@@ -323,4 +322,8 @@ ifAllowed.test("random damage to a server's bytes gives errors of the database a
   }
   await server.close();
   assert(outcomes.has("ConnectionLostError"), `seed ${seed}`);
+}
+
+ifAllowed.test("random damage to a server's bytes gives errors of the database and nothing else (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await checkDamagedAnswers(seed);
 });

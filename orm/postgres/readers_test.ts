@@ -1,6 +1,6 @@
-import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf } from "./_bytes.ts";
 import { readArrayText } from "./array_text.ts";
@@ -15,22 +15,25 @@ function readableTypes(): number[] {
   return Array.from({ length: 7_000 }, (_, oid) => oid).filter((oid) => registry.info(oid));
 }
 
-Deno.test("random bytes and texts read as some value or as a `DatabaseError`, for every type", () => {
-  const seed = chooseSeed();
+function checkReaders(seed: number): void {
   const random = randomIntegers(seed);
   const catalog = catalogOf(new TypeRegistry());
   const alphabet = '{}[](),"\\ 0123456789-+:.TZPYMDHSNULinfytaxBC/;';
+  const counts = { read: 0, refused: 0 };
   const attempt = (what: string, run: () => unknown) => {
     try {
       run();
+      counts.read++;
     } catch (error) {
       assertInstanceOf(error, DatabaseError, `seed ${seed}, ${what}: ${error}`);
+      counts.refused++;
     }
   };
+
   for (const oid of readableTypes()) {
     for (const mode of ["bigint", "number", "mixed"] as const) {
       const reader = catalog.reader(oid, mode);
-      for (let i = 0; i < (IS_SOAK ? 600 : 10); i++) {
+      for (let i = 0; i < 10; i++) {
         const bytes = new Uint8Array(random(60));
         for (let j = 0; j < bytes.length; j++) {
           // Small numbers, since lengths and counts are.
@@ -45,6 +48,11 @@ Deno.test("random bytes and texts read as some value or as a `DatabaseError`, fo
       }
     }
   }
+  assert(counts.read > 100 && counts.refused > 100, JSON.stringify(counts));
+}
+
+Deno.test("random bytes and texts read as some value or as a `DatabaseError`, for every type (seeded)", () => {
+  for (const seed of drawSeeds(1)) checkReaders(seed);
 });
 
 Deno.test("`readArrayText()` refuses what is no array", () => {

@@ -1,12 +1,14 @@
 // @ts-nocheck Expressions are made at run time.
 import { assert, assertEquals } from "@std/assert";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { memory, postgres, raw } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { fill, isRefusal, outcomeOf, POSITIONS, TYPES } from "../testdata/plain_expressions.ts";
 
-const CASES = IS_SOAK ? 4_000 : 120;
+const EXPRESSIONS_PER_SEED = 120;
+/** Among fewer expressions of fresh seeds, the share may be missed by chance. */
+const MIN_SAMPLE = 1_000;
 const MIN_AGREED_SHARE = 1 / 3;
 /** The operators that SQLite can parse. */
 const OPERATORS = /^(?:[-+*/%=]|[<>]=?|<>|\|\||->>?)$/;
@@ -88,43 +90,53 @@ function drawExpression(pick, forms, type, depth, hasColumns) {
   }));
 }
 
+/** Compares the expressions of a seed, and returns their descriptions by verdict. */
+async function compareExpressions(seed, { lite, server, forms }) {
+  const random = randomIntegers(seed);
+  const pick = (list) => list[random(Math.max(1, list.length))];
+  const found = { agreed: [], refused: [], differed: [] };
+  for (let count = 0; count < EXPRESSIONS_PER_SEED;) {
+    const [position, run] = pick(Object.entries(POSITIONS));
+    const type = CONDITIONS.includes(position) ? "bool" : pick([...Object.keys(TYPES), "numeric"]);
+    const text = drawExpression(pick, forms, type, pick([1, 1, 2, 2, 3]), position !== "default");
+    const isStored = ["set", "generated", "default"].includes(position);
+    const target = isStored ? pick(TYPES[type].targets) : TYPES[type].targets[0];
+    if (!TOUCHES.test(text)) continue;
+
+    const theirs = await outcomeOf(() => run(server, text, target));
+    if (theirs.error !== undefined) continue;
+    const ours = await outcomeOf(() => run(lite, text, target));
+    // SQLite's own error names a function that it has for queries alone.
+    const isRefused = isRefusal(ours) || /no such function/.test(ours.text);
+    found[ours.text === theirs.text ? "agreed" : isRefused ? "refused" : "differed"].push(
+      `${position} as ${target().definition.kind}: ${text}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`,
+    );
+    count++;
+  }
+  return found;
+}
+
 postgresTest(
-  "Random plain SQL gives PostgreSQL's result on SQLite, or is refused by name",
+  "Random plain SQL gives PostgreSQL's result on SQLite, or is refused by name (seeded)",
   async () => {
     await using lite = memory({ exact: true });
     await using server = postgres(await cluster.createDatabase(), { prepare: false });
     await Promise.all([fill(lite), fill(server)]);
     const forms = await formsOf(server, lite);
 
-    const seed = chooseSeed();
-    const random = randomIntegers(seed);
-    const pick = (list) => list[random(Math.max(1, list.length))];
-    const found = { agreed: [], refused: [], differed: [] };
-    for (let count = 0; count < CASES;) {
-      const [position, run] = pick(Object.entries(POSITIONS));
-      const type = CONDITIONS.includes(position)
-        ? "bool"
-        : pick([...Object.keys(TYPES), "numeric"]);
-      const text = drawExpression(pick, forms, type, pick([1, 1, 2, 2, 3]), position !== "default");
-      const isStored = ["set", "generated", "default"].includes(position);
-      const target = isStored ? pick(TYPES[type].targets) : TYPES[type].targets[0];
-      if (!TOUCHES.test(text)) continue;
-
-      const theirs = await outcomeOf(() => run(server, text, target));
-      if (theirs.error !== undefined) continue;
-      const ours = await outcomeOf(() => run(lite, text, target));
-      // SQLite's own error names a function that it has for queries alone.
-      const isRefused = isRefusal(ours) || /no such function/.test(ours.text);
-      found[ours.text === theirs.text ? "agreed" : isRefused ? "refused" : "differed"].push(
-        `${position} as ${target().definition.kind}: ${text}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`,
-      );
-      count++;
+    const total = { compared: 0, agreed: 0 };
+    for (const seed of drawSeeds(1)) {
+      const { agreed, differed } = await compareExpressions(seed, { lite, server, forms });
+      const shortest = differed.sort((a, b) => a.indexOf("\n") - b.indexOf("\n")).slice(0, 50);
+      assertEquals(differed.length, 0, `seed ${seed}\n${shortest.join("\n")}`);
+      total.compared += EXPRESSIONS_PER_SEED;
+      total.agreed += agreed.length;
     }
 
-    const counts = Object.entries(found).map(([verdict, { length }]) => `${length} ${verdict}`);
-    console.log(`seed ${seed}, ${forms.length} forms: ${counts.join(", ")}`);
-    const shortest = found.differed.sort((a, b) => a.indexOf("\n") - b.indexOf("\n")).slice(0, 50);
-    assertEquals(found.differed.length, 0, `seed ${seed}\n${shortest.join("\n")}`);
-    assert(found.agreed.length >= CASES * MIN_AGREED_SHARE, `seed ${seed}: ${counts}`);
+    const figures = `${forms.length} forms: ${total.agreed} of ${total.compared} agreed`;
+    console.log(figures);
+    if (IS_SHORT_FORM || total.compared >= MIN_SAMPLE) {
+      assert(total.agreed >= total.compared * MIN_AGREED_SHARE, figures);
+    }
   },
 );

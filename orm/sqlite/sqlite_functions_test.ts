@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { decimalKey, DecimalSum, writeDecimal } from "../_decimal.ts";
 import { like } from "./sqlite_functions.ts";
 import { integer, json, jsonContains, memory, numeric, sql, sum, table } from "../mod.ts";
@@ -25,27 +26,29 @@ Deno.test("`writeDecimal()` writes decimals as PostgreSQL prints them", () => {
   for (const [given, expected] of cases) assertEquals(writeDecimal(given), expected, given);
 });
 
-Deno.test("`decimalKey()` sorts as the numbers do, and is the same for equal ones", () => {
-  const pick = randomIntegers(7);
-  const digits = (count: number) => Array.from({ length: count }, () => pick(10)).join("");
-  const decimals = Array.from({ length: 400 }, () => {
-    const whole = digits(pick(25));
-    const fraction = digits(pick(20)) + "0".repeat(pick(3));
-    return `${pick(2) === 0 ? "-" : ""}${whole || "0"}${fraction === "" ? "" : `.${fraction}`}`;
-  }).concat("0", "-0.0", "1", "1.00", "-1", "-1.0", "10", "9.999", "-10", "-9.999");
-  const units = (text: string) => {
-    const [whole, fraction = ""] = text.split(".");
-    return BigInt(whole!.replace("-", "") + fraction.padEnd(30, "0")) *
-      (text.startsWith("-") ? -1n : 1n);
-  };
-  const all = decimals.map((text) => [text, units(text), decimalKey(text)] as const);
-  for (const [a, x, m] of all) {
-    for (const [b, y, n] of all) {
-      assertEquals(
-        Math.sign(Number(x > y) - Number(x < y)),
-        m > n ? 1 : m < n ? -1 : 0,
-        `${a} ${b}`,
-      );
+Deno.test("`decimalKey()` sorts as the numbers do, and is the same for equal ones (seeded)", () => {
+  for (const seed of drawSeeds([7])) {
+    const pick = randomIntegers(seed);
+    const digits = (count: number) => Array.from({ length: count }, () => pick(10)).join("");
+    const decimals = Array.from({ length: 400 }, () => {
+      const whole = digits(pick(25));
+      const fraction = digits(pick(20)) + "0".repeat(pick(3));
+      return `${pick(2) === 0 ? "-" : ""}${whole || "0"}${fraction === "" ? "" : `.${fraction}`}`;
+    }).concat("0", "-0.0", "1", "1.00", "-1", "-1.0", "10", "9.999", "-10", "-9.999");
+    const units = (text: string) => {
+      const [whole, fraction = ""] = text.split(".");
+      return BigInt(whole!.replace("-", "") + fraction.padEnd(30, "0")) *
+        (text.startsWith("-") ? -1n : 1n);
+    };
+    const all = decimals.map((text) => [text, units(text), decimalKey(text)] as const);
+    for (const [a, x, m] of all) {
+      for (const [b, y, n] of all) {
+        assertEquals(
+          Math.sign(Number(x > y) - Number(x < y)),
+          m > n ? 1 : m < n ? -1 : 0,
+          `${a} ${b}`,
+        );
+      }
     }
   }
 });

@@ -1,12 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 /**
  * Several callers share our pools while schemas and sessions change. Each must get what it gets
- * alone from `pg` on a twin database, or an error that names the option. `soak` runs 2,000 cases.
+ * alone from `pg` on a twin database, or an error that names the option.
  */
 import { assert, assertEquals } from "@std/assert";
 import pg from "npm:pg@8.16.3";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { join, open, raw, sql } from "../mod.ts";
 import { cluster } from "../postgres/_test_cluster.ts";
@@ -14,20 +14,21 @@ import { directAndPooledTest } from "../postgres/_test_pooled.ts";
 import { StoppedClock } from "../postgres/_test_waits.ts";
 import { PostgresPool } from "../postgres/mod.ts";
 
-const CASES = IS_SOAK ? 2_000 : 40;
-/** Each part has its own databases, whose catalogs would otherwise fill with dead rows. */
-const CASES_PER_TEST = 250;
+/** After this many cases the tables are made anew, since dropped columns count toward a limit. */
+const CASES_PER_TABLE = 250;
 const CALLERS = 6;
 const OUT_OF_RANGE = "22003";
 
+const TABLES = `
+  CREATE TABLE t (id int, v text);
+  CREATE TABLE operands (v text);
+  CREATE TABLE tenant.t (id int, v text)`;
 const SETUP = `
   CREATE EXTENSION citext SCHEMA pg_catalog;
   CREATE SCHEMA tenant;
   CREATE TYPE mood AS ENUM ('t', 'abc');
   CREATE TYPE tenant.mood AS ENUM ('abc', 't');
-  CREATE TABLE t (id int, v text);
-  CREATE TABLE operands (v text);
-  CREATE TABLE tenant.t (id int, v text);
+  ${TABLES};
   CREATE FUNCTION enter() RETURNS text LANGUAGE sql
     AS $$ SELECT set_config('search_path', 'tenant', false) $$;
   CREATE PROCEDURE visit() LANGUAGE sql AS $$ SELECT enter() $$`;
@@ -250,39 +251,42 @@ async function runCase(seed, { clients, admin, twin, catalog, seen }) {
   }
 }
 
-const firstSeed = chooseSeed();
+async function renewTables(connection) {
+  await connection.query(`DROP TABLE t, operands, tenant.t; ${TABLES}`);
+  await connection.query("VACUUM");
+}
+
 let catalog;
 
-for (let start = 0; start < CASES; start += CASES_PER_TEST) {
-  const end = Math.min(CASES, start + CASES_PER_TEST);
+directAndPooledTest("random callers agree with pg (seeded)", async (url, directUrl) => {
+  using _warnings = collectWarnings();
+  // Statements expire only between cases.
+  using clock = new StoppedClock();
+  await using admin = await connectPg(directUrl);
+  await using twin = await connectPg(await cluster.createDatabase());
+  await Promise.all([admin.query(SETUP), twin.query(SETUP)]);
+  catalog ??= await readCatalog(twin);
 
-  directAndPooledTest(`cases ${start + 1} to ${end} agree with pg`, async (url, directUrl) => {
-    using _warnings = collectWarnings();
-    // Statements expire only between cases.
-    using clock = new StoppedClock();
-    await using admin = await connectPg(directUrl);
-    await using twin = await connectPg(await cluster.createDatabase());
-    await Promise.all([admin.query(SETUP), twin.query(SETUP)]);
-    catalog ??= await readCatalog(twin);
+  // The ORM would choose another style than the one in which the twin prints intervals.
+  const settings = { IntervalStyle: "postgres" };
+  await using db = open(url, { maxConnections: 1, postgres: { settings } });
+  await using pool = new PostgresPool(url, { max: 2 });
+  await using single = new PostgresPool(url, { max: 1 });
+  const seen = { public: 0, tenant: 0, refused: 0, sessionChanges: 0, operations: 0, retried: 0 };
+  let cases = 0;
+  for (const seed of drawSeeds(40)) {
+    clock.advance(1_001);
+    await runCase(seed, { clients: clientsOf(db, pool), admin, twin, catalog, seen });
+    await compareOperations(seed, { single, admin, catalog, seen });
+    if (++cases % CASES_PER_TABLE === 0) await Promise.all([admin, twin].map(renewTables));
+  }
+  if (!IS_SHORT_FORM && cases < CASES_PER_TABLE) return;
 
-    // The ORM would choose another style than the one in which the twin prints intervals.
-    const settings = { IntervalStyle: "postgres" };
-    await using db = open(url, { maxConnections: 1, postgres: { settings } });
-    await using pool = new PostgresPool(url, { max: 2 });
-    await using single = new PostgresPool(url, { max: 1 });
-    const seen = { public: 0, tenant: 0, refused: 0, sessionChanges: 0, operations: 0, retried: 0 };
-    for (let at = start; at < end; at++) {
-      clock.advance(1_001);
-      await runCase(firstSeed + at, { clients: clientsOf(db, pool), admin, twin, catalog, seen });
-      await compareOperations(firstSeed + at, { single, admin, catalog, seen });
-    }
-
-    // A retry proves that a cached statement met a new schema. Behind a pooler none is cached.
-    const { retried, ...reached } = seen;
-    assert(Object.values(reached).every((count) => count > 0), Deno.inspect(seen));
-    assert(url !== directUrl || retried > 0);
-  });
-}
+  // A retry proves that a cached statement met a new schema. Behind a pooler none is cached.
+  const { retried, ...reached } = seen;
+  assert(Object.values(reached).every((count) => count > 0), Deno.inspect(seen));
+  assert(url !== directUrl || retried > 0);
+});
 
 directAndPooledTest("an operator takes a parameter as its column's new type", async (url) => {
   using _clock = new StoppedClock();

@@ -75,8 +75,13 @@ async function onPostgres(url: string, steps: string[]): Promise<Outcome[]> {
 }
 
 /** Compares a script's outcomes. It empties the schema `public` of the database at `url`. */
-export async function compareScript(url: string, steps: string[]): Promise<Difference | undefined> {
+export async function compareScript(
+  url: string,
+  steps: string[],
+  counts = { successes: 0 },
+): Promise<Difference | undefined> {
   const [expected, actual] = await Promise.all([onPostgres(url, steps), onEngine(steps)]);
+  counts.successes += expected.filter(([tag]) => !tag?.startsWith("ERROR")).length;
   return firstDifference(expected, actual);
 }
 

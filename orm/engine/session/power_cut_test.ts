@@ -1,7 +1,8 @@
 // Slow: it opens a store again after each of many faults.
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
 import { valuesOf } from "../_test_helpers.ts";
@@ -64,9 +65,9 @@ async function history(files: MemoryFileSystem, seed: number, steps: number) {
   return { commits, compactions: folderOf(db).pager.current.number - 1 };
 }
 
-Deno.test("a power cut at any step loses no acknowledged commit, and leaves no part of one", async () => {
+Deno.test("a power cut at any step loses no acknowledged commit, and leaves no part of one (seeded)", async () => {
   let [cuts, compacted] = [0, 0];
-  for (let seed = 1; cuts < (IS_SOAK ? 10_000 : 40); seed++) {
+  for (const seed of drawSeeds(3)) {
     const files = new MemoryFileSystem(), random = randomIntegers(seed);
     const { commits, compactions } = await history(files, seed, IS_SOAK ? 40 : 20);
     compacted += compactions;
@@ -82,16 +83,20 @@ Deno.test("a power cut at any step loses no acknowledged commit, and leaves no p
       assertEquals(await db.verify(), [], where);
     }
   }
-  assert(compacted > 0);
+  if (IS_SHORT_FORM || cuts >= 1_000) {
+    assert(cuts >= 30 && compacted > 0, `${cuts} cuts, ${compacted} compactions`);
+  }
 });
 
-ifAllowed.test("a power cut at any step of the conversion of format 5 loses nothing", async () => {
-  const files = new MemoryFileSystem(), random = randomIntegers(5);
+ifAllowed.test("a power cut at any step of the conversion of format 5 loses nothing (seeded)", async () => {
+  const files = new MemoryFileSystem();
   await restore(FOLDER, "format_5.tsv", { fileSystem: files });
   const start = files.changes;
   await (await openOn(files)).close();
+  assertGreater(files.changes, start);
 
-  for (let round = 0; round < (IS_SOAK ? 20 : 1); round++) {
+  for (const seed of drawSeeds([5])) {
+    const random = randomIntegers(seed);
     for (let at = start; at <= files.changes; at++) {
       await using db = await openOn(files.crash(random, at));
       const found = await valuesOf(
@@ -101,13 +106,13 @@ ifAllowed.test("a power cut at any step of the conversion of format 5 loses noth
       );
       await using other = db.session({ database: "other" });
       found.push(...await valuesOf(other, "insert into u default values; table u"));
-      assertEquals(found, [63, 441, 69, 29, "abc", 1, 2], `round ${round}, cut ${at}`);
+      assertEquals(found, [63, 441, 69, 29, "abc", 1, 2], `seed ${seed}, cut ${at}`);
     }
   }
 });
 
-Deno.test("a disk that is full from any call on refuses writes, loses nothing and resumes", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 500 : 4); seed++) {
+Deno.test("a disk that is full from any call on refuses writes, loses nothing and resumes (seeded)", async () => {
+  for (const seed of drawSeeds(4)) {
     const files = new MemoryFileSystem({ record: false }), random = randomIntegers(seed);
     const db = await openOn(files);
     await db.query(SCHEMA);
