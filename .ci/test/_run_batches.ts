@@ -7,9 +7,10 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { ROOT } from "../_project.ts";
 import type { Timing } from "./_durations.ts";
-import { DEADLINES_MS, type Kind } from "./_kinds.ts";
+import type { Kind } from "./_kinds.ts";
 import { type Batch, isSlow, PROCESSES } from "./_plan.ts";
 import { type Case, count, line, readReport } from "./_report.ts";
+import { deadlineMsOf } from "./_seeded.ts";
 import type { Order } from "./soak/order.ts";
 
 export interface RunOptions {
@@ -127,7 +128,7 @@ export async function runBatch(
   }).spawn();
   const output = isVerbose
     ? ""
-    : await watch(child, order?.deadlineMs ?? DEADLINES_MS[kind], batch);
+    : await watch(child, order?.deadlineMs ?? deadlineMsOf(kind), batch);
   const { success } = await child.status;
 
   const cases = readReport(Deno.readTextFileSync(reportPath));

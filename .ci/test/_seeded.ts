@@ -1,6 +1,6 @@
-/** Watches a test's loop over seeds, inside its process. */
-import { superviseSeeds, type Supervisor } from "../../_internal/testing/seeds.ts";
-import { SEEDED_MARK } from "./_kinds.ts";
+/** What the runner does differently for generators. */
+import { IS_SHORT_FORM, superviseSeeds, type Supervisor } from "../../_internal/testing/seeds.ts";
+import { DEADLINES_MS, type Kind, SEEDED_MARK } from "./_kinds.ts";
 
 /**
  * Runs a test, and fails it unless its mark and its loop agree. `soak` finds generators by the mark,
@@ -27,4 +27,9 @@ export async function watchSeeds(
         "needs exactly one, and no other test may have any.",
     );
   }
+}
+
+/** Named seeds and full sizes may take hours, whichever task runs them. */
+export function deadlineMsOf(kind: Kind): number {
+  return DEADLINES_MS[IS_SHORT_FORM ? kind : "soak"];
 }

@@ -14,7 +14,6 @@ import { examplesOf } from "./_examples.ts";
 import { ROOT } from "../_project.ts";
 import { definitionOf } from "./_definition.ts";
 import {
-  DEADLINES_MS,
   DENO_MARK,
   E2E_FILE,
   E2E_MARK,
@@ -23,7 +22,7 @@ import {
   QUICK_MARK,
   SOAK_MARK,
 } from "./_kinds.ts";
-import { watchSeeds } from "./_seeded.ts";
+import { deadlineMsOf, watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";
 import { isOrdered, type Order } from "./soak/order.ts";
 
@@ -66,7 +65,7 @@ function useExecutable(path: string): void {
 function add(file: string, { name, fn, ...options }: Deno.TestDefinition): void {
   const executable = executableOf(file, name);
   register({
-    timeout: Math.ceil(order?.deadlineMs ?? DEADLINES_MS[kind]),
+    timeout: Math.ceil(order?.deadlineMs ?? deadlineMsOf(kind)),
     ...options,
     ...name.includes(SOAK_MARK) && kind !== "soak" && kind !== "file" && { ignore: true },
     name: `${file}: ${name}`,

@@ -6,6 +6,9 @@ import { listFiles, ROOT } from "../_project.ts";
 interface Job {
   "continue-on-error"?: boolean;
   env?: Record<string, string>;
+  if?: string;
+  needs?: string[];
+  strategy?: { matrix: unknown };
   secrets?: string;
   steps?: { run?: string; uses?: string }[];
   uses?: string;
@@ -40,4 +43,15 @@ Deno.test("a workflow that calls another passes on the secret of the old history
   const callers = jobs.filter(({ uses }) => uses !== undefined);
   assert(callers.length > 0);
   for (const { name, secrets } of callers) assertEquals(secrets, "inherit", name);
+});
+
+Deno.test("publication needs a soak of every folder that has tests", () => {
+  const job = (name: string) => jobs.find((other) => other.name === `.github/workflows/${name}`)!;
+  assert(job("publish.yml: publish").needs?.includes("soak"));
+  assertEquals(job("publish.yml: publish").if, undefined);
+  assertEquals(job("publish.yml: soak").uses, "./.github/workflows/soak.yml");
+
+  const soaked = JSON.stringify(job("soak.yml: soak").strategy).split(/[" ]/);
+  const tests = listFiles().filter((path) => path.endsWith("_test.ts"));
+  assertEquals(tests.filter((path) => !soaked.includes(path.split("/")[0]!)), []);
 });

@@ -10,29 +10,10 @@ defaults:
     shell: bash # with pipefail
 jobs:
   # Neither publication can be undone, so all that can fail comes before both.
-  stages:
-    uses: ./.github/workflows/ci.yml
-    with:
-      full: true
+  # The soak includes CI in full, and the previous release's tests.
+  soak:
+    uses: ./.github/workflows/soak.yml
     secrets: inherit
-
-  compatibility:
-    runs-on: ubuntu-latest
-    container:
-      image: node:22-bookworm
-      options: --privileged --init
-    timeout-minutes: 75
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # for the previous release's tests
-          persist-credentials: false # they would replace those for the old history
-      - uses: ./.github/actions/set_up
-        with:
-          programs: tests
-          history: ${{ secrets.HISTORY_URL }}
-      - run: npx -y deno@2.9.6 task script .ci/compatibility/run.ts | tee "$RUNNER_TEMP/output"
-      - run: npx -y deno@2.9.6 task script .ci/test/check_skips.ts "$RUNNER_TEMP/output"
 
   check:
     runs-on: ubuntu-latest
@@ -68,7 +49,7 @@ jobs:
   # written, each publication is tried five times whatever the other registry has answered, and a
   # version that is there already is left alone: running the job again completes the release.
   publish:
-    needs: [stages, compatibility, check]
+    needs: [soak, check]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

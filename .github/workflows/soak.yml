@@ -3,6 +3,10 @@ on:
   schedule:
     - cron: "17 2 * * 0" # Sundays
   workflow_dispatch:
+  workflow_call:
+    secrets:
+      HISTORY_URL:
+        description: See docs/contributing/releasing.md
 permissions:
   contents: read
 defaults:
@@ -13,12 +17,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        module: [_internal, parser, web, kv, rpc, raft, cache, orm, bench, .ci]
+        module: [_internal, parser, web, kv, rpc, raft, cache, orm, git, bench, .ci]
         # A job may take six hours.
         include:
-          - module: git --shard=1/2
-          - module: git --shard=2/2
-          - module: git --only=node,release,plain
           - module: cloud --shard=1/3
           - module: cloud --shard=2/3
           - module: cloud --shard=3/3

@@ -1,0 +1,98 @@
+// @ts-nocheck: tests need no type annotations
+// Needs Deno: it starts the runner of the tests.
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { join } from "@std/path";
+import { cpSync } from "node:fs";
+import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { ROOT } from "../../_project.ts";
+import { secondsFor } from "./shares.ts";
+
+const HEADER = `import { drawSeeds } from "../_internal/testing/seeds.ts";
+const note = (name, text) => Deno.writeTextFileSync(name, text + "\\n", { append: true });`;
+
+/** A project with the real runner and one test file. */
+function project() {
+  const folder = temporaryFolder();
+  for (const path of [".ci", "_internal", "cloud/stack/program.ts", "deno.json"]) {
+    cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
+  }
+  Deno.mkdirSync(join(folder.path, "kv"));
+
+  return {
+    [Symbol.dispose]: () => folder[Symbol.dispose](),
+    notes: (name) => Deno.readTextFileSync(join(folder.path, name)).trim().split("\n"),
+    async soak(source, ...flags) {
+      Deno.writeTextFileSync(join(folder.path, "kv/a_test.ts"), HEADER + source);
+      const std = STD_FLAGS.filter((flag) => flag.startsWith("--import-map="));
+      const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+        args: [
+          "run",
+          "-A",
+          ...std,
+          ".ci/test/soak.ts",
+          ...std,
+          "kv",
+          "--minutes",
+          "0.0001",
+          ...flags,
+        ],
+        cwd: folder.path,
+      }).output();
+      return { code, out: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
+    },
+  };
+}
+
+Deno.test("generators share exactly the minutes, and a store's gets the most", () => {
+  const files = ["kv/a_test.ts", "kv/a_test.ts", "web/a_test.ts", "git/tests/life_e2e_test.ts"];
+  assertEquals(files.map((file) => secondsFor(file, files, 10)), [180, 180, 60, 180]);
+});
+
+Deno.test("`soak` reports cases, failures and skips, and resumes at the seed that failed", async () => {
+  using clone = project();
+  const source = (fails) => `
+    Deno.test("sound (seeded)", () => { for (const seed of drawSeeds(1)) note("sound", seed); });
+    Deno.test("it's faulty (seeded)", () => {
+      for (const seed of drawSeeds(1)) {
+        note("faulty", seed);
+        if (${fails}) throw new Error("wrong");
+      }
+    });
+    Deno.test("absent (seeded) (needs a peer)", { ignore: true }, () => {});
+    Deno.test("large (soak)", () => note("large", "ran"));`;
+
+  const first = await clone.soak(source(true), "--only=full");
+  assertEquals(first.code, 1, first.out);
+  const [sound, [seed]] = [clone.notes("sound"), clone.notes("faulty")];
+  assert(seed !== sound[0]);
+  assertMatch(first.out, new RegExp(`ok +${sound.length} +\\d+ +${sound[0]} +kv/a_test.ts: sound`));
+  assertStringIncludes(
+    first.out,
+    `SEEDS=${seed} deno task test kv/a_test.ts --filter 'it'\\''s faulty (seeded)'`,
+  );
+  assertStringIncludes(first.out, "skipped: kv/a_test.ts: absent");
+  assertStringIncludes(first.out, "Parts that did not run: node, release, plain.");
+
+  const second = await clone.soak(source(false), "--only=full", "--resume");
+  assertEquals(second.code, 0, second.out);
+  assertEquals(clone.notes("faulty")[1], seed);
+  assertEquals([clone.notes("sound"), clone.notes("large")], [sound, ["ran"]]);
+});
+
+Deno.test("`soak` fails a generator that dies, and a loop over seeds without the mark", async () => {
+  using clone = project();
+  const source = `
+    Deno.test("unmarked", () => { for (const seed of drawSeeds(1)) break; });
+    Deno.test("dies (seeded)", () => {
+      for (const seed of drawSeeds(1)) {
+        note("dies", seed);
+        Deno.kill(Deno.pid, "SIGKILL");
+      }
+    });`;
+
+  const { code, out } = await clone.soak(source, "--only=full");
+  assertEquals(code, 1, out);
+  assertStringIncludes(out, `GROUNDWORK_SEEDS=${clone.notes("dies")[0]}- deno task test`);
+  assertStringIncludes(out, "failed: kv/a_test.ts: unmarked");
+});
