@@ -4,7 +4,8 @@ import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import * as orm from "../mod.ts";
 import { COLUMNS, declareAll, rowsOf } from "../testdata/expression_columns.ts";
@@ -16,8 +17,10 @@ import {
   WINDOW_FUNCTIONS,
 } from "../testdata/random_expressions.ts";
 
-const CASES_PER_FUNCTION = IS_SOAK ? 50 : 4;
+const CASES_PER_FUNCTION = IS_SOAK ? 12 : 4;
 const MIN_COMPILED_SHARE = 3 / 4;
+/** Among fewer expressions of fresh seeds, a function or the share may be missed by chance. */
+const MIN_SAMPLE = 3_000;
 const FUNCTIONS = { ...SCALARS, ...AGGREGATES, ...WINDOW_FUNCTIONS };
 const NAMES = Object.keys(COLUMNS);
 const FRAMES = [
@@ -133,11 +136,8 @@ async function typeErrorsOf(lines) {
   return new Map(Array.from(errors, ({ groups }) => [groups.line - 1, groups.message]));
 }
 
-ifAllowed.test("The values of random expressions fit their types", async () => {
-  await using db = orm.memory({ exact: true });
-  await fill(db);
-
-  const seed = chooseSeed();
+/** Checks the expressions of a seed. Returns those that ran, and those that also compiled. */
+async function checkExpressions(db, seed) {
   const random = randomIntegers(seed);
   const lines = [...PRELUDE];
   const cases = [];
@@ -170,8 +170,24 @@ ifAllowed.test("The values of random expressions fit their types", async () => {
     `seed ${seed}: ${compiled.length} of ${cases.length} compiled, ${wrong.length} wrong`,
   );
   assertEquals(wrong.length, 0, `seed ${seed}\n${wrong.slice(0, 30).join("\n")}`);
+  return { cases, compiled };
+}
 
-  const reached = new Set(compiled.map(({ name }) => name));
-  assertEquals(Object.keys(FUNCTIONS).filter((name) => !reached.has(name)), [], `seed ${seed}`);
-  assert(compiled.length >= cases.length * MIN_COMPILED_SHARE, `seed ${seed}`);
+ifAllowed.test("The values of random expressions fit their types (seeded)", async () => {
+  await using db = orm.memory({ exact: true });
+  await fill(db);
+
+  const missed = new Set(Object.keys(FUNCTIONS));
+  const total = { cases: 0, compiled: 0 };
+  for (const seed of drawSeeds(1)) {
+    const { cases, compiled } = await checkExpressions(db, seed);
+    for (const { name } of compiled) missed.delete(name);
+    total.cases += cases.length;
+    total.compiled += compiled.length;
+  }
+
+  if (IS_SHORT_FORM || total.cases >= MIN_SAMPLE) {
+    assertEquals([...missed], []);
+    assert(total.compiled >= total.cases * MIN_COMPILED_SHARE, JSON.stringify(total));
+  }
 });

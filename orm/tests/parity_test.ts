@@ -1,5 +1,5 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import {
   alias,
   and,
@@ -742,15 +742,19 @@ serverTest(
   },
 );
 
-postgresTest("Random queries give the same on SQLite and PostgreSQL", async () => {
+postgresTest("Random queries give the same on SQLite and PostgreSQL (seeded)", async () => {
   await using one = memory();
   await using two = open(await cluster.createDatabase());
   await fillSample(one, 5, 60);
   await fillSample(two, 5, 60);
-  const queries = IS_SOAK ? 5_000 : 80;
-  for (let seed = 1; seed <= queries; seed++) {
+
+  let withRows = 0;
+  for (const seed of drawSeeds(80)) {
     const [expected, actual] = [randomQuery(one, seed), randomQuery(two, seed)];
     const where = `seed ${seed}: ${expected.compile().text}`;
-    assertEquals(await actual.find(), await expected.find(), where);
+    const rows = await expected.find();
+    assertEquals(await actual.find(), rows, where);
+    if (rows.length > 0) withRows++;
   }
+  if (IS_SHORT_FORM) assertGreater(withRows, 40);
 });

@@ -1,9 +1,10 @@
 /**
  * Random queries, changes and transactions on tables with versions, soft deletes and update hooks,
- * against a plain model. Soak tests run 100,000 operations on each database.
+ * against a plain model.
  */
-import { assertArrayIncludes, assertEquals } from "@std/assert";
+import { assertArrayIncludes, assertEquals, assertGreater } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { type Database, DatabaseError, open, type Session } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -12,7 +13,6 @@ import { QUERIES } from "../testdata/model_queries.ts";
 import { clock, DELETED, Generator, keyOf, Model, TABLES } from "../testdata/model_tables.ts";
 
 const OPERATIONS_PER_SEED = 250;
-const SEEDS = IS_SOAK ? 400 : 1;
 const ROLLBACK = new Error("Rolled back on purpose");
 
 /** Brings a result into the model's form. */
@@ -31,6 +31,8 @@ class Sequence {
   readonly #random: Generator;
   /** The kind of the running operation. */
   kind = "";
+  /** The queries that had rows, and the changes that affected some. */
+  readonly withRows = { queries: 0, changes: 0 };
 
   constructor(seed: number) {
     this.#random = new Generator(randomIntegers(seed));
@@ -48,6 +50,7 @@ class Sequence {
     const { actual, expected, unordered } = QUERIES[this.kind]!(db, this.#model, this.#random);
     if (unordered) assertEquals(sorted(await actual), sorted(expected));
     else assertEquals(plain(await actual), expected);
+    if (Array.isArray(expected) && expected.length > 0) this.withRows.queries++;
   }
 
   async #change(db: Session, depth: number): Promise<void> {
@@ -62,6 +65,7 @@ class Sequence {
       if (random.oneIn(2)) assertEquals(await statement.run(), rows.length);
       else assertEquals(sorted(await statement.returning().find()), sorted(rows));
       assertEquals(codes, [], "The statement must fail");
+      if (rows.length > 0) this.withRows.changes++;
     };
     try {
       // On PostgreSQL an error ends the transaction, unless a savepoint contains it.
@@ -103,7 +107,7 @@ async function check(db: Database, operations = OPERATIONS_PER_SEED): Promise<vo
   for (const t of TABLES) {
     db.hook("before", "update", t, ({ values }) => void (values[0]!.hooked = clock.tick));
   }
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of drawSeeds(1)) {
     for (const t of TABLES) await db.delete(t).hard().all();
     const sequence = new Sequence(seed);
     try {
@@ -112,12 +116,15 @@ async function check(db: Database, operations = OPERATIONS_PER_SEED): Promise<vo
     } catch (cause) {
       throw new Error(`Seed ${seed}, operation ${clock.tick} (${sequence.kind})`, { cause });
     }
+
+    const { queries, changes } = sequence.withRows;
+    if (IS_SHORT_FORM) assertGreater(Math.min(queries, changes), operations / 20);
   }
 }
 
-databaseTest("random operations agree with a plain model", check, { onEngine: false });
+databaseTest("random operations agree with a plain model (seeded)", check, { onEngine: false });
 
-Deno.test("random operations agree with a plain model (the SQL engine)", async () => {
+Deno.test("random operations agree with a plain model (seeded) (the SQL engine)", async () => {
   await using db = open("engine::memory:");
-  await check(db, SEEDS > 1 ? OPERATIONS_PER_SEED : 60);
+  await check(db, IS_SOAK ? OPERATIONS_PER_SEED : 60);
 });

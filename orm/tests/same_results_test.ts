@@ -1,7 +1,7 @@
 // @ts-nocheck Expressions are made at run time.
 import { assert, assertEquals } from "@std/assert";
-import { chooseSeed, randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { DatabaseError, memory, postgres } from "../mod.ts";
 import * as models from "../models/mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
@@ -9,7 +9,9 @@ import { COLUMNS } from "../testdata/expression_columns.ts";
 import { allowQueries, POSITIONS, prepare, things } from "../testdata/expression_positions.ts";
 import { AGGREGATES, Drawer, SCALARS, WINDOW_FUNCTIONS } from "../testdata/random_expressions.ts";
 
-const CASES = IS_SOAK ? 5_000 : 150;
+const EXPRESSIONS_PER_SEED = 150;
+/** Among fewer expressions of fresh seeds, a function or the share may be missed by chance. */
+const MIN_SAMPLE = 5_000;
 const MAX_REFUSED_SHARE = 1 / 20;
 /**
  * PostgreSQL refuses a generated column or an index whose value may depend on the session, or that
@@ -65,34 +67,46 @@ function verdictOf(ours, theirs) {
     : "differed";
 }
 
+/** Compares the expressions of a seed, and removes their functions and columns from `unused`. */
+async function compareExpressions(seed, { lite, server, unused }) {
+  const random = randomIntegers(seed);
+  const positions = Object.entries(POSITIONS);
+  const found = { agreed: [], refused: [], differed: [], invalid: [] };
+  for (let turn = 0; turn - found.invalid.length < EXPRESSIONS_PER_SEED; turn++) {
+    const [position, draw] = positions[turn % positions.length];
+    const drawer = new Drawer(random, (name) => things[name]);
+    allowQueries(drawer, lite);
+    const drawn = draw(drawer);
+    for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
+
+    const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
+    found[verdictOf(ours, theirs)]
+      .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
+  }
+  return found;
+}
+
 postgresTest(
-  "Random expressions give PostgreSQL's result on SQLite, or are refused by name",
+  "Random expressions give PostgreSQL's result on SQLite, or are refused by name (seeded)",
   async () => {
     await using lite = memory({ exact: true });
     await using server = postgres(await cluster.createDatabase(), { prepare: false });
     await Promise.all([prepare(lite), prepare(server)]);
 
-    const seed = chooseSeed();
-    const random = randomIntegers(seed);
-    const positions = Object.entries(POSITIONS);
-    const found = { agreed: [], refused: [], differed: [], invalid: [] };
     const unused = new Set([...DRAWN, ...Object.keys(COLUMNS)]);
-    for (let turn = 0; turn - found.invalid.length < CASES; turn++) {
-      const [position, draw] = positions[turn % positions.length];
-      const drawer = new Drawer(random, (name) => things[name]);
-      allowQueries(drawer, lite);
-      const drawn = draw(drawer);
-      for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
-
-      const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
-      found[verdictOf(ours, theirs)]
-        .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
+    const total = { compared: 0, refused: 0 };
+    for (const seed of drawSeeds(1)) {
+      const { refused, differed } = await compareExpressions(seed, { lite, server, unused });
+      assertEquals(differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
+      total.compared += EXPRESSIONS_PER_SEED;
+      total.refused += refused.length;
     }
 
-    const counts = Object.entries(found).map(([verdict, { length }]) => `${length} ${verdict}`);
-    console.log(`seed ${seed}: ${counts.join(", ")}`);
-    assertEquals(found.differed.slice(0, 10).join("\n"), "", `seed ${seed}`);
-    assert(found.refused.length <= CASES * MAX_REFUSED_SHARE, `seed ${seed}: ${counts}`);
-    if (IS_SOAK) assertEquals([...unused], []);
+    const figures = `${total.compared - total.refused} agreed, ${total.refused} refused`;
+    console.log(figures);
+    if (IS_SHORT_FORM || total.compared >= MIN_SAMPLE) {
+      assert(total.refused <= total.compared * MAX_REFUSED_SHARE, figures);
+    }
+    if (total.compared >= MIN_SAMPLE) assertEquals([...unused], []);
   },
 );
