@@ -14,7 +14,7 @@ export const REPORT_FILE = "report.json";
 
 const TIMEOUT_MS = 200_000;
 /** Cheap runners with much code of ours around them come more often. */
-const RUNNERS = [
+export const RUNNERS = [
   "mocha",
   "mocha",
   "mocha",

@@ -1,23 +1,21 @@
 // @ts-nocheck: tests need no type annotations
-/** Compares serial and parallel runs of generated projects. `GROUNDWORK_SEEDS=100-200` picks the projects. */
-import { assert, assertEquals, assertMatch, equal } from "@std/assert";
+/** Compares serial and parallel runs of generated projects. */
+import { assert, assertEquals, assertGreater, assertMatch, equal } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { catalogOf } from "./_test_catalog.ts";
 import { withDrawnLeaks } from "./_test_drawn_leaks.ts";
-import { generateProject } from "./_test_generator.ts";
+import { generateProject, RUNNERS } from "./_test_generator.ts";
 import { Installations } from "./_test_runners.ts";
 import { readVerdict } from "./_test_verdict.ts";
 
 const ignore = Deno.build.os !== "linux";
-/** Each with the seeds that it runs by default. */
+/** The short forms together have one small project for each runner. */
 const SERIES = [
-  { name: "projects", reuses: false, seeds: IS_SOAK ? "0-500" : "10-11" },
-  { name: "projects with reused workers", reuses: true, seeds: IS_SOAK ? "0-300" : "1-2" },
+  { name: "projects", reuses: false, seedsByRunner: { mocha: 10, jest: 9, node: 64, ava: 18 } },
+  { name: "projects with reused workers", reuses: true, seedsByRunner: { vitest: 1 } },
 ];
-/** The seeds of one test, which has a deadline. */
-const BATCH_SIZE = 5;
 
 /** The line that must name a project's trait, and whether a red run may then be green. */
 const CAUSES = {
@@ -57,6 +55,7 @@ async function compare(project, modules, options) {
   assertMatch(parallel.output, /^groundwork: \d+ workers?, /m, story);
 
   const [expected, actual] = [serial, parallel].map((run) => withoutRepeats(run, parallel.output));
+  if (IS_SHORT_FORM) assertGreater(expected.ran.length, 0, story);
   const reuse = /\d+ of \d+ files ran in a reused worker/.exec(parallel.output) ?? [];
   const notes = expected.notes.length > 0
     ? [`notes of ${expected.notes.filter(Boolean).length} files`]
@@ -77,27 +76,26 @@ async function compare(project, modules, options) {
   return `names ${named.join(" and ")} (${size})`;
 }
 
-for (const { name, reuses, seeds } of SERIES) {
-  const [firstSeed, endSeed = firstSeed + 1] = (setting("GROUNDWORK_SEEDS") ?? seeds).split("-")
-    .map(Number);
+Deno.test("the short forms have a seed for each runner", () => {
+  const runners = SERIES.flatMap(({ seedsByRunner }) => Object.keys(seedsByRunner));
+  assertEquals(new Set(runners), new Set(RUNNERS));
+});
 
-  for (let first = firstSeed; first < endSeed; first += BATCH_SIZE) {
-    const end = Math.min(first + BATCH_SIZE, endSeed);
-    const title = `generated ${name}, ${first} to ${
-      end - 1
-    }, give the serial verdict or name the cause`;
+for (const { name, reuses, seedsByRunner } of SERIES) {
+  const title = `generated ${name} give the serial verdict or name the cause (seeded)`;
 
-    ifAllowed.test(title, { ignore }, async (t) => {
-      for (let seed = first; seed < end; seed++) {
-        const project = generateProject(seed, reuses);
-        const { runner, packages } = project;
-        await t.step(`seed ${seed}`, async () => {
-          const modules = await installations.modulesFor(packages);
-          const drawn = reuses ? withDrawnLeaks(project, await catalogOf(modules), seed) : project;
-          const outcome = await compare(drawn, modules, chooseOptions(seed, reuses));
-          console.log(`seed ${seed}, ${runner} ${packages[runner]}: ${outcome}`);
-        });
-      }
-    });
-  }
+  ifAllowed.test(title, { ignore }, async () => {
+    const compared = new Set();
+    for (const seed of drawSeeds(Object.values(seedsByRunner))) {
+      const project = generateProject(seed, reuses);
+      const { runner, packages } = project;
+      const modules = await installations.modulesFor(packages);
+      const drawn = reuses ? withDrawnLeaks(project, await catalogOf(modules), seed) : project;
+
+      const outcome = await compare(drawn, modules, chooseOptions(seed, reuses));
+      console.log(`seed ${seed}, ${runner} ${packages[runner]}: ${outcome}`);
+      compared.add(runner);
+    }
+    if (IS_SHORT_FORM) assertEquals(compared, new Set(Object.keys(seedsByRunner)));
+  });
 }
