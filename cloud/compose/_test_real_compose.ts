@@ -5,6 +5,7 @@
 import { assertEquals } from "@std/assert";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
@@ -26,8 +27,6 @@ import {
 
 const SANDBOX = setting("SANDBOX")!;
 const SOCKET = join(SANDBOX, "docker.sock");
-const [FIRST_SEED, LAST_SEED = FIRST_SEED] = (setting("GROUNDWORK_SEEDS") ?? "0-100")
-  .split("-").map(Number) as [number, number?];
 
 /** For each container, the visits that its data has had with this one, or that it does not run. */
 type Visits = Record<string, number | "stopped">;
@@ -215,6 +214,7 @@ async function checkEdits(side: Side, expected: "real" | "ours"): Promise<void> 
   assertEquals(Object.values(visits), EDITS.map((edit) => edit[expected]), expected);
 }
 
+/** Seed 0 stands for the known differences. */
 async function checkSeed(docker: HttpClient, seed: number): Promise<void> {
   await using real = await realSide(docker, seed);
   await using ours = ourSide();
@@ -230,7 +230,7 @@ function describe(error: unknown): string {
 
 Deno.test("each sequence", { sanitizeOps: false, sanitizeResources: false }, async (test) => {
   await using docker = await startDocker();
-  for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++) {
+  for (const seed of [0, ...drawSeeds(1)]) {
     // Deno's report leaves out the errors within a `SuppressedError`.
     await test.step(`seed ${seed}`, () =>
       checkSeed(docker, seed).catch((error) => {

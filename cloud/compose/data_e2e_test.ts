@@ -3,6 +3,7 @@ import { dirname, join } from "@std/path";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { type HostedProject, hostedProjectWith } from "./_test_hosted_project.ts";
 import { countVisit, projectWith, urlsIn } from "./_test_project.ts";
@@ -183,8 +184,8 @@ function isHeld(sequence: string[], index: number): boolean {
   return sequence.slice(0, index).includes("rename");
 }
 
-ifAllowed.test("data survives `stop`, `down`, `down -v`, moves, `git clean` and worktrees as it does under Compose", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 20 : 1); seed++) await checkSequence(seed);
+ifAllowed.test("data survives `stop`, `down`, `down -v`, moves, `git clean` and worktrees as it does under Compose (seeded)", async () => {
+  for (const seed of drawSeeds(1)) await checkSequence(seed);
 });
 
 /** Runs `up`, and returns the visits of each server and what was said on standard error. */

@@ -2,16 +2,16 @@
  * Random commands, edits to Compose files, moved and restored folders, kills, full disks, a jumping clock and an older
  * release's services, in two unrelated checkouts of one name. The model is only the set of rows that were written.
  * After each step every row must be in some file. At the end it must be live, or come back by `undo` or
- * `volume restore`, with the login and the sort order that it was written under. `GROUNDWORK_SEEDS=7-9` picks the days.
+ * `volume restore`, with the login and the sort order that it was written under.
  */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { Random } from "../../_internal/random.ts";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK, setting as variable } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import type { SnapshotInfo } from "../stack/snapshots.ts";
 import { override } from "../testing/projects.ts";
 import type { Outcome } from "./_test_commands.ts";
@@ -35,11 +35,9 @@ import {
 
 /** A busy day draws from everything. The other kind only switches between branches, and so meets their faults often. */
 const SERIES = [
-  { kind: "busy", seeds: IS_SOAK ? "1-500" : "3-4", steps: 24 },
-  { kind: "branching", seeds: IS_SOAK ? "1-100" : "3", steps: 5 },
-] as const;
-/** Each batch has a process of its own, in a mount namespace. */
-const BATCH_SIZE = 25;
+  { kind: "busy", shortSeeds: [3, 4], steps: 24 },
+  { kind: "branching", shortSeeds: [3], steps: 5 },
+];
 /** PostgreSQL costs several times as much to start as Redis, so only every so many seeds have it. */
 const POSTGRES_EVERY = 4;
 const MAX_RESTORES = 100;
@@ -240,6 +238,10 @@ class Day {
       await this.#search(missing);
     }
     assertEquals([...missing.keys()], [], "these rows are lost");
+  }
+
+  get writtenRows(): number {
+    return this.#rows.size;
   }
 
   async #search(missing: Map<number, Row>): Promise<void> {
@@ -545,7 +547,7 @@ class Day {
 
 /** @param namespace A folder in a mount namespace of the test's own. Without one, no disk is ever full. */
 async function liveDay(
-  { kind, steps }: typeof SERIES[number],
+  { kind, shortSeeds, steps }: typeof SERIES[number],
   seed: number,
   namespace: string | undefined,
 ): Promise<void> {
@@ -573,6 +575,7 @@ async function liveDay(
       await (kind === "busy" ? day.step() : day.switchBranch());
     }
     await day.findAllRows();
+    if (shortSeeds.includes(seed)) assertGreater(day.writtenRows, 1);
   } catch (cause) {
     const world = `${layout}${isNearlyFull ? ", nearly full" : ""}`;
     throw new Error(`seed ${seed} (${world}), after:\n${day.history.join("\n")}`, { cause });
@@ -580,16 +583,16 @@ async function liveDay(
 }
 
 for (const series of SERIES) {
-  const [firstSeed, lastSeed = firstSeed] = (variable("GROUNDWORK_SEEDS") ?? series.seeds)
-    .split("-").map(Number) as [number, number?];
+  const name = `each row is live or comes back, on ${series.kind} days (seeded) (Deno)`;
 
-  for (let first = firstSeed; first <= lastSeed; first += BATCH_SIZE) {
-    const last = Math.min(first + BATCH_SIZE - 1, lastSeed);
-    const name =
-      `each row is live or comes back, on ${series.kind} days ${first} to ${last} (Deno)`;
-    const liveDays = async (namespace?: string): Promise<void> => {
-      for (let seed = first; seed <= last; seed++) await liveDay(series, seed, namespace);
-    };
-    ifAllowed.test(name, () => canMountSmallDisk() ? onSmallDisk(name, liveDays) : liveDays());
-  }
+  ifAllowed.test(name, async () => {
+    for (const seed of drawSeeds(series.shortSeeds)) {
+      // `onSmallDisk()` starts this test again, in a process that must draw only this seed.
+      using resources = new DisposableStack();
+      resources.defer(override(process.env, { GROUNDWORK_SEEDS: String(seed) }));
+
+      const live = (namespace?: string) => liveDay(series, seed, namespace);
+      await (canMountSmallDisk() ? onSmallDisk(name, live) : live());
+    }
+  });
 }

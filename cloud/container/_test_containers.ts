@@ -8,6 +8,8 @@ import {
 } from "@std/assert";
 import { createSocket } from "node:dgram";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
@@ -425,16 +427,16 @@ Deno.test("Many starts from a busy program, eight at a time, neither hang nor le
 });
 
 Deno.test("Kills at random steps leave nothing after the next command", async () => {
-  for (let round = 0; round < (IS_SOAK ? 200 : 3); round++) {
+  for (const seed of drawSeeds([0, 1, 2])) {
     const { SupervisorPid, LauncherPid } = await api("GET", "/info");
-    const victims = round % 10 === 1
+    const victims = seed % 10 === 1
       ? [LauncherPid]
-      : round % 10 === 2
+      : seed % 10 === 2
       ? [LauncherPid, SupervisorPid]
       : [SupervisorPid];
     const keeper = await detached("sleep 1000", { AutoRemove: true });
     const work = ["none", "bridge"].map((network) => output("echo", { network }).catch(() => {}));
-    await sleep(Math.random() * 150);
+    await sleep(randomFractions(seed)() * 150);
     await shell(`kill -9 ${victims.join(" ")} || true`);
     await Promise.all(work);
     await until(() =>

@@ -6,7 +6,7 @@ import type { TarHeader } from "../../_internal/tar.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { serve } from "../../web/server/mod.ts";
 import { EngineClient } from "./_engine_client.ts";
@@ -167,7 +167,7 @@ Deno.test(
   { ignore: !hasUmoci, sanitizeResources: false },
   async () => {
     await using client = await EngineClient.connect(undefined);
-    for (let seed = 1; seed <= (IS_SOAK ? 50 : 3); seed++) {
+    for (const seed of drawSeeds(3)) {
       Deno.writeFileSync(
         `${SANDBOX}/layout.tar`,
         await load(client, `random${seed}`, await imageOf(randomLayers(seed * 7_919))),

@@ -1,7 +1,9 @@
 /** Runs programs in namespaces and cgroups of their own, so that containers never touch the machine's. */
+import { assert } from "@std/assert";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { Cgroup, isCgroupV2 } from "./runtime/cgroup.ts";
 import { keepLibc } from "./linux/sys.ts";
@@ -136,21 +138,51 @@ export async function inSandbox(command: string[]): Promise<Output> {
   }
 }
 
+/** Runs the tests of a file in the sandbox with a `NAME=VALUE`, and returns Deno's report. */
+async function runTests(file: URL, variable: string, filter?: string): Promise<string> {
+  const { code, out, err } = await inSandbox([
+    ...["env", variable],
+    ...[Deno.execPath(), "test", "-A", "--no-check", ...STD_FLAGS],
+    ...filter ? ["--filter", filter] : [],
+    file.pathname,
+  ]);
+  if (code !== 0) throw new Error(out + err);
+  return out;
+}
+
 /** Declares a test that runs the tests of another file in the sandbox. */
 export async function sandboxedTest(name: string, file: URL): Promise<void> {
   const reason = await obstacle();
   Deno.test(reason ? `${name} (${reason})` : name, { ignore: reason !== undefined }, async () => {
     const filter = setting("GROUNDWORK_CONTAINER_FILTER");
-    const { code, out, err } = await inSandbox([
-      Deno.execPath(),
-      "test",
-      "-A",
-      "--no-check",
-      ...STD_FLAGS,
-      ...filter ? ["--filter", filter] : [],
-      file.pathname,
-    ]);
-    if (code !== 0) throw new Error(out + err);
-    if (filter) console.log(out);
+    // In a soak, the file's generators get their time through `sandboxedGenerator()`.
+    const report = await runTests(file, "GROUNDWORK_SECONDS=0", filter);
+    if (filter) console.log(report);
+  });
+}
+
+/**
+ * Declares the long form of a generator in another file, whose name contains `test`. The runner
+ * cannot watch a loop in the sandbox, so each case is a sandbox with a few of that loop's seeds.
+ */
+export async function sandboxedGenerator(
+  name: string,
+  file: URL,
+  options: { test: string; seedsPerCase: number; programs?: string[] },
+): Promise<void> {
+  const { test, seedsPerCase, programs = [] } = options;
+  const title = `${name} (seeded)`;
+  if (IS_SHORT_FORM) return Deno.test.ignore(`${title} (soak)`, () => {});
+
+  const missing = programs.filter((program) => !isInstalled(program));
+  const reason = missing.length > 0 ? `needs ${missing.join(", ")}` : await obstacle();
+  if (reason !== undefined) return Deno.test.ignore(`${title} (ignored: ${reason})`, () => {});
+
+  Deno.test(title, async () => {
+    for (const seed of drawSeeds(1)) {
+      const seeds = `${seed * seedsPerCase + 1}-${(seed + 1) * seedsPerCase}`;
+      const report = await runTests(file, `GROUNDWORK_SEEDS=${seeds}`, test);
+      assert(report.includes("ok | 1 passed"), report);
+    }
   });
 }

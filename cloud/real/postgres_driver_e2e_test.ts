@@ -6,14 +6,13 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { executableIn } from "./_find_program.ts";
 import { needing, PROGRAMS, rowsOf, startInstalled, valueOf } from "./_test_programs.ts";
 
-const SEEDS = IS_SOAK ? 12 : 1;
 const SCHEMA = `
   CREATE EXTENSION citext;
   CREATE TYPE mood AS ENUM ('calm');
@@ -100,8 +99,8 @@ async function fill(client, random) {
   for (const sql of [...setUp, ...statements]) await client.script(sql);
 }
 
-for (let seed = 1; seed <= SEEDS; seed++) {
-  test(`A fork of an installed PostgreSQL has all of its state, with seed ${seed}`, async () => {
+test("A fork of an installed PostgreSQL has all of its state (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
     const settings = {
       wal_level: "logical",
       max_prepared_transactions: 20,
@@ -145,8 +144,8 @@ for (let seed = 1; seed <= SEEDS; seed++) {
         (SELECT count(*) FROM scratch) AS all`,
     );
     assertEquals(indexed, all);
-  });
-}
+  }
+});
 
 test("An installed PostgreSQL serves the methods of a test service", async (t) => {
   using folder = folderWith({

@@ -6,13 +6,12 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { projectWith } from "../compose/_test_project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { needing, PROGRAMS, startInstalled } from "./_test_programs.ts";
 
-const SEEDS = IS_SOAK ? 100 : 1;
 const FAR_FUTURE_MS = 4_000_000_000_000;
 
 /** Each kind of state, as the commands that add some of it. `n` is unique, and `items` are random. */
@@ -90,8 +89,8 @@ async function stateOf(url, commands) {
   return [...answers, users];
 }
 
-for (let seed = 1; seed <= SEEDS; seed++) {
-  test(`A fork of an installed Redis has all of its state, with seed ${seed}`, async () => {
+test("A fork of an installed Redis has all of its state (seeded)", async () => {
+  for (const seed of drawSeeds(1)) {
     const random = new Random(seed);
     const kinds = Object.values(STEPS);
     const items = () => Array.from({ length: random.below(700) + 1 }, () => `${random.below(1e6)}`);
@@ -114,8 +113,8 @@ for (let seed = 1; seed <= SEEDS; seed++) {
     assertEquals(await read(fork), expected);
     assertEquals(await read(child), expected);
     assertEquals(await read(await fork.fork()), expected);
-  });
-}
+  }
+});
 
 test("An installed Redis serves the methods of a test service", async (t) => {
   using folder = folderWith({ "seed.redis": "SET name Ada\nSCRIPT LOAD 'return 1'" });

@@ -4,11 +4,9 @@
 import { assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { consoleOf, DIALECTS } from "./_test_imports.ts";
 
-const TABLES = IS_SOAK ? 500 : 15;
 /** One table in this many has more rows than a sample of a file's start would have. */
 const LONG_TABLE_ODDS = 100;
 const LONG_TABLE_ROWS = 10_050;
@@ -171,11 +169,11 @@ async function checkTable(db, seed, rowCount) {
 }
 
 for (const dialect of DIALECTS) {
-  ifAllowed.test(`a download of a random table in ${dialect} imports as the same rows`, async () => {
+  ifAllowed.test(`a download of a random table in ${dialect} imports as the same rows (seeded)`, async () => {
     await using db = await consoleOf(dialect);
-    const first = chooseSeed();
-    for (let seed = first; seed < first + TABLES; seed++) {
-      await checkTable(db, seed, seed % LONG_TABLE_ODDS === 0 ? LONG_TABLE_ROWS : 1 + seed % 12);
+    for (const seed of drawSeeds(15)) {
+      const isLong = seed % LONG_TABLE_ODDS === 0;
+      await checkTable(db, seed, isLong ? LONG_TABLE_ROWS : 1 + seed % 12);
     }
   });
 }
