@@ -1,5 +1,6 @@
 /** A migration in one direction, and what rebasing finds out about it. */
 import { compareNames } from "./_order.ts";
+import { NO_DOWN_FILE } from "./schema_diff.ts";
 import { statementsIn } from "../_statements.ts";
 
 /** Marks a migration that joins branches: the names of their migrations, separated by commas. */
@@ -37,6 +38,8 @@ export function stepOf(
   { name, up, down }: { readonly name: string; readonly up: string; readonly down: string },
   isUp = true,
 ): Step {
+  // JavaScript may leave it out.
+  down ??= NO_DOWN_FILE;
   return isUp ? { name, text: up, inverse: down, isUp } : { name, text: down, inverse: up, isUp };
 }
 

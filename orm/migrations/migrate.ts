@@ -363,10 +363,10 @@ function withLock(
         const { name, text } = step;
         const migration = byName.get(name)!;
         if (text === NO_DOWN_FILE) {
-          throw new DatabaseError(
-            "bad_query",
-            `Cannot revert migration ${name}: ${name}.down.sql does not exist`,
-          );
+          const cause = migration.down === NO_DOWN_FILE
+            ? `${name}.down.sql does not exist`
+            : 'it has no "down" statements';
+          throw new DatabaseError("bad_query", `Cannot revert migration ${name}: ${cause}`);
         }
         const reason = whyNoWayBack(text);
         if (reason !== undefined) {

@@ -99,3 +99,14 @@ ifAllowed.test("`readMigrations()` refuses a folder without migrations if they a
   await Deno.writeTextFile(`${folder.path}/1_a.up.sql`, "");
   assertEquals(namesOf(await read(folder.path)), ["1_a"]);
 });
+
+Deno.test("a migration without `down` is applied, and says why it cannot be reverted", async () => {
+  for (const down of [undefined, null] as never[]) {
+    const migrations = [{ name: "001_a", up: "CREATE TABLE a (id INTEGER);", down }];
+    await using db = memory();
+
+    assertEquals(await migrateUp(db, migrations), ["001_a"]);
+    await assertRejects(() => migrateDown(db, migrations), Error, '001_a: it has no "down"');
+    assertEquals(await migrationStatus(db, migrations), [{ name: "001_a", state: "applied" }]);
+  }
+});
