@@ -188,7 +188,8 @@ interface ContentType {
 }
 
 function contentType(type: string): ContentType {
-  return { type, init: { headers: { "content-type": type } } };
+  // Deno's `clone()` loses a type that was given in an object, but not in a list.
+  return { type, init: { headers: [["content-type", type]] } };
 }
 
 /** As the platform writes it, for a response without headers of its own is the cheapest there is. */

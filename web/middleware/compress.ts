@@ -144,7 +144,11 @@ export function compress(options: CompressOptions = {}): Middleware {
       ? { bytes: undefined, isComplete: false, body: response.body }
       : await peekBody(source, Math.max(thresholdBytes, MAX_PEEKED_BYTES), awaitedChunks);
     if (peeked.isComplete && peeked.bytes!.byteLength < thresholdBytes) {
-      return source instanceof ReadableStream ? withBody(response, peeked.body) : response;
+      if (source instanceof ReadableStream) return withBody(response, peeked.body);
+
+      // Deno's `text()` drops a byte order mark only from a body of bytes.
+      const hasMark = typeof source === "string" && source.startsWith("\ufeff");
+      return hasMark ? withWholeBody(response, peeked.bytes!) : response;
     }
 
     const isStream = isStreaming(source) || (length === null && isStreaming(peeked.body));

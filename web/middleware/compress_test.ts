@@ -178,3 +178,11 @@ Deno.test("`compress()` goes on after empty chunks", async () => {
   const { body } = await app.request("/", { headers: { "accept-encoding": "gzip" } });
   assertEquals(await new Response(body!.pipeThrough(new DecompressionStream("gzip"))).text(), "ab");
 });
+
+Deno.test("behind `compress()`, a small body's BOM is in its bytes but not its text", async () => {
+  const app = new App().use(compress()).get("/", (c) => c.text("\ufeffa"));
+  const request = () => app.request("/", { headers: { "accept-encoding": "gzip" } });
+
+  assertEquals(await (await request()).text(), "a");
+  assertEquals((await (await request()).arrayBuffer()).byteLength, 4);
+});

@@ -111,3 +111,22 @@ for (
     assertEquals((await app.request("/")).headers.get("content-type"), type);
   });
 }
+
+ifAllowed.test("a handler's clone of its response keeps the content type", async () => {
+  const types = {
+    json: "application/json",
+    text: "text/plain;charset=UTF-8",
+    html: "text/html; charset=utf-8",
+  };
+  for (const [helper, type] of Object.entries(types)) {
+    for (const init of [undefined, 201, {}, { status: 200 }, { headers: { "x-a": "b" } }]) {
+      const app = new App().get("/", (c) => c[helper]("a", init).clone());
+      await using server = serve({ port: 0 }, app);
+
+      for (const response of [await app.request("/"), await fetch(server.url)]) {
+        await response.text();
+        assertEquals(response.headers.get("content-type"), type);
+      }
+    }
+  }
+});
