@@ -66,9 +66,11 @@ export interface Selection {
   mapper(dialect: Dialect, keepsDigits?: boolean): (rows: DriverValue[][]) => unknown[];
 }
 
+const FIELDS = new WeakMap<TableInfo, Readonly<Record<string, Column>>>();
+
 /** The columns of a table as fields. */
-export function fieldsOf(info: TableInfo): Record<string, Column> {
-  return Object.fromEntries(info.columns);
+export function fieldsOf(info: TableInfo): Readonly<Record<string, Column>> {
+  return getOrInsert(FIELDS, info, () => Object.fromEntries(info.columns));
 }
 
 /** The layouts of plain columns, by one column and its key after the other. */

@@ -14,7 +14,7 @@ import { FRACTION_QUERIES, showsDigits } from "./_integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
 import { bounded, event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
-import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
+import { fieldsOf, layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { inline } from "./migrations/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
@@ -376,14 +376,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const info = this.#info;
     const { dialect } = this.#executor;
     if (this.#state.query !== undefined || rows.length === 0) return undefined;
-    const tail = this.#tail();
-    if (
-      tail.chunks.some((one) =>
-        typeof one === "object" && (NOT_PLAIN.has(one.type) || "stored" in one)
-      )
-    ) {
-      return undefined;
-    }
+    const tailText = this.#plainTail();
+    if (tailText === undefined) return undefined;
+
     const keys = keysOf(info, rows);
     for (const key of timeDefaults(dialect, info).keys()) if (!keys.includes(key)) return undefined;
 
@@ -392,7 +387,6 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       return undefined;
     }
     const most = Math.floor(dialect.maxParameters / columns.length);
-    const tailText = tail.prepare(dialect).text;
     // Definitions have many shapes, so the loop over the values does not read them.
     const encoders = columns.map((column) => encoderOf(dialect, column));
     const isInherited = keys.map((key) => key in Object.prototype);
@@ -529,6 +523,25 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return join(parts, "");
   }
 
+  /** The text after the values, or `undefined` if it has parameters or needs checks. */
+  #plainTail(): string | undefined {
+    const { conflict, fields } = this.#state;
+    const { dialect } = this.#executor;
+    const selection = conflict === undefined && fields !== undefined ? layOut(fields) : undefined;
+    const known = selection && RETURNING_TEXTS.get(selection);
+    if (known?.dialect === dialect) return known.text;
+
+    const tail = this.#tail();
+    const isPlain = !tail.chunks.some((one) =>
+      typeof one === "object" && (NOT_PLAIN.has(one.type) || "stored" in one)
+    );
+    if (!isPlain) return undefined;
+
+    const { text } = tail.prepare(dialect);
+    if (selection !== undefined) RETURNING_TEXTS.set(selection, { dialect, text });
+    return text;
+  }
+
   /** Runs it. */
   protected override execute(options?: DeadlineOptions): Promise<ChangeResult> {
     if (options !== undefined) {
@@ -641,6 +654,8 @@ function hasMakers(info: TableInfo): boolean {
   }
   return has;
 }
+
+const RETURNING_TEXTS = new WeakMap<Selection, { dialect: Dialect; text: string }>();
 
 /** The texts of inserts by their dialect, columns, rows and end. */
 const INSERT_TEXTS = new WeakMap<TableInfo, Map<string, string>>();

@@ -27,6 +27,20 @@ export interface QueryResult<Row = Record<string, unknown>> {
   rowCount: number;
 }
 
+/** The names of an unnamed portal and an unnamed statement. */
+const UNNAMED_PREFIX = /* @__PURE__ */ new Uint8Array(2);
+
+/** The settings and the version of the types for which a reader or a list of formats was made. */
+interface Purpose {
+  readonly settings: ReadSettings;
+  readonly version: number;
+}
+
+function isMadeFor(made: Purpose | undefined, types: Types, settings: ReadSettings): boolean {
+  return made?.version === types.version && made.settings.asArray === settings.asArray &&
+    made.settings.integers === settings.integers && made.settings.format === settings.format;
+}
+
 /** A statement that the server has parsed under a name. */
 export class Statement {
   readonly name: string;
@@ -43,8 +57,8 @@ export class Statement {
   readonly effects: Readonly<Effects>;
   /** The row reader made last, and what for. */
   #reader: RowReader | undefined;
-  #readerFor = "";
-  #formats: Uint8Array = new Uint8Array();
+  #readerFor: Purpose | undefined;
+  #formats: Uint8Array | undefined;
   #prefix: Uint8Array | undefined;
 
   constructor(name: string, key: string) {
@@ -55,13 +69,14 @@ export class Statement {
 
   /** The names of the portal (none) and of this statement, as Bind has them. */
   get prefix(): Uint8Array {
+    if (this.name === "") return UNNAMED_PREFIX;
     return this.#prefix ??= new TextEncoder().encode(`\0${this.name}\0`);
   }
 
   /** The function that reads rows. */
   rowReader(types: Types, settings: ReadSettings): RowReader {
-    const wanted = `${settings.asArray}${settings.integers}${settings.format}${types.version}`;
-    if (this.#readerFor === wanted && this.#reader !== undefined) return this.#reader;
+    if (isMadeFor(this.#readerFor, types, settings)) return this.#reader!;
+
     const fields = this.fields ?? [];
     const columns = fields.map(({ name: column, type }) => {
       const name = settings.columnName?.(column) ?? column;
@@ -71,16 +86,16 @@ export class Statement {
       return { name, reader, binary };
     });
     this.#reader = compileRow(columns, settings.asArray);
-    this.#readerFor = wanted;
+    this.#readerFor = { settings, version: types.version };
     return this.#reader;
   }
 
-  #formatsFor = "";
+  #formatsFor: Purpose | undefined;
 
   /** The columns' formats as Bind has them: their number and each. */
   resultFormats(types: Types, settings: ReadSettings): Uint8Array {
-    const wanted = `${settings.integers}${settings.format}${types.version}`;
-    if (this.#formatsFor === wanted) return this.#formats;
+    if (isMadeFor(this.#formatsFor, types, settings)) return this.#formats!;
+
     const fields = this.fields ?? [];
     const formats = new Uint8Array(2 + fields.length * 2);
     formats[0] = fields.length >> 8;
@@ -91,7 +106,7 @@ export class Statement {
       }
     });
     this.#formats = formats;
-    this.#formatsFor = wanted;
+    this.#formatsFor = { settings, version: types.version };
     return formats;
   }
 }
@@ -458,11 +473,15 @@ const MOMENTS: readonly number[] = [OID.date, OID.timestamp, OID.timestamptz];
 /** Types from this OID on were created in a schema, and another schema may have its own. */
 const FIRST_USER_OID = 16_384;
 
-/** Whether a described statement gives, for these values, what a new one would give. */
+/**
+ * Whether a described statement gives, for these values, what a new one would give. `mayRetry` says
+ * that the caller parses it again if the server refuses it.
+ */
 export function isReusable(
   channel: Channel,
   statement: Statement,
   values: readonly unknown[],
+  mayRetry = false,
 ): boolean {
   const { effects, parameters = [] } = statement;
   if (effects.readsClock) return false;
@@ -471,6 +490,9 @@ export function isReusable(
     const type = parameters[at]!;
     if (type >= FIRST_USER_OID) return false;
     const use = effects.inferred.get(at);
+    // Another value could fail to be written as the old type, before the server has its say.
+    const isVerbatim = typeof values[at] === "string" && !channel.types.hasSerializers;
+    if (use === "returned" && mayRetry && isVerbatim) continue;
     if (use !== undefined && !survivesRetyping(type, values[at], use)) return false;
   }
   return statement.settled ||= unknownTypes(channel.types, statement).length === 0;
@@ -600,7 +622,8 @@ export class QueryOperation extends Operation {
     const key = statementKey(this.text, this.#settings.parameterTypes);
     let statement = this.#statement ?? (keep ? channel.findStatement(key) : undefined);
     if (statement !== undefined && statement.fields !== undefined) {
-      if (this.#statement === undefined && !isReusable(channel, statement, this.#values)) {
+      const mayRetry = channel.status === "I";
+      if (!this.#statement && !isReusable(channel, statement, this.#values, mayRetry)) {
         return this.#startUnprepared(channel, statement);
       }
       this.#statement = statement;

@@ -3,6 +3,7 @@
 /**
  * The use of a parameter, from the most harmless on:
  *
+ * - `returned`: it is inserted into a column of the result, so it is both `stored` and `guarded`;
  * - `stored`: it is the whole new value of a column;
  * - `guarded`: it is compared with a column of the result, so the server refuses the statement once
  *   that column has another type;
@@ -11,7 +12,7 @@
  */
 export type Use = typeof USES[number];
 
-const USES = ["stored", "guarded", "counted", "computed"] as const;
+const USES = ["returned", "stored", "guarded", "counted", "computed"] as const;
 
 const CLAUSES = ["select", "from", "where", "values", "set", "returning", "on", "order", "having"];
 const SET_OPERATIONS = ["union", "intersect", "except"];
@@ -63,6 +64,20 @@ function isReturned(words: readonly string[], end: number, items: readonly strin
   return items.some((item) => item === column || item === "*" || item === `${words[start]}.*`);
 }
 
+/** Whether an insert returns every column that it fills, unchanged. */
+function returnsInserted(words: readonly string[], items: readonly string[]): boolean {
+  if (items.includes("*")) return true;
+
+  const start = words.indexOf("(");
+  const end = words.indexOf(")");
+  if (words[end + 1] !== "values") return false;
+
+  const table = words[start - 1];
+  return words.slice(start + 1, end).every((word) =>
+    word === "," || items.includes(word) || items.includes(`${table}.${word}`)
+  );
+}
+
 /** Whether a column's whole new value is `(column + $1)`, as the query builder writes it. */
 function isEnclosedStep(words: readonly string[], at: number, { start }: Scope): boolean {
   const next = words[at + 2] ?? ",";
@@ -99,6 +114,7 @@ function useAt(words: readonly string[], at: number, scope: Scope, items: string
 export function addUses(uses: Map<number, Use>, words: readonly string[]): void {
   const scopes: Scope[] = [{ clause: "", start: 0, isSubquery: false }];
   let items: string[] | undefined;
+  let returnsRow: boolean | undefined;
 
   words.forEach((word, at) => {
     const scope = scopes.at(-1)!;
@@ -109,7 +125,9 @@ export function addUses(uses: Map<number, Use>, words: readonly string[]): void 
         (words[at + 1] === "as" && words[at - 2] === "cast");
       if (isCast) return;
 
-      const use = useAt(words, at, scope, items ??= resultItems(words));
+      let use = useAt(words, at, scope, items ??= resultItems(words));
+      const isInserted = use === "stored" && scope.clause === "values";
+      if (isInserted && (returnsRow ??= returnsInserted(words, items))) use = "returned";
       if (USES.indexOf(use) > USES.indexOf(uses.get(number - 1)!)) uses.set(number - 1, use);
     } else if (word === "(" || word === "[") {
       const isRow = scopes.length === 1 && scope.clause === "values" && words[0] === "insert";

@@ -70,5 +70,5 @@ export function survivesRetyping(type: number | undefined, value: unknown, use: 
   if (use === "guarded") return true;
   if (use === "computed") return false;
   if (value === null) return true;
-  return isStoredAlike(type, value) && (use === "stored" || isComparedAlike(type, value));
+  return isStoredAlike(type, value) && (use !== "counted" || isComparedAlike(type, value));
 }

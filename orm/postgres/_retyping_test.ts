@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { effectsOf } from "./_effects.ts";
 import { survivesRetyping } from "./_retyping.ts";
 import { cluster, postgresTest } from "./_test_cluster.ts";
+import { StoppedClock } from "./_test_waits.ts";
 import { PostgresConnection } from "./connection.ts";
 
 /** The conversions that the server makes without a cast. Every type converts to `text`. */
@@ -54,4 +55,57 @@ Deno.test("a step in parentheses is counted only where it is the whole new value
   for (const [value, use] of Object.entries(uses)) {
     assertEquals(effectsOf(`UPDATE t SET n = ${value}`).inferred.get(0), use, value);
   }
+});
+
+Deno.test("an inserted value is returned only if all inserted columns are", () => {
+  const uses = {
+    "t VALUES ($1) RETURNING *": "returned",
+    "t (a, b) VALUES (1, 2), ($1, 3) RETURNING b, a AS c": "returned",
+    's."t" ("a") VALUES ($1) RETURNING "t"."id", "t"."a"': "returned",
+    "t (a) VALUES ($1)": "stored",
+    "t (a, b) VALUES ($1, 2) RETURNING b AS a": "stored",
+    "t (a) VALUES ($1) RETURNING a::text": "stored",
+    "t (a) VALUES ($1) RETURNING (b).a": "stored",
+    "t (a) VALUES ($1) RETURNING (SELECT a FROM u)": "stored",
+    "t VALUES ($1) RETURNING $1": "computed",
+    "t VALUES ($1) RETURNING a": "stored",
+    "t (a) VALUES ($1) ON CONFLICT (a) DO UPDATE SET b = $1 RETURNING a": "stored",
+  };
+  for (const [rest, use] of Object.entries(uses)) {
+    assertEquals(effectsOf(`INSERT INTO ${rest}`).inferred.get(0), use, rest);
+  }
+});
+
+postgresTest("an insert that returns its JSON stays prepared, and notices a new type", async () => {
+  using _clock = new StoppedClock();
+  await using connection = await PostgresConnection.connect(cluster.url);
+  const table = `retyped_${connection.processId}`;
+  const text = `INSERT INTO ${table} (v) VALUES ($1) RETURNING v, v::text AS stored`;
+  const insert = async (value) => (await connection.query(text, [value])).rows[0].stored;
+  // The driver would notice the tag of a plain ALTER.
+  const retype = (type) =>
+    connection.script(`DO $$ BEGIN ALTER TABLE ${table} DROP v, ADD v ${type}; END $$`);
+  await connection.script(`CREATE TABLE ${table} (v jsonb)`);
+
+  for (let run = 0; run < 3; run++) assertEquals(await insert("[1,2]"), "[1, 2]");
+  const { rows } = await connection.query(
+    "SELECT generic_plans + custom_plans AS runs FROM pg_prepared_statements WHERE statement = $1",
+    [text],
+  );
+  assertEquals(rows, [{ runs: 3n }]);
+
+  for (const isAtomic of [false, true]) {
+    for (const [type, value] of [["json", "[1,2]"], ["text", "[1,2]"], ["text", "not JSON"]]) {
+      await retype("jsonb");
+      await connection.script("DEALLOCATE ALL");
+      await insert("1");
+      await retype(type);
+      connection.takeTouched();
+
+      if (isAtomic) await connection.script("BEGIN");
+      assertEquals(await insert(value), value);
+      if (isAtomic) await connection.script("COMMIT");
+    }
+  }
+  await connection.script(`DROP TABLE ${table}`);
 });

@@ -53,6 +53,12 @@ const VALUES = [
 /** The manual's operators of comparison, mathematics, strings and patterns. */
 const OPERATORS = ["=", "<>", "<", ">=", "+", "-", "*", "/", "%", "^", "||", "LIKE", "~"];
 
+/** The driver reuses the second for more values, since its result shows a new type. */
+const INSERTS = [
+  "INSERT INTO t VALUES ($1, $2)",
+  "INSERT INTO t (id, v) VALUES ($1, $2) RETURNING id, t.v",
+];
+
 const PREFIXES = ["", "/* job */ ", "-- job\n", "/* a /* nested */ comment */", ";"];
 const SESSION_CHANGES = [
   "BEGIN",
@@ -132,7 +138,7 @@ async function readCatalog({ query }) {
 function play(client, { id, value, entrance, isAtomic }) {
   const run = async (query) => {
     if (entrance) await query(entrance);
-    await query("INSERT INTO t VALUES ($1, $2)", [id, value]);
+    await query(INSERTS[id % INSERTS.length], [id, value]);
     const rows = await query(
       "SELECT v::text, current_schema::text, current_user::text, v FROM t WHERE id = $1",
       [id],
