@@ -15,6 +15,13 @@ const TIMER = `const startMs = performance.now();
   await import("./program.mjs");
   console.log(performance.now() - startMs);`;
 
+const DRIZZLE_MIGRATOR = {
+  packages: ["drizzle-orm@0.45.4", "pg@8.23.1"],
+  code: `import { drizzle } from "drizzle-orm/node-postgres";
+    import { migrate } from "drizzle-orm/node-postgres/migrator";
+    export default (url, migrationsFolder) => migrate(drizzle(url), { migrationsFolder });`,
+};
+
 const PEERS: Partial<Record<keyof typeof PROGRAMS, { packages: string[]; code: string }>> = {
   "One route": {
     packages: ["hono@5.0.6"],
@@ -28,12 +35,8 @@ const PEERS: Partial<Record<keyof typeof PROGRAMS, { packages: string[]; code: s
       const users = pgTable("users", { id: integer().primaryKey(), name: text() });
       export default (url) => drizzle(url).select().from(users);`,
   },
-  "`migrateUp()` on PostgreSQL": {
-    packages: ["drizzle-orm@0.45.4", "pg@8.23.1"],
-    code: `import { drizzle } from "drizzle-orm/node-postgres";
-      import { migrate } from "drizzle-orm/node-postgres/migrator";
-      export default (url, migrationsFolder) => migrate(drizzle(url), { migrationsFolder });`,
-  },
+  "`migrateUp()` on PostgreSQL": DRIZZLE_MIGRATOR,
+  "`migrateUpWithoutEngine()`": DRIZZLE_MIGRATOR,
   "One RPC method": {
     packages: ["@trpc/server@11.37.2"],
     code: `import { initTRPC } from "@trpc/server";

@@ -28,10 +28,16 @@ export const PROGRAMS = {
       export default (url) => postgres(url).select().from(users);`,
   },
   "`migrateUp()` on PostgreSQL": {
-    sizeBytes: 2_621_912,
+    sizeBytes: 2_622_123,
     code: `import { migrateUp } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,
+  },
+  "`migrateUpWithoutEngine()`": {
+    sizeBytes: 348_832,
+    code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm";
+      import { postgres } from "@groundwork/std/orm/postgres/database";
+      export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,
   },
   "`open()`, with the SQL engine": {
     sizeBytes: 2_688_246,

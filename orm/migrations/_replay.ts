@@ -12,6 +12,7 @@ import { runStatement } from "./_run_statement.ts";
 import { withServerCatalogs } from "./_server_catalogs.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
+import { EngineDriver, openEngine } from "../_engine_driver.ts";
 import { quote } from "../_sql_tokens.ts";
 import { type ScriptStatement, statementsIn } from "../_statements.ts";
 import type { Database } from "../database.ts";
@@ -58,7 +59,7 @@ const MISSING_DATA = new Set(["42P01", "42703"]);
 const MISFITS = new Set([...MISSING_DATA, "42701", "42P07", "42710", "42830", "42P16", "2BP01"]);
 
 /** The facts that a replay takes from all migrations, even if it runs only some. */
-interface History {
+export interface History {
   /** Such a table is never copied, since a trial must notice that it is missing. */
   readonly created: readonly ObjectName[];
   readonly outside: OutsideTables;
@@ -229,7 +230,6 @@ let empty: { key: string; engine: Promise<Engine> } | undefined;
 
 /** Makes an empty engine. Forks share their plans, so that reading the catalog takes a tenth as long. */
 async function forkEmpty(identity: EngineIdentity): Promise<Engine> {
-  const { openEngine } = await import("../_engine_driver.ts");
   const key = JSON.stringify(identity);
   if (empty?.key !== key) empty = { key, engine: openEngine(undefined, identity) };
   return (await empty.engine).fork();
@@ -248,8 +248,6 @@ export async function replayInEngine<T>(
   const { version, user, database, path } = await sessionOf(live);
   const { oldest, newest } = ENGINE_VERSIONS;
   const identity = { version: Math.min(Math.max(version, oldest), newest), user, database };
-  // A program that migrates SQLite need not load PostgreSQL's pool.
-  const { EngineDriver } = await import("../_engine_driver.ts");
   const driver = new EngineDriver("engine::memory:", { user, database }, () => forkEmpty(identity));
   let connection: DriverConnection | undefined;
   try {

@@ -8,7 +8,13 @@ import type { Rule } from "../../_internal/options.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
 import { createdIn } from "./_postgres_names.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
-import { EngineLimit, replayInEngine, replayInShadow, ShadowRefusal } from "./_replay.ts";
+import {
+  EngineLimit,
+  type History,
+  replayInEngine,
+  replayInShadow,
+  ShadowRefusal,
+} from "./_replay.ts";
 import { postgresSchema } from "./postgres_schema.ts";
 import { read } from "./schema_diff.ts";
 import type { Database } from "../database.ts";
@@ -27,6 +33,28 @@ function dialectWith(dialect: Dialect, scratch: SchemaDialect["scratch"]): Diale
   return { ...dialect, schema: postgresSchema(dialect, scratch) };
 }
 
+function historyOf(migrations: readonly Pick<Migration, "up">[]): History {
+  const texts = migrations.map(({ up }) => up);
+  return { created: texts.flatMap(createdIn), outside: findOutsideTables(texts, "postgres") };
+}
+
+async function inShadow<T>(
+  dialect: Dialect,
+  migrations: readonly Pick<Migration, "up">[],
+  shadow: Database,
+  run: (dialect: Dialect) => Promise<T>,
+): Promise<T> {
+  const scratch: SchemaDialect["scratch"] = (live, trial) =>
+    replayInShadow(live, shadow, historyOf(migrations), trial);
+
+  try {
+    return await run(dialectWith(dialect, scratch));
+  } catch (error) {
+    if (!(error instanceof ShadowRefusal)) throw error;
+    throw new DatabaseError("bad_query", `Cannot use the shadow database: ${error.message}`);
+  }
+}
+
 /**
  * Runs a function with a dialect whose trials replay migrations in the shadow database, or else in the
  * engine. If the engine cannot run them, the function runs again, with trials in the live database. It
@@ -39,24 +67,11 @@ export async function withTrialDialect<T>(
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
   if (dialect.name !== "postgres") return await run(dialect);
-  const texts = migrations.map(({ up }) => up);
-  const outside = () => findOutsideTables(texts, dialect.name);
-  const history = () => ({ created: texts.flatMap(createdIn), outside: outside() });
-
-  if (shadow !== undefined) {
-    try {
-      return await run(
-        dialectWith(dialect, (live, trial) => replayInShadow(live, shadow, history(), trial)),
-      );
-    } catch (error) {
-      if (!(error instanceof ShadowRefusal)) throw error;
-      throw new DatabaseError("bad_query", `Cannot use the shadow database: ${error.message}`);
-    }
-  }
+  if (shadow !== undefined) return await inShadow(dialect, migrations, shadow, run);
 
   const failures = new Set<unknown>();
   const inEngine: SchemaDialect["scratch"] = (live, trial) =>
-    replayInEngine(live, history(), trial).catch((error) => {
+    replayInEngine(live, historyOf(migrations), trial).catch((error) => {
       failures.add(error);
       throw error;
     });
@@ -64,7 +79,41 @@ export async function withTrialDialect<T>(
     return await run(dialectWith(dialect, inEngine));
   } catch (error) {
     if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
-    return await run(dialectWith(dialect, (live, trial) => liveScratch(live, trial, outside())));
+    const { outside } = historyOf(migrations);
+    return await run(dialectWith(dialect, (live, trial) => liveScratch(live, trial, outside)));
+  }
+}
+
+const MAY_CREATE_SCHEMA = "SELECT 1 WHERE has_database_privilege(current_database(), 'CREATE')";
+
+/**
+ * Like {@linkcode withTrialDialect}, but never refers to the engine, so that a bundler drops it. If
+ * the role may not run a trial in the live database, it fails rather than miss a conflict.
+ */
+export async function withServerTrials<T>(
+  dialect: Dialect,
+  migrations: readonly Pick<Migration, "up">[],
+  { shadowDatabase: shadow }: TrialOptions,
+  run: (dialect: Dialect) => Promise<T>,
+): Promise<T> {
+  if (dialect.name !== "postgres") return await run(dialect);
+  if (shadow !== undefined) return await inShadow(dialect, migrations, shadow, run);
+
+  const scratch: SchemaDialect["scratch"] = async (live, trial) => {
+    // A `DatabaseError` would be taken for the failure of a migration.
+    if ((await read(live, MAY_CREATE_SCHEMA)).length === 0) throw new EngineLimit();
+    return await liveScratch(live, trial, historyOf(migrations).outside);
+  };
+
+  try {
+    return await run(dialectWith(dialect, scratch));
+  } catch (error) {
+    if (!(error instanceof EngineLimit)) throw error;
+    throw new DatabaseError(
+      "bad_query",
+      "Cannot check the branches for conflicts: the role may not create a schema. " +
+        "Grant it CREATE on the database, give a shadowDatabase, or call migrateUp()",
+    );
   }
 }
 

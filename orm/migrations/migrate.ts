@@ -20,7 +20,13 @@ import { readSettings, restoreSettings } from "./_session_settings.ts";
 import { type AppliedMigration, isProgressOf, isSame, StateTable } from "./_state_table.ts";
 import { type Step, stepOf } from "./_step.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
-import { TRIAL_RULES, type TrialSite, withTrialDialect, withTrialSite } from "./_trial_site.ts";
+import {
+  TRIAL_RULES,
+  type TrialSite,
+  withServerTrials,
+  withTrialDialect,
+  withTrialSite,
+} from "./_trial_site.ts";
 import {
   lossesOf,
   migrationText,
@@ -303,12 +309,13 @@ function withLock(
   db: Database,
   migrations: readonly Migration[],
   options: MigrateUpOptions & MigrateDownOptions,
+  withSite: typeof withTrialDialect,
   plan: Planner,
 ): Promise<string[]> {
   const { dialect } = db;
   const byName = new Map(migrations.map((migration) => [migration.name, migration]));
   const withTrials = <T>(run: (dialect: Dialect) => Promise<T>) =>
-    withTrialDialect(dialect, migrations, options, run);
+    withSite(dialect, migrations, options, run);
   return db.exclusive(async (connection) => {
     const lock = await lockMigrations(dialect, connection, options.log);
     const table = new StateTable(connection, dialect);
@@ -579,10 +586,51 @@ export function migrateUp(
   migrations: readonly Migration[],
   options: MigrateUpOptions = {},
 ): Promise<string[]> {
+  return applyPending(db, migrations, options, withTrialDialect);
+}
+
+/**
+ * Like {@linkcode migrateUp}, but leaves the SQL engine's 2 MB out of a bundle.
+ *
+ * The two differ only when PostgreSQL's pending migrations come from several branches. This one
+ * tries them in temporary schemas of the database, in a transaction that is rolled back, or in
+ * `shadowDatabase`. {@linkcode TrialOptions} lists the statements that such a trial leaves out.
+ *
+ * @throws {DatabaseError} Like {@linkcode migrateUp}. Also with code `bad_query`, before anything
+ * is applied, if branches need a trial, the role lacks `CREATE` on the database, and there is no
+ * `shadowDatabase`.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { memory, migrateUpWithoutEngine } from "@groundwork/std/orm";
+ *
+ * const notes = { name: "0001_notes", up: "CREATE TABLE notes (body TEXT);", down: "" };
+ * await using db = memory();
+ * assertEquals(await migrateUpWithoutEngine(db, [notes]), ["0001_notes"]);
+ * ```
+ *
+ * @category Migrations
+ */
+export function migrateUpWithoutEngine(
+  db: Database,
+  migrations: readonly Migration[],
+  options: MigrateUpOptions = {},
+): Promise<string[]> {
+  return applyPending(db, migrations, options, withServerTrials);
+}
+
+function applyPending(
+  db: Database,
+  migrations: readonly Migration[],
+  options: MigrateUpOptions,
+  withSite: typeof withTrialDialect,
+): Promise<string[]> {
   return withLock(
     db,
     migrations,
     checkOptions("a migration", options, MIGRATE_UP_RULES, MIGRATE_POLICY),
+    withSite,
     (applied) =>
       migrations.filter(({ name }) => applied.get(name)?.progress !== null)
         .map((migration) => stepOf(migration)),
@@ -622,6 +670,7 @@ export function migrateDown(
     db,
     migrations,
     checkOptions("a migration", { ...options, steps }, MIGRATE_DOWN_RULES, MIGRATE_POLICY),
+    withTrialDialect,
     (applied) =>
       inAppliedOrder(migrations, [...applied.keys()]).reverse()
         .filter(({ name }) => name === (options.name ?? name))
