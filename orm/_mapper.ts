@@ -248,7 +248,8 @@ function generate(
   const decode: Decode = (kind, cell, index) => {
     try {
       const expression = expressions[index]!;
-      const stored = dialect.decode(kind, cell, scaleOf(expression, cell));
+      const scale = kind === "numeric" ? scaleOf(expression, cell) : undefined;
+      const stored = dialect.decode(kind, cell, scale);
       return expression.codec === undefined ? stored : expression.codec.read(stored);
     } catch (error) {
       throw withColumn(error, expressions[index]);

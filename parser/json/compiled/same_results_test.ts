@@ -5,6 +5,7 @@ import { IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { JsonSchema } from "../mod.ts";
 import { CALLS_BEFORE_COMPILING, CASES, drawCases } from "./_test_cases.ts";
 import { compileChecker } from "./checker.ts";
+import { compileWriter } from "./writer.ts";
 
 /** The order of the members, which `assertEquals()` ignores, and the parts that were not copied. */
 function layoutOf(output, input) {
@@ -62,5 +63,17 @@ Deno.test("A symbol stays beside a default, however often the schema is used", (
   const schema = JsonSchema.strict({ type: "object", properties: { page: { default: 1 } } });
   for (let call = 0; call <= CALLS_BEFORE_COMPILING; call++) {
     assertEquals(schema.parse({ [tag]: "kept" })[tag], "kept");
+  }
+});
+
+Deno.test("A compiled writer escapes every code unit as `JSON.stringify()` does", () => {
+  const { reader } = JsonSchema.strict({ type: "string" })["~judge"]();
+  const write = compileWriter(reader, JSON.stringify);
+
+  for (let code = 0; code <= 0xffff; code++) {
+    for (const start of ["", "\uffff", "a".repeat(20)]) {
+      const text = start + String.fromCharCode(code);
+      assertStrictEquals(write(text), JSON.stringify(text));
+    }
   }
 });

@@ -25,6 +25,24 @@ export type Stringify = (value: unknown) => string | undefined;
 // deno-lint-ignore no-control-regex
 const NEEDS_ESCAPE = /["\\\x00-\x1f\ud800-\udfff]/;
 
+/** Up to this length, a loop costs less than entering the regular expression. */
+const MAX_SCANNED_LENGTH = 16;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const FIRST_SURROGATE = 0xd800;
+
+function needsEscape(text: string): boolean {
+  if (text.length > MAX_SCANNED_LENGTH) return NEEDS_ESCAPE.test(text);
+
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code < SPACE || code === QUOTE || code === BACKSLASH) return true;
+    if (code >= FIRST_SURROGATE) return NEEDS_ESCAPE.test(text);
+  }
+  return false;
+}
+
 class Writer {
   readonly #program: Program;
   readonly #unions: Unions;
@@ -42,7 +60,7 @@ class Writer {
     this.#checker = new Checker(program, this.#unions);
     this.#whole = program.constant(stringify);
     this.#scalars = `
-      if (typeof value === "string" && !${program.constant(NEEDS_ESCAPE)}.test(value)) {
+      if (typeof value === "string" && !${program.constant(needsEscape)}(value)) {
         return '"' + value + '"';
       }
       if (isFinite(value) || typeof value === "boolean" || value === null) return "" + value;`;
