@@ -6,6 +6,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { sleep } from "../../_internal/time.ts";
+import { withOtherPorts } from "../host/open_ports.ts";
 import { overridingNames } from "../host/variables.ts";
 import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
@@ -66,7 +67,9 @@ export async function status(dataDir: string, isJson = false): Promise<number> {
     console.log(JSON.stringify({ pid: running.pid, ...report }, null, 2));
     return health.ok ? 0 : 1;
   }
-  console.log(formatForTerminal(running.compose ? services.toReversed() : services));
+
+  const table = formatForTerminal(running.compose ? services.toReversed() : services);
+  console.log(await withOtherPorts(table, dataDir));
   for (const { name, problem } of health.services) {
     const { displayName = name } = services.find((service) => service.name === name) ?? {};
     if (problem !== undefined) console.log(`${displayName}: ${problem}`);

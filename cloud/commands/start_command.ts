@@ -8,6 +8,7 @@ import { defined } from "../../_internal/defined.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
 import type { FolderServers } from "../host/folder_servers.ts";
+import { describeOtherPorts, listOpenPorts } from "../host/open_ports.ts";
 import { runHost, type RunningHost } from "../host/run_host.ts";
 import { CATALOG, findService } from "../services/catalog.ts";
 import { CONSOLE, type Selection } from "../services/load_services.ts";
@@ -105,19 +106,25 @@ async function resetServices(
   return { names: all.map(shown), notes };
 }
 
-function announce({ host, publish, say }: RunningHost, options: StartArguments): void {
+async function announce(running: RunningHost, options: StartArguments): Promise<void> {
+  const { host, publish, say, controlUrl } = running;
+  const ports = await listOpenPorts();
   const { services } = host.folders.stack;
   const page = consoleUrlOf(services);
   publish(page === undefined ? {} : { console: page });
+
   if (options.log === "-") {
-    for (const { name, displayName = name, endpoints } of services) {
-      for (const { url, loginUrl = url } of endpoints) say(`${displayName} runs at ${loginUrl}`);
-    }
+    const lines = services.flatMap(({ name, displayName = name, endpoints }) =>
+      endpoints.map(({ url, loginUrl = url }) => `${displayName} runs at ${loginUrl}`)
+    );
+    for (const line of lines) say(line);
+    say(describeOtherPorts(ports, controlUrl(), lines.join("\n")));
     return;
   }
 
   const stopper = isDetached() ? `"${commandLine("stop")}"` : "Ctrl-C";
-  console.log(formatForTerminal(summarize(services)));
+  const table = formatForTerminal(summarize(services));
+  console.log(`${table}\n${describeOtherPorts(ports, controlUrl(), table)}`);
   console.log(`Data is kept in ${options.dataDir}. ${stopper} stops everything.`);
 }
 
@@ -165,7 +172,7 @@ export async function start(options: StartArguments): Promise<number> {
       async open(): Promise<void> {
         await startAll(running, specs, dataDir);
         if (password === undefined) warnOfOpenConsole(running, selection);
-        announce(running, options);
+        await announce(running, options);
       },
       async backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
         const { backUpFolder } = await import("./_back_up_folder.ts");

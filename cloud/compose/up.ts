@@ -18,6 +18,7 @@ import { BindPlaces, OWN_FOLDER } from "../host/bind_places.ts";
 import { storagesOf } from "../host/data_store.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
 import { warnOfPiledForks } from "../host/forks.ts";
+import { withOtherPorts } from "../host/open_ports.ts";
 import { noteOrigin } from "../host/project_index.ts";
 import type { ServeEngine } from "../host/project_stack.ts";
 import { tryExpire } from "../stack/bin.ts";
@@ -397,15 +398,10 @@ export async function up(
 
     if (isShort && request.starts) {
       const consoleUrl = await operations.console(consoleChoice!, caller);
-      console.log(
-        report(
-          target,
-          plan,
-          await operations.list({ project, withForks: true }, caller),
-          consoleUrl,
-          flags.verbose,
-        ),
-      );
+      const containers = await operations.list({ project, withForks: true }, caller);
+      const table = report(target, plan, containers, consoleUrl, flags.verbose);
+      console.log(await withOtherPorts(table, folder));
+
       const stopper = isDetached ? `"${commandFor("down", options)}"` : "Ctrl-C";
       console.log(`Data is kept in ${folder}. ${stopper} stops everything.`);
     }

@@ -14,6 +14,7 @@ import { requestSnapshot } from "../stack/snapshots.ts";
 import type { Stack } from "../stack/stack.ts";
 import type { Host } from "./host.ts";
 import type { HostedContainer } from "./hosted_container.ts";
+import { listOpenPorts } from "./open_ports.ts";
 
 /** A URL, since few stacks are asked for these lines, and each would load their code at its start. */
 const OUTPUT = new URL("./_project_output.ts", import.meta.url);
@@ -70,6 +71,8 @@ export class ControlServer implements AsyncDisposable {
     switch (`${method} ${pathname}`) {
       case "GET /status":
         return Response.json(this.#status());
+      case "GET /ports":
+        return Response.json(await listOpenPorts());
       case "POST /stop":
         this.#stop();
         return new Response("stopping\n", { status: 202 });

@@ -59,6 +59,8 @@ export interface RunningHost {
   warn(line: string): void;
   /** Tells other commands that the stack runs, and how to reach it. */
   publish(info: Pick<RunningInfo, "console" | "compose">): void;
+  /** Returns the address at which it takes commands. */
+  controlUrl(): string;
   end(exitCode: number): void;
 }
 
@@ -188,7 +190,8 @@ export async function runHost(
   if (isTemporary) cleanUp.defer(() => clearScratch(host.folders.data, say));
 
   const publish: RunningHost["publish"] = (more) => lock.publish({ ...info, ...more });
-  tenant = tenantOf({ host, signal: ending.signal, say, warn: log, publish, end });
+  const controlUrl = (): string => control.url;
+  tenant = tenantOf({ host, signal: ending.signal, say, warn: log, publish, controlUrl, end });
 
   const control = cleanUp.use(new ControlServer(host, tenant, () => end(0)));
   cleanUp.defer(async () => {

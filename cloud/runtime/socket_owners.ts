@@ -39,15 +39,22 @@ export function listSockets(): SocketRow[] {
   }));
 }
 
+function listOpenFiles(pid: number | "self"): string[] {
+  return orElse(() => readdirSync(`/proc/${pid}/fd`), [])
+    .map((fd) => orElse(() => readlinkSync(`/proc/${pid}/fd/${fd}`), ""));
+}
+
+/** Returns the sockets of this process. */
+export function listOwnSockets(): SocketRow[] {
+  const files = new Set(listOpenFiles("self"));
+  return listSockets().filter(({ inode }) => files.has(`socket:[${inode}]`));
+}
+
 /** Returns the ID of a socket's process, unless that is another user's. */
 export function findHolder({ inode }: SocketRow): number | undefined {
   // Clients are young processes, which mostly have the highest IDs.
   const pids = readdirSync("/proc").map(Number).filter(Boolean).sort((a, b) => b - a);
-  return pids.find((pid) =>
-    orElse(() => readdirSync(`/proc/${pid}/fd`), []).some((fd) =>
-      orElse(() => readlinkSync(`/proc/${pid}/fd/${fd}`), "") === `socket:[${inode}]`
-    )
-  );
+  return pids.find((pid) => listOpenFiles(pid).includes(`socket:[${inode}]`));
 }
 
 /** Returns the ID of the process that listens on a port, if we can see it. */
