@@ -159,7 +159,7 @@ const JOB = {
       services: { db: { image: postgres, env: { POSTGRES_PASSWORD: x }, ports: ["5432:5432"] } }`,
 };
 
-ifAllowed.test("each file of the project gives known ports, whichever was chosen", async () => {
+ifAllowed.test("each file of the project gives known ports, whichever was chosen", async (t) => {
   const compose = (port: number) =>
     `services: { other: { image: postgres, ports: ["${port}:5432"] } }`;
   const places: Record<string, string>[] = [
@@ -175,8 +175,10 @@ ifAllowed.test("each file of the project gives known ports, whichever was chosen
     { "apps/shop/api/.env.test": "DB_PORT=5433\nPGADMIN_PORT=5050\nPORT=3000" },
   ];
   for (const files of places) {
-    const found = await fates({ ...JOB, ...files }, {}, "npm test");
-    assertEquals(found, ["5432 db", "5433 db"], JSON.stringify(files));
+    await t.step(Object.keys(files).join(", "), async () => {
+      const found = await fates({ ...JOB, ...files }, {}, "npm test");
+      assertEquals(found, ["5432 db", "5433 db"], JSON.stringify(files));
+    });
   }
 
   const [path, text] = Object.entries(JOB)[0]!;

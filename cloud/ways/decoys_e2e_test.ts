@@ -100,6 +100,53 @@ const CASES = {
     },
     decoys: [5_432, 6_379],
   }, /Cannot connect to port 6379: .* --allow-port 6379/],
+  "psql with an address before the tests stops the run": [{
+    files: {
+      ...jobOf({ postgres: 5_432 }),
+      ...workspaceOf({ test: `psql ${urlOf("postgres", 5_432)} -f schema.sql && node --test` }),
+      "schema.sql": "",
+    },
+    decoys: [5_432],
+  }, REFUSAL],
+  "Bun in a shell script stops the run": [{
+    files: {
+      ...jobOf({ redis: 6_379 }),
+      ...workspaceOf({ test: "sh test.sh" }),
+      "test.sh": "bun client.mjs redis 6379",
+    },
+    decoys: [6_379],
+  }, REFUSAL],
+  "the tests' code may have the port of the source that was not chosen": [{
+    files: { ...TWO_SOURCES, ...workspaceOf({}) },
+    command: ["node", "client.mjs", "postgres", "5433"],
+    decoys: [5_433],
+  }],
+  "a named service has the port of the Compose file": [{
+    files: { ...TWO_SOURCES, ...workspaceOf({}) },
+    options: ["postgres", "redis"],
+    command: ["node", "client.mjs", "postgres", "5433"],
+    decoys: [5_433],
+  }],
+  "the server of a skipped profile is named": [{
+    files: {
+      "compose.yaml": composeOf({ redis: 6_379, postgres: 5_433 }, {
+        postgres: { profiles: ["a"] },
+      }),
+    },
+    command: ["true"],
+    decoys: [5_433],
+  }, /Port 5433 belongs to another program/],
+  "a job's service with any free port has its usual one": [{
+    files: { ...jobOf({ postgres: 0 }), ...workspaceOf({}) },
+    command: ["node", "client.mjs", "postgres", "5432"],
+    decoys: [5_432],
+  }],
+  "psql in a task of Turborepo stops the run": [{
+    files: workspaceOf({}, { test: "psql -w -h localhost -c ''" }),
+    options: ["postgres"],
+    command: ["turbo", "run", "test"],
+    decoys: [5_432],
+  }, /pass PGPORT on to it/],
   "a service without a published port has its usual one": [{
     files: { "compose.yaml": composeOf({ postgres: null }), ...asking("postgres 5432") },
     decoys: [5_432],

@@ -101,6 +101,14 @@ Deno.test("`verifyJwt()` decides by itself what is good", async () => {
   );
 });
 
+Deno.test("`requiredClaims` replaces the default, which requires `exp`", async () => {
+  const options = { algorithm: "HS256", key: SECRET } as const;
+  const token = await signJwt({ sub: "ada" }, options);
+
+  assertEquals(await verifyJwt(token, options).catch(({ code }) => code), "missing_claim");
+  assertEquals(await verifyJwt(token, { ...options, requiredClaims: ["sub"] }), { sub: "ada" });
+});
+
 Deno.test("`remoteKeySet()` keeps keys, and asks again for one that it does not know", async () => {
   const pair = () =>
     crypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-256" }, true, ["sign", "verify"]);
