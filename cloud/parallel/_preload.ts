@@ -2,10 +2,9 @@ import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { isWindows } from "../../_internal/platform.ts";
-import { withFolderAccess, withWrapper } from "./preload/node_wrapper.ts";
-import { withPreload } from "./preload/variables.ts";
+import { nodeOptionsFor, withFolderAccess, withWrapper } from "./preload/node_wrapper.ts";
 import type { PreloadSettings } from "./preload/main.ts";
-import { preloadScript } from "./_preload_script.ts";
+import { inlineOptionOf, preloadScript } from "./_preload_script.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -13,34 +12,37 @@ type Env = Readonly<Record<string, string | undefined>>;
 export class Preload {
   /** The words of `NODE_OPTIONS` that load it. */
   readonly nodeOption: string;
-  readonly #folder: string;
+  readonly #settings: PreloadSettings;
   readonly #script: string;
 
   constructor(folder: string, settings: Omit<PreloadSettings, "folder" | "nodeOption">) {
-    this.#folder = folder;
     this.#script = join(folder, "preload.cjs");
 
     // Some tools take the variable apart carelessly, so only a path that needs quotes has them.
     const path = isWindows() ? this.#script.replaceAll("\\", "/") : this.#script;
     this.nodeOption = `--require=${/^[\w./:~+-]+$/.test(path) ? path : JSON.stringify(path)}`;
-    writeFileSync(
-      this.#script,
-      preloadScript({ ...settings, folder, nodeOption: this.nodeOption }),
-    );
+
+    // The shell of Windows drops a variable of that length.
+    const { detours, detoursCopy, pipes } = settings;
+    const inlineOption = detours && detoursCopy?.length && !pipes && !isWindows()
+      ? inlineOptionOf({ script: this.#script, detours, detoursCopy })
+      : undefined;
+
+    this.#settings = { ...settings, folder, nodeOption: this.nodeOption, inlineOption };
+    writeFileSync(this.#script, preloadScript(this.#settings));
   }
 
   /** Returns the variables that bring it into a command, given those that the command has. */
-  variablesFor(env: Env): Record<string, string> {
-    const nodeOptions = { NODE_OPTIONS: withPreload(env["NODE_OPTIONS"], this.nodeOption) };
+  variablesFor(env: Env, command: readonly string[] = []): Record<string, string> {
+    const options = { NODE_OPTIONS: nodeOptionsFor(command, env["NODE_OPTIONS"], this.#settings) };
     const path = isWindows() ? undefined : env["PATH"];
-    if (path === undefined) return nodeOptions;
-    const settings = { folder: this.#folder, nodeOption: this.nodeOption };
-    return { ...nodeOptions, PATH: withWrapper(path, settings) };
+    return path === undefined ? options : { ...options, PATH: withWrapper(path, this.#settings) };
   }
 
   /** Returns a command that may read it, even if that is Node.js under its permission model. */
   commandFor([program = "", ...args]: readonly string[], env: Env): string[] {
-    return [program, ...withFolderAccess(program, args, env["NODE_OPTIONS"], this.#folder)];
+    const { folder } = this.#settings;
+    return [program, ...withFolderAccess(program, args, env["NODE_OPTIONS"], folder)];
   }
 
   /** Loads it into this thread. */

@@ -1,5 +1,7 @@
 /** Joins the modules of `preload/` into one CommonJS script, which is all that `--require` takes. */
+import { Buffer } from "node:buffer";
 import { dirname, join } from "@std/path/posix";
+import type { InlineSettings } from "./preload/inline.ts";
 import type { PreloadSettings } from "./preload/main.ts";
 import { preloadCode } from "./preload_code.ts";
 
@@ -34,10 +36,25 @@ function addModule(name: string, parts: Map<string, string>): void {
   );
 }
 
-/** Returns the script. Its settings are in its text, since tools such as Turborepo drop variables. */
-export function preloadScript(settings: PreloadSettings): string {
+function scriptOf(entry: string, settings: object): string {
   const parts = new Map<string, string>();
-  addModule("main", parts);
-  const start = `modules.main.install(${JSON.stringify(settings)});`;
+  addModule(entry, parts);
+  const start = `modules.${entry}.install(${JSON.stringify(settings)});`;
   return ['"use strict";', "const modules = {};", ...parts.values(), start, ""].join("\n");
+}
+
+/** Returns the script. It holds its own settings, since tools such as Turborepo drop variables. */
+export function preloadScript(settings: PreloadSettings): string {
+  return scriptOf("main", settings);
+}
+
+/** Returns the word for `NODE_OPTIONS` that holds all the code of `preload/inline.ts`. */
+export function inlineOptionOf(settings: InlineSettings): string {
+  const code = [
+    'const require = (await import("node:module")).createRequire(process.execPath);',
+    scriptOf("inline", settings),
+    // Otherwise, each line of a stack trace has the whole URL.
+    "//# sourceURL=groundwork-preload",
+  ].join("\n");
+  return `--import=data:text/javascript;base64,${Buffer.from(code).toString("base64")}`;
 }

@@ -11,10 +11,13 @@ export class DetourTable implements Disposable {
   readonly path: string;
   readonly #folder = mkdtempSync(join(tmpdir(), "groundwork-detours-"));
   readonly #detours = new Map<object, readonly Detour[]>();
+  readonly #hasRestrictedScript: boolean;
   #guard: Disposable | undefined;
   #preload: Preload | undefined;
 
-  constructor() {
+  /** @param hasRestrictedScript Whether a shell script turns on the permission model. */
+  constructor(hasRestrictedScript = false) {
+    this.#hasRestrictedScript = hasRestrictedScript;
     this.path = join(this.#folder, "detours.json");
     this.#write();
   }
@@ -23,7 +26,12 @@ export class DetourTable implements Disposable {
   get preload(): Preload {
     const pipes = globalThis.process.env[PIPES_VARIABLE];
     const detoursCopy = [...this.#detours.values()].flat();
-    return this.#preload ??= new Preload(this.#folder, { detours: this.path, detoursCopy, pipes });
+    return this.#preload ??= new Preload(this.#folder, {
+      detours: this.path,
+      detoursCopy,
+      pipes,
+      hasRestrictedScript: this.#hasRestrictedScript,
+    });
   }
 
   /** Has the folder deleted after a kill too. That takes a child process, which `Deno.test()` calls a leak. */

@@ -19,6 +19,8 @@ const DRIVERS: Readonly<Record<string, RegExp>> = {
   etcd: /^etcd3$/,
 };
 
+const SECRET_OPTION = /^--[\w-]*(?:password|secret)/;
+
 /** The arguments of `run`, before and after `--`. */
 export interface RunArguments {
   readonly own: readonly string[];
@@ -32,8 +34,47 @@ export function lineOf(words: readonly string[]): string {
 
 /** Returns a command that can be pasted, or nothing if it has a password: a CI system keeps what is printed. */
 export function runLineOf({ own, child }: RunArguments): string | undefined {
-  if (own.some((arg) => /^--[\w-]*(?:password|secret)/.test(arg))) return undefined;
+  if (own.some((arg) => SECRET_OPTION.test(arg))) return undefined;
   return `${commandLine("run")} ${lineOf([...own, "--", ...child])}`;
+}
+
+/** Returns the lines that give a command with further flags, and with a mask for each password. */
+export function offer(
+  purpose: string,
+  { own, child }: RunArguments,
+  flags: readonly string[] = [],
+): string[] {
+  const masked = own.map((word, at) => {
+    const before = own[at - 1] ?? "";
+    if (SECRET_OPTION.test(before) && !before.includes("=")) return "PASSWORD";
+    return SECRET_OPTION.test(word) ? word.replace(/=.*/s, "=PASSWORD") : word;
+  });
+
+  const note = own.some((word) => SECRET_OPTION.test(word)) ? " (fill in your PASSWORD)" : "";
+  const line = `${commandLine("run")} ${lineOf([...masked, ...flags, "--", ...child])}`;
+  return [`${purpose}${note}:`, `  ${line}`];
+}
+
+/** Gives the command with the first of the jobs or matrix entries that an error lists. */
+export function adviseChoice(error: Error, args: RunArguments): string[] {
+  const { choice } = error as { choice?: readonly string[] };
+  if (choice === undefined || choice.length === 0) return [];
+  return offer("To use the first", withoutOption(args, choice[0]!), choice);
+}
+
+/** Returns the arguments without an option that takes a value. */
+function withoutOption({ own, child }: RunArguments, name: string): RunArguments {
+  return {
+    own: own.filter((word, at) => word.split("=")[0] !== name && own[at - 1] !== name),
+    child,
+  };
+}
+
+/** Gives the command without `--real`, if it has that flag. */
+export function adviseOwnServers(args: RunArguments): string[] {
+  const own = args.own.filter((word) => !/^--real(?:=|$)/.test(word));
+  if (own.length === args.own.length) return [];
+  return offer("To use our own servers", withoutOption({ ...args, own }, "--real-path"));
 }
 
 /** Returns the lines that give the same command with `--real`. */
@@ -62,16 +103,29 @@ function precede(child: readonly string[], commands: readonly string[]): readonl
 }
 
 /** Gives the command that names the services of the project's drivers, with CI's earlier steps. */
-export async function adviseServices({ own, child }: RunArguments): Promise<string | undefined> {
+async function adviseServices({ own, child }: RunArguments): Promise<string | undefined> {
   const services = child.length > 0 ? guessServices() : [];
   if (services.length === 0) return undefined;
 
   const { commands = [] } = await findPreparation(lineOf(child)) ?? {};
-  const line = runLineOf({ own: [...services, ...own], child: precede(child, commands) });
+  const args = { own: [...services, ...own], child: precede(child, commands) };
   const advice = `The project has drivers for ${services.join(", ")}, so name the services`;
-  return line === undefined
-    ? `${advice}.`
-    : `${advice}:\n  ${line}\nLeave out any that the tests do not use.`;
+  return [...offer(advice, args), "Leave out any that the tests do not use."].join("\n");
+}
+
+/** Describes a run without services. No command comes last, since a pointer to the help follows. */
+export async function describeMissing(args: RunArguments): Promise<string> {
+  const problem =
+    "A service is missing, and no CI job, Compose file or dev container here has one.";
+  const [docker] = adviseDocker(args);
+  if (docker !== undefined) return `${problem}\n${docker}\nOtherwise, name the services.`;
+
+  const advice = await adviseServices(args);
+  if (advice !== undefined) return `${problem}\n${advice}`;
+
+  const named = { ...args, own: ["postgres", "redis", ...args.own] };
+  const example = args.child.length > 0 ? offer("To use PostgreSQL and Redis", named) : [];
+  return [problem, ...example, "Name the services, or a Compose file with -f."].join("\n");
 }
 
 /** Suggests naming the services, if those that the project declares are out of reach. */

@@ -163,9 +163,7 @@ export async function listKnownPorts(
   const claims = [chosen, usual, served, published, assignMentions(wanted, addresses), defaults];
 
   const known = new Map<number, KnownPort>();
-  for (
-    const claim of claims.flat()
-  ) {
+  for (const claim of claims.flat()) {
     if (!known.has(claim.port)) known.set(claim.port, claim);
   }
   return [...known.values()];

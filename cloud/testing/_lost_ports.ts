@@ -13,6 +13,8 @@ export interface LostPorts {
   readonly detours: readonly Detour[];
   /** Whether the command may start Node.js, or a detour protects another program. */
   readonly needsPreload: boolean;
+  /** Whether a shell script may start Node.js under its permission model. */
+  readonly hasRestrictedScript: boolean;
   /** A line for each port that another program has, for the start and the end of the run. */
   readonly warnings: readonly string[];
 }
@@ -73,16 +75,16 @@ export function withPorts(detours: readonly Detour[], servers: Descriptors): Det
   return detours.map((detour) => ({ ...detour, to: servers[detour.key]?.[detour.part] }));
 }
 
-export async function createDetourTable(): Promise<DetourTable> {
-  return new (await import(DETOUR_TABLE.href)).DetourTable();
+export async function createDetourTable(hasRestrictedScript = false): Promise<DetourTable> {
+  return new (await import(DETOUR_TABLE.href)).DetourTable(hasRestrictedScript);
 }
 
 /** Returns the table for a command's detours, if it needs one. */
 export async function createCommandTable(
-  { detours, needsPreload }: LostPorts,
+  { detours, needsPreload, hasRestrictedScript }: LostPorts,
 ): Promise<DetourTable | undefined> {
   try {
-    return needsPreload ? (await createDetourTable()).guard() : undefined;
+    return needsPreload ? (await createDetourTable(hasRestrictedScript)).guard() : undefined;
   } catch (error) {
     // Unless data is at risk, a temporary folder that is full or read-only stops no run.
     const isOfDisk = (error as { code?: string }).code !== undefined;

@@ -4,11 +4,11 @@
  * the run stops.
  */
 import { UsageError } from "../../_internal/cli/command_line.ts";
+import { isWindows } from "../../_internal/platform.ts";
 import { findAddresses, type Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { probePort } from "../host/probe_port.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
-import { isRestricted } from "../parallel/preload/variables.ts";
 import type { RunArguments } from "./_advice.ts";
 import { listMentions, type Mention } from "./_env_files.ts";
 import {
@@ -20,9 +20,9 @@ import {
   usualPortsOf,
 } from "./_known_ports.ts";
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
-import { adviseFreePort, adviseOwnClients, adviseTakingOver } from "./_port_advice.ts";
+import { adviseDetours, adviseTakingOver } from "./_port_advice.ts";
 import { listProjectFiles } from "./_project_files.ts";
-import { findRisk, findUnled, listReplaceable } from "./_step_risks.ts";
+import { findRisk, findUnled, hasRestrictedScript, listReplaceable } from "./_step_risks.ts";
 import { listSteps, type Step } from "./_steps.ts";
 import { readShared } from "./shared.ts";
 import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../runtime/allowed_ports.ts";
@@ -51,6 +51,7 @@ export interface Intent extends PortSources {
 interface Lead {
   readonly known: KnownPort;
   readonly reason: string;
+  readonly isOfStep?: boolean;
 }
 
 function readPorts(values: readonly string[], source: string): number[] {
@@ -95,7 +96,11 @@ function listAddressNames({ servers }: KnownPort, { overriding }: Intent): strin
 }
 
 /** Lists the signs that tests use a port in place of the address that the run gives them. */
-function listLeads(known: KnownPort, { declared }: Intent, mentions: readonly Mention[]): Lead[] {
+function listLeads(
+  known: KnownPort,
+  { declared, wanted }: Intent,
+  mentions: readonly Mention[],
+): Lead[] {
   const { port, owner, servers: [server] } = known;
   const own = declared?.find(({ expected }) => expected === port);
   if (own === undefined && server === undefined) return [];
@@ -105,6 +110,7 @@ function listLeads(known: KnownPort, { declared }: Intent, mentions: readonly Me
       `${name} in ${source} ${isHostOnly ? "implies" : "names"} port ${port}`
     );
   if (own?.isAssumed) signs.push(`no variable names port ${port}, so it may be in the tests' code`);
+  if (fixedPortsOf(wanted).includes(port)) signs.push(`an option asks for port ${port}`);
 
   const fate = server
     ? `${nameOf(server)} gets another port`
@@ -122,7 +128,8 @@ function listRisks(
   const names = listAddressNames(known, intent);
   return steps.flatMap((step) => {
     const risk = findRisk(step, known, names, files);
-    return risk === undefined ? [] : { known, reason: `${step.program} in ${step.source} ${risk}` };
+    if (risk === undefined) return [];
+    return { known, reason: `${step.program} in ${step.source} ${risk}`, isOfStep: true };
   });
 }
 
@@ -131,55 +138,50 @@ function fixedPortsOf(wanted: readonly Wanted[]): (number | undefined)[] {
 }
 
 /** Returns the ports that the servers will have, and those that tests may reach. */
-function listHarmlessPorts(wanted: readonly Wanted[]): Set<number | undefined> {
+function listHarmlessPorts(
+  wanted: readonly Wanted[],
+  blocked: readonly number[],
+): Set<number | undefined> {
   // Those of an enclosing run are servers for tests too.
   const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
-  return new Set([0, ...fixedPortsOf(wanted), ...shared, ...readAllowed()]);
+  const own = fixedPortsOf(wanted).filter((port) => !blocked.includes(port!));
+  return new Set([0, ...own, ...shared, ...readAllowed()]);
 }
 
 function isServed({ servers }: KnownPort): boolean {
   return servers.length > 0;
 }
 
-function refusalOf(
+function describeLeads(
   leads: readonly Lead[],
   isCommand: boolean,
   unled: string | undefined,
-  advice: readonly string[],
-): TestServiceError {
+): string[] {
   const ports = [...new Set(leads.map(({ known }) => known.port))];
   const reasons = [...new Set(leads.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS);
 
   const listed = ports.join(" or ");
-  const lines = [
+  return [
     `Cannot run the tests: they could reach the program that listens on port ${listed}.`,
     ...reasons,
+    ...leads.some(({ isOfStep }) => isOfStep)
+      ? ["  a step counts even in a branch that never runs"]
+      : [],
     ...isCommand && unled
       ? [`  only Node.js is redirected, and ${unled} may connect without it`]
       : [],
     "Stop that program, or let the tests read the service's address from its variables.",
     `If they never connect to it, or are meant to, ${adviseAllowing(ports, isCommand)}`,
-    ...advice,
   ];
-  return new TestServiceError("failed", lines.join("\n"));
 }
 
 /** A server could start beside a program on ::1, and `localhost` would then lead to that one. */
-async function checkFixedPorts({ wanted, args }: Intent, isAllLed: () => boolean): Promise<void> {
-  for (const port of fixedPortsOf(wanted)) {
-    if (!port || await probePort(port) !== "in_use") continue;
-
-    // The tests have that port in their code, so only a detour makes another one safe.
-    const isUsual = wanted.flatMap(usualPortsOf).includes(port);
-    const advice = args && isUsual && isAllLed() ? adviseFreePort(args, port) : [];
-    const lines = [`Cannot listen on localhost:${port}: it is in use`, ...advice];
-    throw new TestServiceError("failed", lines.join("\n"));
+async function listBlockedPorts(wanted: readonly Wanted[]): Promise<number[]> {
+  const blocked: number[] = [];
+  for (const port of new Set(fixedPortsOf(wanted))) {
+    if (port && await probePort(port) === "in_use") blocked.push(port);
   }
-}
-
-/** Tells whether a step bypasses our `node` under the permission model. Version 20 then fails. */
-function mayRefusePreload({ words: [program = "", ...args], env }: Step): boolean {
-  return /[\\/$]/.test(program) && isRestricted(args, env["NODE_OPTIONS"]);
+  return blocked;
 }
 
 /**
@@ -194,12 +196,12 @@ export async function guardPorts(
 ): Promise<LostPorts> {
   const { wanted, overriding, command, args, needsDocker = false } = intent;
   const isCommand = command !== undefined;
-  const harmless = listHarmlessPorts(wanted);
+  const blocked = await listBlockedPorts(wanted);
+  const harmless = listHarmlessPorts(wanted, blocked);
 
   const env = Object.assign({}, process.env, ownVariablesOf(wanted), ...Object.values(overriding));
   const files = listProjectFiles();
   const steps = listSteps(command ?? "", env, files);
-  await checkFixedPorts(intent, () => findUnled(steps, files) === undefined);
 
   const mentions = listMentions(env, overriding, steps);
   const all = (await listKnownPorts(intent, files, mentions, steps)).filter(({ port }) =>
@@ -232,12 +234,24 @@ export async function guardPorts(
     replaceable.includes(step) ? { ...step, kind: "node" } : step
   );
   const { reasons, unled } = judge(intent.hasOwnClients ? withOwnClients : steps);
-  if (reasons.length > 0) {
+  if (reasons.length > 0 || blocked.length > 0) {
+    const lines = blocked.length > 0
+      ? blocked.map((port) => `Cannot listen on localhost:${port}: it is in use`)
+      : describeLeads(reasons, isCommand, unled);
+
+    // Tests have a blocked port in their code, so only a detour to its server makes another safe.
+    const hasDetour = (port: number) =>
+      taken.some(({ port: from, servers }) =>
+        from === port && servers.length === 1 && fixedPortsOf(servers).includes(port)
+      );
     const ports = [...new Set(reasons.map(({ known }) => known))];
-    const isOfClients = ports.every(({ servers }) => servers.length === 1) &&
+    const canRunBeside = blocked.every(hasDetour) &&
+      ports.every(({ servers }) => servers.length === 1) &&
       judge(withOwnClients).reasons.length === 0;
-    const advice = args && (isOfClients ? adviseOwnClients(args) : adviseTakingOver(args, ports));
-    throw refusalOf(reasons, isCommand, unled, advice ?? []);
+
+    if (args && canRunBeside) lines.push(...adviseDetours(args, blocked, reasons.length > 0));
+    else if (args) lines.push(...adviseTakingOver(args, blocked, ports));
+    throw new TestServiceError("failed", lines.join("\n"));
   }
 
   const isClosed = (known: KnownPort) =>
@@ -247,11 +261,13 @@ export async function guardPorts(
 
   // A global set-up has no steps. It cannot unload the preload, so free ports alone do not load it.
   const mayStartNode = steps.some(({ kind }) => kind !== "utility" && kind !== "client");
-  const isByShell = steps.length > 1;
-  const leadsFreePorts = mayStartNode && !(isByShell && steps.some(mayRefusePreload));
+  const isRestricted = hasRestrictedScript(steps, files);
+  // Windows has no inline preload, so Node.js 20 would fail in such a script.
+  const leadsFreePorts = mayStartNode && !(isRestricted && isWindows());
   return {
     detours,
     needsPreload: detours.some(({ isFree }) => leadsFreePorts || !isFree),
+    hasRestrictedScript: isRestricted,
     warnings: taken.map((known) => describeTaken(known, isClosed(known), isCommand)),
   };
 }

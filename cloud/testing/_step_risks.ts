@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
 import { readManifest, SHELL } from "../compose/package_scripts.ts";
 import { DATABASE_CLIENTS } from "../exec/names.ts";
+import { mentionsPermission } from "../parallel/preload/variables.ts";
 import type { KnownPort } from "./_known_ports.ts";
 import { withoutUnusedRules } from "./_makefile.ts";
 import { clientNamed, filesOfRuntime } from "./_programs.ts";
@@ -27,13 +28,17 @@ function hasWord(text: string, word: string | number): boolean {
   return new RegExp(`(?:\\b|-p)${word}\\b`, "i").test(text);
 }
 
+/** Tells whether a step looks in `PATH` for a client that we have too. */
+function asksForClient({ program, words }: Step): boolean {
+  return (DATABASE_CLIENTS as readonly string[]).includes(program) && words.includes(program);
+}
+
 /** Tells whether a step runs one of the clients that `run` adds to `PATH`, which follow detours. */
-function isOurClient({ program, words, env }: Step): boolean {
-  const folders = env["PATH"]?.split(delimiter);
+function isOurClient(step: Step): boolean {
+  const folders = step.env["PATH"]?.split(delimiter);
   const isIn = (folder: string) =>
-    ["", ".exe"].some((end) => existsSync(join(folder, program + end)));
-  return (DATABASE_CLIENTS as readonly string[]).includes(program) && words.includes(program) &&
-    folders !== undefined && !folders.some(isIn);
+    ["", ".exe"].some((end) => existsSync(join(folder, step.program + end)));
+  return asksForClient(step) && folders !== undefined && !folders.some(isIn);
 }
 
 /** Returns the steps that would run our clients if those came first in the command's `PATH`. */
@@ -44,10 +49,7 @@ export function listReplaceable(steps: readonly Step[], path: string | undefined
   );
   if (readsProfile || path === undefined) return [];
 
-  return steps.filter(({ program, words, env }) =>
-    (DATABASE_CLIENTS as readonly string[]).includes(program) && words.includes(program) &&
-    env["PATH"] === path
-  );
+  return steps.filter((step) => asksForClient(step) && step.env["PATH"] === path);
 }
 
 function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
@@ -137,4 +139,13 @@ export function findUnled(steps: readonly Step[], files: readonly string[]): str
     if (name !== undefined) return `${name} in ${path}`;
   }
   return undefined;
+}
+
+/** Tells whether a step, or a script that the tests could call, turns on the permission model. */
+export function hasRestrictedScript(steps: readonly Step[], files: readonly string[]): boolean {
+  // Plain `node` is our wrapper, which grants access to the preload.
+  const lines = steps.filter(({ words }) => words[0] !== "node")
+    .map(({ words, assigned }) => [...words, ...Object.values(assigned)].join(" "));
+  const scripts = files.filter((path) => path.endsWith(".sh")).map(textOf);
+  return [...lines, ...scripts].some(mentionsPermission);
 }

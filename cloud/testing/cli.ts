@@ -19,11 +19,13 @@ import { PIPES_VARIABLE } from "../parallel/preload/variables.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import {
+  adviseChoice,
   adviseDocker,
   adviseNaming,
+  adviseOwnServers,
   advisePreparation,
   adviseReal,
-  adviseServices,
+  describeMissing,
   lineOf,
   type RunArguments,
   runLineOf,
@@ -319,6 +321,9 @@ async function runServices(
     const isOfFile = error instanceof Error && !(error instanceof UsageError);
     const isChosen = given.flags["compose"] || given.text["job"] !== undefined ||
       Object.keys(readProjectOptions(given)).length > 0;
+    if (isOfFile) {
+      error.message = [error.message, ...adviseChoice(error, { own, child })].join("\n");
+    }
     if (isOfFile && !isChosen) {
       error.message = [
         error.message,
@@ -331,18 +336,18 @@ async function runServices(
   const kinds = plan?.servers.map(({ kind }) => kind) ?? named;
   const needsDocker = given.flags["docker"];
   if (kinds.length === 0 && !needsDocker) {
-    const advice = adviseDocker({ own, child })[0] ?? await adviseServices({ own, child }) ??
-      "Name the services, or a Compose file with -f.";
-    throw new UsageError(
-      `A service is missing, and no CI job, Compose file or dev container here has one.\n${advice}`,
-    );
+    throw new UsageError(await describeMissing({ own, child }));
   }
   const settings = readServiceFlags(given, kinds.map(readService));
   if (!child[0]) throw new UsageError('A command is missing after "--".');
   const parallelOptions = readParallel(given);
   const time = readRunTime(given);
   if (await isListeningRefused()) return await runWithoutSockets(needsDocker!);
-  const wanted = await chooseInstalled(listWanted(settings, plan?.servers), needsDocker!);
+  const wanted = await chooseInstalled(listWanted(settings, plan?.servers), needsDocker!)
+    .catch((error) => {
+      error.message = [error.message, ...adviseOwnServers({ own, child })].join("\n");
+      throw error;
+    });
   for (const line of plan?.omissions ?? []) console.error(line);
 
   const planned = plan?.variablesFor?.(portsByService(wanted)) ?? {};
@@ -395,7 +400,7 @@ async function runServices(
     const wholeEnv = { ...globalThis.process.env, ...env };
     const argv = preload?.commandFor(child, wholeEnv) ?? child;
     parallel?.warnOfUnforked(lineOf(child));
-    const code = await runChild(argv, { ...env, ...preload?.variablesFor(wholeEnv) }, docker);
+    const code = await runChild(argv, { ...env, ...preload?.variablesFor(wholeEnv, argv) }, docker);
 
     const ending = {
       hasFailed: code !== 0 && !isInterruption(code),

@@ -190,41 +190,74 @@ ifAllowed.test("Node.js can be started by its path under --permission", { ignore
   assertEquals([stdout, project.visits()], ["+PONG\n+PONG\n", 0], stderr);
 });
 
-ifAllowed.test("a shell can start Node.js by its path under --permission", { ignore }, async () => {
-  using folder = folderWith({
-    "test.sh": `NODE=$(node -p process.execPath)
-      if node --permission -e 0; then "$NODE" --permission -p 42
-      else "$NODE" --experimental-permission -p 42; fi`,
-  });
-  const { stdout, stderr } = await run(
-    ["run", "etcd", "--", "sh", "test.sh"],
-    {},
-    ENTRY,
-    folder.path,
-  );
-  assertEquals(stdout, "42\n", stderr);
-});
+/** Starts Node.js by its path under the permission model, in the lines of shells. */
+const THROUGH_SHELL = `const children = require("node:child_process");
+  const has = (flag) => process.allowedNodeEnvironmentFlags.has(flag);
+  const node = [
+    JSON.stringify(process.execPath),
+    has("--permission") ? "--permission" : "--experimental-permission",
+    '--allow-fs-read="$PWD/*"',
+    ...["--allow-net"].filter(has),
+  ].join(" ");
+  const line = [node, ...process.argv.slice(2), "127.0.0.1"].join(" ");
+  children.execSync(line, { stdio: "inherit" });
+  children.spawnSync("sh", ["-c", line], { stdio: "inherit", env: {} });
+  children.exec(line).stdout.pipe(process.stdout);`;
 
-ifAllowed.test("a stop for a taken port gives a command that works", { ignore }, async () => {
-  await using project = await projectBesideServer((port) => ({
-    "test.sh": `redis-cli -p ${port} FLUSHALL`,
-    "other.sh": `PATH=/opt/bin:$PATH redis-cli -p ${port} FLUSHALL`,
-  }));
-  using installed = folderWith({ "redis-cli": "#!/bin/sh\necho installed" });
-  chmodSync(join(installed.path, "redis-cli"), 0o700);
-  const env = { PATH: `${installed.path}:${Deno.env.get("PATH")}` };
-  const advisedFor = async (script: string) => {
-    const { stderr } = await project.run(["redis", "--", "sh", script], env);
-    return / run (?<args>redis .*)\n$/.exec(stderr)?.[1];
-  };
+/** Does the same as a script. Plain `node` and an unrestricted one must get the whole preload. */
+const RESTRICTED_SCRIPT = `NODE=$(node -p process.execPath)
+  FLAGS=$(node --help | grep -oE -e '^  (--permission|--experimental-permission|--allow-net)')
+  "$NODE" $FLAGS --allow-fs-read="$PWD/*" ping.cjs $1 127.0.0.1
+  "$NODE" -e 'child_process.fork("ping.cjs", [process.argv[1]], { env: {}, execArgv: [] })' $1
+  node -p 'process.env.NODE_OPTIONS.includes("--import")'`;
 
-  const advised = await advisedFor("test.sh");
-  assertEquals(advised, "redis --own-clients -- sh test.sh");
-  const { code, stdout } = await project.run(advised!.split(" "), env);
-  assertEquals([code, stdout, project.visits()], [0, "OK\n", 0]);
+ifAllowed.test(
+  "a shell can start Node.js by its path under --permission",
+  { ignore },
+  async (t) => {
+    const free = freePort();
+    const files = {
+      "ping.cjs": PING,
+      "exec.cjs": THROUGH_SHELL,
+      "compose.yaml": composeWith(`${free}:6379`),
+    };
 
-  assertEquals(await advisedFor("other.sh"), `redis --redis-port ${project.port} -- sh other.sh`);
-});
+    await t.step("in a line, while all ports are free", async () => {
+      using folder = folderWith(files);
+      const args = ["run", "redis", "--", "node", "exec.cjs", "ping.cjs", `${free}`];
+      const { stdout, stderr } = await run(args, {}, ENTRY, folder.path);
+      assertEquals(stdout, "+PONG\n".repeat(3), stderr);
+    });
+
+    await t.step("in a script, beside a taken port", async () => {
+      await using project = await projectBesideServer((port) => ({
+        ...files,
+        "test.sh": RESTRICTED_SCRIPT,
+        "test.cjs": `require("child_process").execSync("sh test.sh ${port}", { stdio: "inherit" })`,
+      }));
+      for (const command of [["sh", "test.sh", `${project.port}`], ["node", "test.cjs"]]) {
+        const { stdout, stderr } = await project.run(["redis", "--", ...command]);
+        assertEquals([stdout, project.visits()], ["+PONG\n+PONG\nfalse\n", 0], stderr);
+      }
+    });
+
+    await t.step("but a module of --require sends nothing to the taken port", async () => {
+      using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+      const { port } = server.addr;
+      using folder = folderWith({ ...files, "compose.yaml": composeWith(`${port}:6379`) });
+      const received = server.accept().then(async (client) => {
+        using _ = client;
+        return await client.read(new Uint8Array(1));
+      }).catch(() => null);
+
+      const command = ["node", "exec.cjs", "-r", "./ping.cjs", "ping.cjs", `${port}`];
+      const { stderr } = await run(["run", "redis", "--", ...command], {}, ENTRY, folder.path);
+      server.close();
+      assertStringIncludes(stderr, `a module of --require from the program on port ${port}`);
+      assertEquals(await received, null);
+    });
+  },
+);
 
 ifAllowed.test("a project that uses Testcontainers is told of --docker", async () => {
   const manifest = { devDependencies: { "@testcontainers/postgresql": "11" } };

@@ -123,6 +123,11 @@ function listEntries(jobs: readonly CiJob[]): string {
     .map((line) => `\n  ${line}`).join("");
 }
 
+/** Adds the first of the choices that an error lists, as arguments, for `run` to suggest. */
+function withChoice(error: ComposeError, choice: readonly string[] | undefined): ComposeError {
+  return Object.assign(error, { choice });
+}
+
 /** Returns the jobs with services that the options allow. A job that is switched off must be named. */
 function selectJobs(all: readonly CiJob[], { name, matrix = {} }: FindOptions): CiJob[] {
   const jobs = all.filter(({ services }) => Object.keys(services).length > 0);
@@ -131,7 +136,8 @@ function selectJobs(all: readonly CiJob[], { name, matrix = {} }: FindOptions): 
   );
   if (name !== undefined && named.length === 0) {
     const choices = jobs.length > 0 ? `. These have some:${listChoices(jobs)}` : "";
-    throw new ComposeError("not_found", `No job "${name}" has services${choices}`);
+    const error = new ComposeError("not_found", `No job "${name}" has services${choices}`);
+    throw withChoice(error, jobs[0] && ["--job", fullNameOf(jobs[0])]);
   }
 
   const wanted = Object.entries(matrix);
@@ -139,7 +145,10 @@ function selectJobs(all: readonly CiJob[], { name, matrix = {} }: FindOptions): 
   if (wanted.length > 0 && fitting.length === 0) {
     const values = wanted.map((pair) => pair.join("=")).join(" and ");
     const choices = listEntries(named) && `. Choose one of these:${listEntries(named)}`;
-    throw new ComposeError("not_found", `No matrix entry with services has ${values}${choices}`);
+    const message = `No matrix entry with services has ${values}${choices}`;
+    const first = named.map(({ entry }) => Object.entries(entry)).find(({ length }) => length > 0);
+    const choice = first?.flatMap((pair) => ["--matrix", pair.join("=")]);
+    throw withChoice(new ComposeError("not_found", message), choice);
   }
   return fitting;
 }
@@ -179,7 +188,9 @@ function chooseAmong(equals: readonly Candidate[], kindOf: KindOf): Candidate {
   if (lineUps.size === 1 || best[0]!.kinds.length === 0) return best[0]!;
 
   const choices = listChoices(best.map(({ job }) => job));
-  throw new ComposeError("invalid_argument", `Several jobs have services. Choose one:${choices}`);
+  const message = `Several jobs have services. Choose one:${choices}`;
+  const choice = ["--job", fullNameOf(best[0]!.job)];
+  throw withChoice(new ComposeError("invalid_argument", message), choice);
 }
 
 /**

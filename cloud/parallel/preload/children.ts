@@ -3,9 +3,9 @@ import childProcess, { ChildProcess } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import { constants } from "node:os";
 import threads, { type WorkerOptions } from "node:worker_threads";
-import { withFolderAccess } from "./node_wrapper.ts";
+import { nodeOptionsFor, withFolderAccess, type WrapperSettings } from "./node_wrapper.ts";
 import type { Slot, Slots } from "./slots.ts";
-import { withPreload, WORKER_VARIABLE } from "./variables.ts";
+import { WORKER_VARIABLE } from "./variables.ts";
 
 const { process } = globalThis;
 
@@ -22,11 +22,7 @@ interface SpawnOptions {
 }
 
 /** The things that this thread hands down. */
-export interface Heritage {
-  /** The preload's folder. */
-  readonly folder: string;
-  /** The words of `NODE_OPTIONS` that load the preload. */
-  readonly nodeOption: string;
+export interface Heritage extends WrapperSettings {
   /** Returns a `PATH` whose first `node` adds those words again. */
   readonly rewrap: ((path: string) => string) | undefined;
   readonly worker: string | undefined;
@@ -34,10 +30,15 @@ export interface Heritage {
   readonly slots: Slots | undefined;
 }
 
-function handDown(env: Env, nodeOption: string, worker: string | undefined): Env {
+function handDown(
+  env: Env,
+  heritage: Heritage,
+  worker: string | undefined,
+  command: readonly string[] = [],
+): Env {
   return {
     ...env,
-    NODE_OPTIONS: withPreload(env["NODE_OPTIONS"], nodeOption),
+    NODE_OPTIONS: nodeOptionsFor(command, env["NODE_OPTIONS"], heritage),
     ...worker !== undefined && { [WORKER_VARIABLE]: worker },
   };
 }
@@ -79,7 +80,8 @@ function releaseAtEnd(slot: Slot, child: NodeJS.EventEmitter, kill: string, send
   }
 }
 
-function followProcesses({ folder, nodeOption, rewrap, worker, slots }: Heritage): void {
+function followProcesses(heritage: Heritage): void {
+  const { folder, rewrap, worker, slots } = heritage;
   const prototype = ChildProcess.prototype as ChildProcess & {
     spawn(options: SpawnOptions): unknown;
   };
@@ -94,10 +96,11 @@ function followProcesses({ folder, nodeOption, rewrap, worker, slots }: Heritage
     // A stand-in has taken the place of the worker that it starts.
     const hasPlace = slots !== undefined && WORKER_VARIABLE in given;
     const slot = hasPlace ? undefined : slots?.takeFor(options.args ?? []);
-    const env = handDown(withRewrapped(given, rewrap), nodeOption, slot?.worker ?? worker);
-    options.envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
 
     const [name = options.file, ...args] = options.args ?? [];
+    const command = [options.file, ...args];
+    const env = handDown(withRewrapped(given, rewrap), heritage, slot?.worker ?? worker, command);
+    options.envPairs = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     options.args = [name, ...withFolderAccess(options.file, args, env["NODE_OPTIONS"], folder)];
 
     const result = spawn.call(this, options);
@@ -107,16 +110,21 @@ function followProcesses({ folder, nodeOption, rewrap, worker, slots }: Heritage
   };
 }
 
-function followSyncProcesses({ folder, nodeOption, rewrap, worker }: Heritage): void {
+function followSyncProcesses(heritage: Heritage): void {
+  const { folder, rewrap, worker } = heritage;
   for (const name of SYNC_FUNCTIONS) {
     const run = childProcess[name] as (...args: unknown[]) => never;
-    const withHeritage = (arg: unknown): unknown => {
+    const withHeritage = (arg: unknown, command: readonly string[]): unknown => {
       const env = (arg as { env?: Env } | null | undefined)?.env;
       if (!env) return arg;
-      return { ...arg as object, env: handDown(withRewrapped(env, rewrap), nodeOption, worker) };
+      return {
+        ...arg as object,
+        env: handDown(withRewrapped(env, rewrap), heritage, worker, command),
+      };
     };
     childProcess[name] = (...args: unknown[]) => {
       const [program, words, options] = args;
+      const command = [program, words].flat().filter((word) => typeof word === "string");
       if (typeof program === "string" && Array.isArray(words)) {
         const env = (options as { env?: Env } | undefined)?.env ?? process.env;
         args[1] = withFolderAccess(program, words, env["NODE_OPTIONS"] ?? "", folder);
@@ -124,9 +132,9 @@ function followSyncProcesses({ folder, nodeOption, rewrap, worker }: Heritage): 
 
       // Options may be absent, and this process may have lost or replaced the preload's option.
       const { NODE_OPTIONS: given } = process.env;
-      process.env["NODE_OPTIONS"] = withPreload(given, nodeOption);
+      process.env["NODE_OPTIONS"] = nodeOptionsFor(command, given, heritage);
       try {
-        return run(...args.map(withHeritage));
+        return run(...args.map((arg) => withHeritage(arg, command)));
       } finally {
         if (given === undefined) delete process.env["NODE_OPTIONS"];
         else process.env["NODE_OPTIONS"] = given;
@@ -135,14 +143,15 @@ function followSyncProcesses({ folder, nodeOption, rewrap, worker }: Heritage): 
   }
 }
 
-function followThreads({ nodeOption, worker, slots }: Heritage): void {
+function followThreads(heritage: Heritage): void {
+  const { worker, slots } = heritage;
   threads.Worker = class Worker extends threads.Worker {
     constructor(script: string | URL, options: WorkerOptions = {}) {
       const slot = slots?.takeFor([String(script)]);
       const owner = slot?.worker ?? worker;
       const { env = process.env } = options;
       const isAsGiven = typeof env === "symbol" || (env === process.env && slot === undefined);
-      super(script, isAsGiven ? options : { ...options, env: handDown(env, nodeOption, owner) });
+      super(script, isAsGiven ? options : { ...options, env: handDown(env, heritage, owner) });
       if (slot !== undefined) releaseAtEnd(slot, this, "terminate", "postMessage");
     }
   };

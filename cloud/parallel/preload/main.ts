@@ -124,13 +124,9 @@ export interface PreloadSettings extends WrapperSettings {
 }
 
 /** Without the preload, a process beside a taken port would reach the other program. */
-function heritageOf(preload: PreloadSettings): Pick<Heritage, "folder" | "nodeOption" | "rewrap"> {
-  const { folder, nodeOption, detours } = preload;
-  return {
-    folder,
-    nodeOption,
-    rewrap: detours === undefined ? undefined : createRewrapper(preload),
-  };
+function heritageOf(preload: PreloadSettings): Omit<Heritage, "worker" | "slots"> {
+  const rewrap = preload.detours === undefined ? undefined : createRewrapper(preload);
+  return { ...preload, rewrap };
 }
 
 function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package | undefined): void {

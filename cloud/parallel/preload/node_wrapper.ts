@@ -1,11 +1,12 @@
 /** Many scripts set `NODE_OPTIONS` themselves. A `node` of ours, first on the `PATH`, adds the preload again. */
 import { basename, delimiter, dirname, isAbsolute, join } from "node:path";
 import { accessSync, mkdtempSync, writeFileSync } from "./real_files.ts";
-import { isRestricted } from "./variables.ts";
+import { isRestricted, mentionsPermission, withPreload } from "./variables.ts";
 
 const { process } = globalThis;
 
 const EXECUTABLE = 1;
+const NODE_NAME = /^node(?:js|\.exe)?$/;
 /** Has a line for each variable whose name a shell refuses, such as `db.host`. */
 const DROPPED_VARIABLE = "GROUNDWORK_DROPPED";
 /** Stands for a line break in a value there. */
@@ -19,6 +20,10 @@ export interface WrapperSettings {
   readonly folder: string;
   /** The words of `NODE_OPTIONS` that load the preload. */
   readonly nodeOption: string;
+  /** The word that loads `inline.ts` instead. */
+  readonly inlineOption?: string | undefined;
+  /** Whether a shell script of the project turns on the permission model. */
+  readonly hasRestrictedScript?: boolean;
 }
 
 function quote(word: string): string {
@@ -37,7 +42,7 @@ function hasNode(folder: string): boolean {
 function scriptOf(
   node: string,
   ownFolder: string,
-  { folder, nodeOption }: WrapperSettings,
+  { folder, nodeOption, inlineOption }: WrapperSettings,
 ): string {
   const option = quote(nodeOption);
   const entry = quote(`:${ownFolder}:`);
@@ -45,8 +50,13 @@ function scriptOf(
   const keepDropped = `export ${DROPPED_VARIABLE}="$${DROPPED_VARIABLE}
 $({ export LC_ALL=C; command -p tr '\\0\\n' '\\n\\036' </proc/$$/environ |
   command -p grep -av '^[A-Za-z_][A-Za-z0-9_]*='; } 2>/dev/null)"`;
+  const replaceInline = `replace_inline() {
+  case "$NODE_OPTIONS" in *"$1"*)
+    NODE_OPTIONS=\${NODE_OPTIONS%%"$1"*}${option}\${NODE_OPTIONS##*"$1"} ;; esac
+}`;
 
   return `#!/bin/sh
+${inlineOption === undefined ? "" : `${replaceInline}\nreplace_inline ${quote(inlineOption)}`}
 case "$NODE_OPTIONS" in *${option}*) ;;
 *) export NODE_OPTIONS=${option}" $NODE_OPTIONS" ;; esac
 ${process.platform === "linux" ? keepDropped : ""}
@@ -128,6 +138,24 @@ export function restoreVariables({ folder }: WrapperSettings): void {
   }
 }
 
+/**
+ * Returns the `NODE_OPTIONS` for a command or a shell's line. They have the inline script only if
+ * that may be needed, since `--import` changes how Node.js loads its main module.
+ */
+export function nodeOptionsFor(
+  command: readonly string[],
+  given: string | undefined,
+  { nodeOption, inlineOption, hasRestrictedScript }: WrapperSettings,
+): string {
+  if (inlineOption === undefined) return withPreload(given, nodeOption);
+
+  const options = withPreload(given?.replace(inlineOption, () => nodeOption), nodeOption);
+  if (NODE_NAME.test(basename(command[0] ?? "node"))) return options;
+
+  const mayRestrict = hasRestrictedScript || [options, ...command].some(mentionsPermission);
+  return mayRestrict ? options.replace(nodeOption, inlineOption) : options;
+}
+
 /** Returns the arguments with which a restricted Node.js may read the preload without a wrapper. */
 export function withFolderAccess(
   program: string,
@@ -139,6 +167,6 @@ export function withFolderAccess(
   // Our wrapper adds the flag itself.
   const isWrapper = program.startsWith(folder) ||
     program === "node" && process.platform !== "win32";
-  const isNode = /^node(?:js|\.exe)?$/.test(basename(program)) && !isWrapper;
+  const isNode = NODE_NAME.test(basename(program)) && !isWrapper;
   return isNode && isRestricted(args, nodeOptions) && !args.includes(flag) ? [flag, ...args] : args;
 }

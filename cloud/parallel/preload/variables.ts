@@ -21,6 +21,11 @@ export const VARIABLES_FILE = "variables.json";
 
 const PERMISSION_FLAG = /^--(?:experimental-)?permission$/;
 
+/** Tells whether a text, such as a line for a shell, has the flag of the permission model. */
+export function mentionsPermission(text: string): boolean {
+  return text.split(/[^\w-]+/).some((word) => PERMISSION_FLAG.test(word));
+}
+
 /** Tells whether Node.js's arguments or options turn the permission model on. */
 export function isRestricted(args: readonly string[], nodeOptions = ""): boolean {
   // What follows the first other word may belong to the script.

@@ -1,0 +1,151 @@
+// @ts-nocheck: tests need no type annotations.
+/** Each stop of `run` prints a command. These tests paste it into a shell. */
+import "../../_internal/testing/whole_file_if_allowed.ts";
+import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { chmodSync } from "node:fs";
+import { listenSockets } from "../../_internal/net/listen.ts";
+import { freePort } from "../../_internal/testing/free_port.ts";
+import { commandLine } from "../stack/_test_cli.ts";
+import { folderWith } from "./_test_folder.ts";
+
+const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
+
+/** In files and arguments, `TAKEN` stands for the port of the developer's server. */
+const FILES = {
+  ".git": "",
+  "bin/redis-cli": "#!/bin/sh\necho installed",
+  "ping.cjs": `const port = process.argv[2] ?? new URL(process.env.REDIS_URL).port;
+    const socket = require("node:net").connect(port, "127.0.0.1");
+    socket.on("data", (reply) => { console.log(/\\w+/.exec(reply)[0]); socket.destroy(); });
+    socket.write("PING\\r\\n");`,
+};
+const COMPOSE = { "compose.yaml": 'services: { cache: { image: redis, ports: ["TAKEN:6379"] } }' };
+const JOBS = {
+  ".github/workflows/ci.yml": `jobs:
+    a:
+      strategy: { matrix: { store: [redis] } }
+      services: { cache: { image: redis, ports: [6379] } }
+    b:
+      services: { mail: { image: axllent/mailpit, ports: [1025] } }`,
+};
+const withDeadBranch = (client) => ({
+  ...COMPOSE,
+  "test.sh": `if [ -n "$RESET" ]; then ${client} -p TAKEN FLUSHALL; fi; node ping.cjs TAKEN`,
+});
+
+const CASES = {
+  "an installed client": {
+    files: COMPOSE,
+    given: "redis",
+    command: "redis-cli -p TAKEN PING",
+    advised: "redis --own-clients",
+  },
+  "a client in a branch that never runs": {
+    files: withDeadBranch("redis-cli"),
+    given: "redis",
+    command: "sh test.sh",
+    says: "even in a branch that never runs",
+    advised: "redis --own-clients",
+  },
+  "such a client that ours cannot replace": {
+    files: withDeadBranch("PATH=/opt/bin:$PATH redis-cli"),
+    given: "redis --redis-port 0",
+    command: "sh test.sh",
+    advised: "redis --redis-port TAKEN",
+    needsPort: true,
+  },
+  "a server of a kind that we lack": {
+    files: {
+      "compose.yaml":
+        'services: { a: { image: redis }, b: { image: mongo, ports: ["TAKEN:27017"] } }',
+      ".env": "MONGO_URL=mongodb://localhost:TAKEN",
+    },
+    given: "--compose",
+    advised: "--compose --allow-port TAKEN",
+  },
+  "a taken --port, with a password": {
+    files: COMPOSE,
+    given: "redis --port=TAKEN --password sesame",
+    command: "node ping.cjs TAKEN",
+    advised: "redis --password PASSWORD",
+    reply: "NOAUTH",
+  },
+  "a taken --port, with an installed client": {
+    files: COMPOSE,
+    given: "redis --redis-port TAKEN",
+    command: "redis-cli -p TAKEN PING",
+    advised: "redis --own-clients",
+  },
+  "a taken --port, with an unknown program": {
+    files: COMPOSE,
+    given: "redis --port TAKEN",
+    command: "xargs node ping.cjs TAKEN",
+    advised: "redis --port TAKEN",
+    needsPort: true,
+  },
+  "a taken --port that is not a known one": {
+    given: "redis --port TAKEN",
+    command: "node ping.cjs TAKEN",
+    advised: "redis --port TAKEN",
+    needsPort: true,
+  },
+  "neither services nor drivers": { advised: "postgres redis" },
+  "a missing env_file": {
+    files: {
+      "compose.yaml": "services: { cache: { image: redis, env_file: .env } }",
+      "package.json": '{ "dependencies": { "ioredis": "5" } }',
+    },
+    advised: "redis",
+  },
+  "a command that calls docker": { command: "docker ps -q", advised: "--docker", reply: "" },
+  "several jobs": { files: JOBS, advised: "--job ci.yml:a" },
+  "an unknown job": { files: JOBS, given: "--job c", advised: "--job ci.yml:a" },
+  "an unknown matrix entry": {
+    files: JOBS,
+    given: "--matrix=store=disk",
+    advised: "--matrix store=redis",
+  },
+  "--real without the program": {
+    files: { "compose.yaml": 'services: { cache: { image: "redis:99" } }' },
+    given: "--compose --real --real-path bin",
+    advised: "--compose",
+  },
+};
+
+async function runLine(line, cwd) {
+  const { code, stdout, stderr } = await new Deno.Command("sh", {
+    args: ["-c", `exec "$@" ${line}`, "sh", Deno.execPath(), ...commandLine(["run"], ENTRY)],
+    env: { NO_COLOR: "1", PATH: `${cwd}/bin:${Deno.env.get("PATH")}` },
+    cwd,
+  }).output();
+  const decoder = new TextDecoder();
+  return { code, stdout: decoder.decode(stdout), stderr: decoder.decode(stderr) };
+}
+
+for (const [name, stop] of Object.entries(CASES)) {
+  const { given = "", command = "node ping.cjs", says = "", advised, reply = "PONG" } = stop;
+  const ignore = Deno.build.os === "windows";
+
+  Deno.test(`\`run\` gives a command that works: ${name}`, { ignore }, async () => {
+    let visits = 0;
+    const server = await listenSockets({ port: freePort() }, (socket) => {
+      visits++;
+      socket.destroy();
+    });
+    await using _ = { [Symbol.asyncDispose]: () => server.close() };
+    const fill = (text) => text.replaceAll("TAKEN", server.port);
+    using folder = folderWith(JSON.parse(fill(JSON.stringify({ ...FILES, ...stop.files }))));
+    chmodSync(`${folder.path}/bin/redis-cli`, 0o700);
+
+    const { code, stderr } = await runLine(fill(`${given} -- ${command}`), folder.path);
+    const lines = [...stderr.matchAll(/^.* run (.* -- .*)$/gm)].map(([, line]) => line);
+    assertNotEquals(code, 0);
+    assertEquals(lines, [fill(`${advised} -- ${command}`)], stderr);
+    assertStringIncludes(stderr, says);
+    assertEquals(stderr.includes("once you have stopped"), stop.needsPort === true);
+
+    if (stop.needsPort) await server.close();
+    const next = await runLine(lines[0], folder.path);
+    assertEquals([next.code, next.stdout.trim(), visits], [0, reply, 0], next.stderr);
+  });
+}
