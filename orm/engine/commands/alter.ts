@@ -559,8 +559,8 @@ function changesInheritedCheck(
     return change.constraint.kind === "check" && !change.constraint.noInherit;
   }
   if (change.kind !== "dropConstraint" && change.kind !== "renameConstraint") return false;
-  return catalog.children(table.oid, "constraint").some(({ name, type, noInherit }) =>
-    name === change.name && type === "check" && !noInherit
+  return catalog.children(table.oid, "constraint").some((constraint) =>
+    constraint.name === change.name && constraint.type === "check" && !constraint.noInherit
   );
 }
 
