@@ -1,8 +1,8 @@
 /** Has a worker wait for its forks at a moment when no test's time limit runs. */
 import { isMainThread, parentPort } from "node:worker_threads";
 import { waitForHosts } from "./ask.ts";
-import { JEST } from "./jest.ts";
-import { beforeMessage } from "./jest_worker.ts";
+import { JEST } from "./jest/jest.ts";
+import { beforeMessage } from "./jest/worker.ts";
 import { COPY_VARIABLE } from "./mocha/types.ts";
 import type { RunFolder } from "./run_folder.ts";
 import { VITEST } from "./vitest.ts";

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { AVA } from "./ava.ts";
-import { JEST } from "./jest.ts";
+import { JEST } from "./jest/jest.ts";
 import { MOCHA } from "./mocha/mocha.ts";
 import { isNodeTest, NODE_TEST } from "./node_test_runner.ts";
 import type { Runner } from "./runner.ts";

@@ -1,8 +1,8 @@
-/** Jest's own process. `jest_worker.ts` has the changes to its workers. */
+/** Jest's own process. `worker.ts` has the changes to its workers. */
 import Module from "node:module";
-import { callingFiles } from "./calling_files.ts";
-import { isMessage } from "./jest_worker.ts";
-import { type Lifting, replaceOwnOptions, type Runner } from "./runner.ts";
+import { callingFiles } from "../calling_files.ts";
+import { isMessage } from "./worker.ts";
+import { type Lifting, replaceOwnOptions, type Runner } from "../runner.ts";
 
 const { process } = globalThis;
 

@@ -1,8 +1,8 @@
 /** Makes a worker of Jest behave as Jest's own process does in a serial run. */
 import { createRequire } from "node:module";
 import { parentPort } from "node:worker_threads";
-import { toPlainData } from "./plain_data.ts";
-import type { RunFolder } from "./run_folder.ts";
+import { toPlainData } from "../plain_data.ts";
+import type { RunFolder } from "../run_folder.ts";
 
 const { process } = globalThis;
 
