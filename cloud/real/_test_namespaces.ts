@@ -38,11 +38,13 @@ export function canIsolate(): boolean {
  * Defines a test of the installed programs, which starts its file again in namespaces of its own.
  *
  * @param prepare Does what needs the network, and returns variables for the test.
+ * @param repeat Stays outside, and starts the test any number of times, with further variables.
  */
 export function testInNamespaces(
   title: string,
   run: (t: Deno.TestContext) => Promise<void>,
   prepare?: () => Promise<Record<string, string>>,
+  repeat = (enter: (env: Record<string, string>) => Promise<void>): Promise<void> => enter({}),
 ): void {
   const executable = Deno.env.get(INSIDE);
   if (executable !== undefined) {
@@ -57,6 +59,7 @@ export function testInNamespaces(
   );
   Deno.test(name, { ignore: ignore || !isPossible }, async () => {
     const env = { ...await prepare?.(), [INSIDE]: Deno.execPath(), TMPDIR: "/tmp" };
-    await runTestAgain(title, { wrapper: ["unshare", ...UNSHARE], env });
+    const wrapper = ["unshare", ...UNSHARE];
+    await repeat((more) => runTestAgain(title, { wrapper, env: { ...env, ...more } }));
   });
 }

@@ -1,15 +1,14 @@
 // @ts-nocheck: tests need no type annotations
 /**
  * `run` beside the developer's own servers. A decoy counts as changed once anything connects to it.
- * `GROUNDWORK_LIFE_SOURCE` names the source of a release to test instead, and `GROUNDWORK_SEEDS`
- * the number of projects to draw.
+ * `GROUNDWORK_LIFE_SOURCE` names the source of a release to test instead.
  */
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { chooseSeed } from "../../_internal/testing/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { Installations } from "../parallel/_test_runners.ts";
 import { testInNamespaces } from "../real/_test_namespaces.ts";
 import { commandLine } from "../stack/_test_cli.ts";
@@ -20,6 +19,8 @@ const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
 const RELEASES = ["GROUNDWORK_V0_3_0", "GROUNDWORK_V0_4_0"].map(setting).filter(Boolean);
 const SHORT_COUNT = 6;
 const MODULES = "DECOYS_MODULES";
+const SEED = "DECOYS_SEED";
+const OUTPUT_FILE = "DECOYS_OUTPUT_FILE";
 const REFUSAL = /^.*Cannot run the tests: they could reach/m;
 
 const installations = new Installations();
@@ -210,39 +211,44 @@ testInNamespaces("Known ports keep tests from the developer's servers", async (t
   }
 }, installTurbo);
 
+/** Checks the project of one seed, inside the namespaces. */
+async function checkDrawnProject() {
+  const project = drawProject(Number(Deno.env.get(SEED)));
+  const { output, visits, named } = await runBesideDecoys(project);
+  Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), output);
+
+  const shown = JSON.stringify(project, (key, value) => /mjs$/.test(key) ? undefined : value);
+  const story = `${shown}\n${output}`;
+  assertNotMatch(output, /: (?:command )?not found/);
+  assertEquals(visits.filter((port) => !named.includes(port)), [], `Unnamed: ${story}`);
+
+  for (const port of project.hasOtherStep ? [] : visits) {
+    assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
+  }
+
+  // The releases run from source, which is too slow for the short form.
+  for (const release of visits.length > 0 && !IS_SHORT_FORM ? RELEASES : []) {
+    const before = await runBesideDecoys(project, release);
+    const spared = visits.filter((port) => !before.visits.includes(port));
+    assertEquals(spared, [], `Spared by ${release}: ${story}\n${before.output}`);
+  }
+}
+
 testInNamespaces(
-  "A drawn project changes only decoys that were named and never spared",
-  async (t) => {
-    const first = chooseSeed();
-    const count = Number(setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? 40 : SHORT_COUNT));
+  "A drawn project changes only decoys that were named and never spared (seeded)",
+  checkDrawnProject,
+  installTurbo,
+  async (enter) => {
+    using folder = folderWith({});
+    const path = `${folder.path}/output`;
     const outputs = [];
-
-    for (let seed = first; seed < first + count; seed++) {
-      await t.step(`seed ${seed}`, async () => {
-        const project = drawProject(seed);
-        const { output, visits, named } = await runBesideDecoys(project);
-        const shown = JSON.stringify(project, (key, value) => /mjs$/.test(key) ? undefined : value);
-        const story = `${shown}\n${output}`;
-        outputs.push(output);
-        assertNotMatch(output, /: (?:command )?not found/);
-        assertEquals(visits.filter((port) => !named.includes(port)), [], `Unnamed: ${story}`);
-
-        for (const port of project.hasOtherStep ? [] : visits) {
-          assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
-        }
-
-        // The releases run from source, which is too slow for the short form.
-        for (const release of visits.length > 0 && count !== SHORT_COUNT ? RELEASES : []) {
-          const before = await runBesideDecoys(project, release);
-          const spared = visits.filter((port) => !before.visits.includes(port));
-          assertEquals(spared, [], `Spared by ${release}: ${story}\n${before.output}`);
-        }
-      });
+    for (const seed of drawSeeds(SHORT_COUNT)) {
+      await enter({ [SEED]: `${seed}`, [OUTPUT_FILE]: path });
+      outputs.push(Deno.readTextFileSync(path));
     }
 
-    for (const outcome of [REFUSAL, /reach our .* answered/s]) {
+    for (const outcome of IS_SHORT_FORM ? [REFUSAL, /reach our .* answered/s] : []) {
       assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
     }
   },
-  installTurbo,
 );
