@@ -19,9 +19,9 @@ export async function send(wire, ...commands) {
 }
 
 /** Applies a command to the model, and returns requests that do the same in one atomic step. */
-export function requestsFor(name, write) {
+export function requestsFor(name, write, unscripted = []) {
   let words = [...name.split("|"), ...ALL_WRITES[name](write)];
-  if (!name.startsWith("function") && write.random.chance(0.1)) {
+  if (!name.startsWith("function") && write.random.chance(0.1) && !unscripted.includes(name)) {
     words = ["eval", "return redis.call(unpack(ARGV))", 0, ...words];
   }
 

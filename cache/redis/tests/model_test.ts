@@ -47,6 +47,10 @@ async function compareWithRedis(seed) {
   const names = (await writingCommands(wire)).filter((name) => name in ALL_WRITES).sort();
   assert(names.length >= Object.keys(WRITES).length);
 
+  // In Redis 7.0, a script may not call some of the blocking commands.
+  const infos = await send(wire, ["command", "info", ...names]);
+  const unscripted = names.filter((_, at) => infos[at][2].map(String).includes("noscript"));
+
   const random = new Random(seed);
   const model = emptyModel();
   const nowMs = Date.now();
@@ -54,7 +58,7 @@ async function compareWithRedis(seed) {
 
   for (let round = 0; round < (IS_SOAK ? 10 : 3); round++) {
     for (const name of random.shuffled(names)) {
-      const requests = requestsFor(name, new Write(model, random, nowMs));
+      const requests = requestsFor(name, new Write(model, random, nowMs), unscripted);
       await send(wire, ...requests);
       sweep(model, nowMs);
 
