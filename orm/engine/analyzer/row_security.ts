@@ -70,6 +70,17 @@ function hoistShared(conditions: Expr[], earlier: Expr[]): void {
   }
 }
 
+/** The value of a condition, if its constants decide it. */
+function decidedValue(condition: Expr): boolean | undefined {
+  if (condition.kind === "const") return (condition.value as boolean | null) ?? undefined;
+  if (condition.kind !== "and" && condition.kind !== "or") return undefined;
+
+  const decisive = condition.kind === "or";
+  const values = condition.args.map(decidedValue);
+  if (values.includes(decisive)) return decisive;
+  return values.includes(undefined) ? undefined : !decisive;
+}
+
 /** The policies of a table for the role that a scope reads as, over the slots of one row. */
 export class RowSecurity {
   private constructor(
@@ -163,13 +174,11 @@ export class RowSecurity {
     const { analysis } = this.scope;
     const { denial } = analysis;
     const condition = analyze();
-    if (condition.kind !== "and" && condition.kind !== "or") return condition;
+    const value = decidedValue(condition);
+    if (value === undefined) return condition;
 
-    const decisive = condition.args.find((arg) =>
-      arg.kind === "const" && arg.value === (condition.kind === "or")
-    );
-    if (decisive) analysis.denial = denial;
-    return decisive ?? condition;
+    analysis.denial = denial;
+    return constant(t.bool, value);
   }
 
   /** A policy may read its own table only under policies without a subquery in either clause. */

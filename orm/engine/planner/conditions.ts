@@ -8,7 +8,7 @@ import {
   sameExpr,
   withoutRelabeling,
 } from "../plan/expr.ts";
-import { freeSlots, isVolatile, outerSlots, type Plan } from "../plan/plan.ts";
+import { freeSlots, isCorrelated, isVolatile, outerSlots, type Plan } from "../plan/plan.ts";
 import type { Of } from "../syntax/ast.ts";
 
 export function partition<T>(items: readonly T[], test: (item: T) => boolean): [T[], T[]] {
@@ -37,6 +37,17 @@ export function runsSubquery(expr: Expr): boolean {
       part.kind === "subquery" &&
       (part.mode === "any" || part.mode === "all" || freeSlots(part.plan).length > 0),
   );
+}
+
+/** Whether a condition runs a subquery for each row. */
+export function isCostly(condition: Expr): boolean {
+  return contains(condition, (part) => part.kind === "subquery" && isCorrelated(part.plan));
+}
+
+/** Whether a policy has a value such as `(SELECT auth.uid())`, which may fail at its first use. */
+export function isPolicyWithValue(condition: Expr): boolean {
+  return condition.policyLevel !== undefined && !isCostly(condition) &&
+    contains(condition, (part) => part.kind === "subquery" && part.mode === "scalar");
 }
 
 /** `(a AND b) OR (a AND c)` becomes `a` and `b OR c`. */

@@ -10,7 +10,15 @@ import {
   sameExpr,
   type Slot,
 } from "../plan/expr.ts";
-import { expressionsOf, isCorrelated, isVolatile, outputsOf, type Plan } from "../plan/plan.ts";
+import {
+  expressionsOf,
+  freeSlots,
+  isCorrelated,
+  isVolatile,
+  outputsOf,
+  type Plan,
+  SINGLE_ROW,
+} from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
 import { inlined, isJoined } from "./calls/mod.ts";
 import { factor, isNeverTrue, readsAny } from "./conditions.ts";
@@ -56,6 +64,35 @@ function hasRival(test: Expr, tests: readonly Expr[]): boolean {
   const column = columnOf(test);
   return column !== undefined &&
     tests.some((other) => columnOf(other) === column && !sameExpr(other, test));
+}
+
+/** The expression inside a subquery such as `(SELECT tenant())`, or else the value itself. */
+function unwrapped(planner: Planner, value: Expr): Expr {
+  if (value.kind !== "subquery" || value.mode !== "scalar") return value;
+
+  const { plan, args: [output] } = value;
+  const isBare = plan.kind === "project" && plan.inputs[0] === SINGLE_ROW;
+  return isBare ? planner.foldStored(inlined(output!, plan)) : value;
+}
+
+/** Two values that one column must equal are compared with each other before any row is read. */
+function comparedValues(planner: Planner, tests: readonly Expr[], column: number): Expr[] {
+  const values = tests.flatMap(comparisons)
+    .filter(({ left, operator }) =>
+      operator === "=" && left.kind === "slot" && left.slot === column
+    )
+    .map(({ right }) => unwrapped(planner, right))
+    .filter((value) => freeSlots(value).length === 0 && !isVolatile(value));
+  if (values.length < 2) return [];
+
+  // Of more than two, only the first comparison is sure to be made.
+  const pivot = values.find((value) => isFoldable(value, "param")) ?? values.at(-1)!;
+  const other = values.find((value) => !sameExpr(value, pivot));
+  return other ? [other, pivot].filter(isStableValue) : [];
+}
+
+function readsOneSource({ inputs }: Plan): boolean {
+  return inputs.length < 2 && inputs.every(readsOneSource);
 }
 
 /** Whether it equates a column with a constant or a parameter. */
@@ -155,12 +192,14 @@ class OperandSearch {
   /** The slots of the common tables that planned nodes read. */
   readonly #commonTables: Set<number>;
   readonly #mayNeverRun: boolean;
+  readonly #hasOneSource: boolean;
 
   constructor(planner: Planner, root: Plan, outer?: OperandSearch) {
     this.#planner = planner;
     this.#constants = constantSlots(root).concat(outer ? outer.#constants : []);
     this.#lists = listNodesOf(root.kind === "modify" ? root.inputs[0]! : root);
     this.#commonTables = outer ? outer.#commonTables : new Set();
+    this.#hasOneSource = readsOneSource(root);
     this.#mayNeverRun = outer !== undefined || this.#hasEmptyPart(root) ||
       hasZeroLimit(planner, root);
   }
@@ -193,10 +232,15 @@ class OperandSearch {
     if (plan.kind !== "filter" || this.#hasEmptyPart(plan)) return [];
     if (mayContradict(this.#planner, plan, [...tests, ...testsAbove])) return [];
 
-    // Two values of one column are compared with each other when the query starts to run.
+    // A rival above only puts the error off until the query starts to run.
     const rivals = this.#mayNeverRun ? [...tests, ...testsAbove.filter(fixesValue)] : tests;
-    return tests.filter((test) => !hasRival(test, rivals))
+    const estimated = tests.filter((test) => !hasRival(test, rivals))
       .flatMap((test) => operandsIn(test, outputsOf(plan)));
+    if (this.#mayNeverRun || !this.#hasOneSource) return estimated;
+
+    return estimated.concat(
+      outputsOf(plan).flatMap((column) => comparedValues(this.#planner, tests, column)),
+    );
   }
 
   #inSubqueries(expr: Expr): Expr[] {

@@ -23,7 +23,9 @@ import { Access, type JoinMethod, lookupCost, takesJoinConditions } from "./acce
 import {
   factor,
   hashKeys,
+  isCostly,
   isNeverTrue,
+  isPolicyWithValue,
   partition,
   readsAny,
   readsOnly,
@@ -65,17 +67,6 @@ function flatten(plan: Plan, conditions: Expr[]): Plan[] {
   if (plan.kind !== "join" || !isInner(plan, conditions)) return [plan];
   conditions.push(...plan.conditions);
   return plan.inputs.flatMap((input) => flatten(input, conditions));
-}
-
-/** Whether a condition runs a subquery for each row. */
-function isCostly(condition: Expr): boolean {
-  return contains(condition, (part) => part.kind === "subquery" && isCorrelated(part.plan));
-}
-
-/** Whether a policy has a value such as `(SELECT auth.uid())`, which may fail at its first use. */
-function isPolicyWithValue(condition: Expr): boolean {
-  return condition.policyLevel !== undefined && !isCostly(condition) &&
-    contains(condition, (part) => part.kind === "subquery" && part.mode === "scalar");
 }
 
 /** The fastest order of conditions that can neither fail nor have effects. */

@@ -17,6 +17,9 @@ const BEFORE_ROWS = -1;
 const AFTER_POLICIES = Number.MAX_SAFE_INTEGER;
 const AS_JOIN = Infinity;
 
+/** Below this cost, a policy that reveals nothing need not wait for those before it. */
+const CHEAP_COST = 10;
+
 const HARMLESS_OPERATIONS =
   /^(?:(?:[<>]=?|=|<>|!?~~\*?)(?: ANY| ALL)?$|IS |not$|array$|row$|function (?:lower|upper)$)/;
 
@@ -53,12 +56,22 @@ function hasPolicies(rows: Plan): boolean {
   return (rows.kind === "filter" || isSecurityBarrier(rows)) && hasPolicies(rows.inputs[0]!);
 }
 
-function stageOf(condition: Expr, isUnderPolicies: boolean): number {
+/** Whether each part of a policy is leakproof or reads no column. */
+function revealsNothing(test: Expr): boolean {
+  if (test.kind === "and" || test.kind === "or") return test.args.every(revealsNothing);
+  return isLeakproof(test) || (!callsVolatile(test) && outerSlots(test).length === 0);
+}
+
+function stageOf(planner: Planner, condition: Expr, isUnderPolicies: boolean): number {
   if (!callsVolatile(condition) && outerSlots(condition).length === 0) {
     // A policy is tested for each row, even if it reads none of its columns.
     return condition.policyLevel === undefined ? BEFORE_ROWS : 0;
   }
   if (isUnderPolicies && isLeakproof(condition)) return 0;
+  if (
+    condition.policyLevel && revealsNothing(condition) &&
+    costRangeOf(planner, condition).max < CHEAP_COST
+  ) return 0;
   return condition.policyLevel ?? (isJoined(condition) ? AS_JOIN : AFTER_POLICIES);
 }
 
@@ -86,7 +99,7 @@ export function inTestOrder(planner: Planner, conditions: Expr[], rows?: Plan): 
   const followsPolicies = !isUnderPolicies && rows !== undefined && hasPolicies(rows);
   const waiting = new Set(conditions.map((condition): RankedCondition => ({
     condition,
-    stage: stageOf(condition, isUnderPolicies),
+    stage: stageOf(planner, condition, isUnderPolicies),
     cost: costRangeOf(planner, condition),
     isHarmless: !needsGuard(condition) && !hasSubquery(condition),
     hasParameter: planner.hasClientParameters &&

@@ -17,7 +17,7 @@ import {
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { hasCostlySearch } from "../access.ts";
-import { isPinned, partition, runsSubquery } from "../conditions.ts";
+import { isPinned, isPolicyWithValue, partition, runsSubquery } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
 import type { Planner } from "../planner.ts";
@@ -177,7 +177,7 @@ export class Model implements JoinContext {
     conditions: Expr[],
     find: (early: Expr[]) => Candidate[] | undefined,
   ): Candidate[] | undefined {
-    const hasGuarded = conditions.some(needsGuard);
+    const hasGuarded = conditions.some(needsGuard) || conditions.some(isPolicyWithValue);
     const [late, early] = partition(
       conditions,
       (one) => isVolatile(one) || (hasGuarded ? runsSubquery(one) : hasSubquery(one)),
