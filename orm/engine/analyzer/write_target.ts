@@ -200,8 +200,13 @@ export class WriteTarget {
 
   /** MERGE fails for a recursive policy of any command, even if it has no such action. */
   #analyzeAllPolicies(slots: Slot[], tuple: Expr | undefined): void {
+    // One without any action only reads a view.
+    const { statement } = this;
+    const isIdle = statement.kind === "merge" &&
+      statement.clauses.every(({ kind }) => kind === "nothing");
     const policies = this.#policies(slots, tuple);
-    if (policies === undefined) return;
+    if (policies === undefined || (isIdle && this.named !== this.table)) return;
+
     this.unusedChecks.push(
       ...policies.checks(["update", "delete"], "target"),
       ...policies.checks(["update", "insert"]),

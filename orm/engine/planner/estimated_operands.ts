@@ -25,7 +25,7 @@ import { factor, isNeverTrue, readsAny } from "./conditions.ts";
 import { isFoldable, listNodesOf, plannedExprs } from "./folding.ts";
 import type { Planner } from "./planner.ts";
 import { constantSlots, neededInputs, subqueriesOf } from "./removable.ts";
-import { fateIfUnused, isFlattened, scannedTable } from "./unused_joins.ts";
+import { fateIfUnused, isFlattened, remainingInputs, scannedTable } from "./unused_joins.ts";
 
 const COMPARISON = /^(?:=|<>|[<>]=?|IS DISTINCT)(?: ANY| ALL)?$/;
 
@@ -91,7 +91,8 @@ function comparedValues(planner: Planner, tests: readonly Expr[], column: number
   return other ? [other, pivot].filter(isStableValue) : [];
 }
 
-function readsOneSource({ inputs }: Plan): boolean {
+function readsOneSource(plan: Plan): boolean {
+  const inputs = remainingInputs(plan);
   return inputs.length < 2 && inputs.every(readsOneSource);
 }
 
@@ -326,7 +327,8 @@ class OperandSearch {
   }
 
   #hasEmptyPart(plan: Plan): boolean {
-    return this.#mayBeEmpty(plan) || plan.inputs.some((input) => this.#hasEmptyPart(input));
+    return this.#mayBeEmpty(plan) ||
+      remainingInputs(plan).some((input) => this.#hasEmptyPart(input));
   }
 }
 

@@ -22,6 +22,11 @@ import type { Planner } from "./planner.ts";
 /** The condition on the right side of a join that has been dropped. */
 const DROPPED = constant(bool, false);
 
+/** The inputs of a node, without the right side of a join that has been dropped. */
+export function remainingInputs({ inputs }: Plan): Plan[] {
+  return inputs.filter((input) => input.kind !== "filter" || input.conditions[0] !== DROPPED);
+}
+
 export function scannedTable(plan: Plan): Table | undefined {
   if (plan.kind === "scan") return plan.table;
   return isPartitionScan(plan) ? plan.partitions.table : undefined;

@@ -300,7 +300,15 @@ function ofAllRoutines(
   const hasTypes = ({ catalog }: SystemContext, { returns, parameters }: Routine) =>
     catalog.findType(returns) && parameters.every(({ type }) => catalog.findType(type));
   return {
-    rowsOf: (backend, one) => isRoutine(one) ? rowsOf(backend, one) : [],
+    rowsOf(backend, routine) {
+      const { rights } = backend.names;
+      if (!isRoutine(routine)) return [];
+      if (rights.owns(routine)) return rowsOf(backend, routine);
+
+      // Only the owner sees the defaults.
+      const parameters = routine.parameters.map(({ default: _, ...parameter }) => parameter);
+      return rights.has(routine, "execute") ? rowsOf(backend, { ...routine, parameters }) : [];
+    },
     builtinRows: (backend) =>
       builtinRoutines(backend).filter((one) => hasTypes(backend, one))
         .flatMap((one) => rowsOf(backend, one)),
