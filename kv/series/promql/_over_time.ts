@@ -144,6 +144,9 @@ function regression(result: "slope" | "prediction"): RangeFunction {
 
     return (window) => {
       const moments = momentsOf(window);
+      // An infinite sample could otherwise give an infinite slope, where Prometheus has NaN.
+      if (Number.isNaN(moments.valueValue)) return NaN;
+
       const slope = moments.timeValue / moments.timeTime * SECOND_MS;
       if (result === "slope") return slope;
 

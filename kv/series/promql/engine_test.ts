@@ -56,6 +56,15 @@ Deno.test("a window that slides gives what each step gives alone (seeded)", asyn
   for (const seed of drawSeeds([7])) await compareWithSingleSteps(seed);
 });
 
+Deno.test("a regression over an infinite sample is NaN, wherever that lies in the window", async () => {
+  const source = sourceOf(1, 20, (i) => i === 10 ? Infinity : i);
+  for (const query of ["deriv(x[4s])", "predict_linear(x[4s], 5)"]) {
+    const range = { query, startMs: 9000, endMs: 13_000, stepMs: 1000 };
+    const { result } = await new QueryEngine().run(source, range);
+    assertEquals(result[0].values.slice(1), [NaN, NaN, NaN, NaN], query);
+  }
+});
+
 Deno.test("an aggregation holds one series at a time, and a result past the limit is refused", async () => {
   const source = sourceOf(50, 100), engine = limited({ maxSamples: 1000 });
   const range = { startMs: 0, endMs: 99_000, stepMs: 1000 };
