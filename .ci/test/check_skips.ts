@@ -16,7 +16,7 @@ const LEFT_TO_SOAK = /soak/i;
 
 /** Node.js has lines of another form. Each test that it ignores also runs, or is skipped, on Deno. */
 const SKIPPED_TEST = /^skipped(?: on Deno)?: (?<name>.*)/;
-const SKIPPED_ON_NODE = /^skipped on \d+ \(/;
+const SKIPPED_ON_NODE = /^skipped on [\d.]+ \(/;
 /** `install-check` leaves out steps in a brief run, and cases for which a runtime lacks an API. */
 const INTENDED_STEP = /^skipped suite: |: --brief$|^skipped on [^:]+: .*, which needs /;
 const TOTALS = /^\d+ passed, \d+ failed, \d+ skipped$/;

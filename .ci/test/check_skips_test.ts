@@ -31,6 +31,7 @@ Deno.test("a skip that no machine would remove is not avoidable", () => {
     "skipped: a_test.ts: it passes (ignored: no grpc-node in GROUNDWORK_SUITES)",
     "skipped suite: etcd3, which a_test.ts reads",
     "skipped on 20 (SQLite needs Deno or Node.js 22.13): a_test.ts: it stores",
+    "skipped on 20.16 (the stack or a command line): a_test.ts: (the whole file)",
     "skipped on Chromium: cors() on App, which needs all headers",
     "skipped the cores on Bun: --brief",
     "Skipped tests, by reason:",
