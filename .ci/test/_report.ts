@@ -13,6 +13,9 @@ export interface Case {
   outcome: keyof Counts;
 }
 
+/** Begins the name of a failure that belongs to a process, and to none of its tests. */
+export const ENDED_EARLY = "ended early";
+
 const ENTITIES: Record<string, string> = {
   "&lt;": "<",
   "&gt;": ">",

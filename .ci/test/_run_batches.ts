@@ -9,7 +9,7 @@ import { ROOT } from "../_project.ts";
 import type { Timing } from "./_durations.ts";
 import type { Kind } from "./_kinds.ts";
 import { type Batch, isSlow, PROCESSES } from "./_plan.ts";
-import { type Case, count, line, readReport } from "./_report.ts";
+import { type Case, count, ENDED_EARLY, line, readReport } from "./_report.ts";
 import { deadlineMsOf } from "./_seeded.ts";
 import type { Order } from "./soak/order.ts";
 
@@ -134,7 +134,7 @@ export async function runBatch(
   const cases = readReport(Deno.readTextFileSync(reportPath));
   if (!success) console.log(output);
   if (!success && count(cases).failed === 0) {
-    const name = `ended early, after "${lastLine(output)}"`;
+    const name = `${ENDED_EARLY}, after "${lastLine(output)}"`;
     cases.push({ file: batch.files.join(" "), name, outcome: "failed" });
   }
   const progress = new Map(readJsonLines<[string, Progress]>(progressPath));

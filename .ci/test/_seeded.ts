@@ -12,10 +12,12 @@ export async function watchSeeds(
   supervisor: Supervisor,
 ): Promise<void> {
   let loops = 0;
+  let hasLeft = false;
   superviseSeeds({
     ...supervisor,
     onProgress(progress) {
-      if (progress.state === "running") loops++;
+      if (progress.state === "running" && progress.cases === 0) loops++;
+      hasLeft = progress.state === "left";
       supervisor.onProgress(progress);
     },
   });
@@ -26,6 +28,9 @@ export async function watchSeeds(
       `The test has ${loops} loops over drawSeeds(). A test with ${SEEDED_MARK} in its name ` +
         "needs exactly one, and no other test may have any.",
     );
+  }
+  if (hasLeft && !IS_SHORT_FORM) {
+    throw new Error("The test left its loop over drawSeeds() early. Skip a case with `continue`.");
   }
 }
 

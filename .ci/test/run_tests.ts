@@ -29,18 +29,20 @@ const USAGE = `Takes files and folders, flags of \`deno test\` with their value 
   --save-times       Also record the files' times, for later plans
   --shard=2/3        The second of three parts that take about the same time
   --stalls[=SEED]    Keep a core busy, and pause the tests' processes now and then
+  --check-arguments  Only check the arguments, and run nothing
   --package=FOLDER   e2e: start the commands of this build, in place of a new one
   --runtime=PROGRAM  e2e: start them with this program, in place of node
   --source           e2e: start the clone's commands, on Deno
   --skip=SUITE,…     conformance: the published suites that may be missing
 ${SOAK_USAGE}`;
 
-const OWN_FLAG =
-  /^--(?:skip=|shard=|stalls=|package=|runtime=|(?:source|stalls|quick|verbose|times|save-times)$)/;
+const OWN_FLAG = /^--(?:skip|shard|stalls|package|runtime)=/;
+const OWN_SWITCH = /^--(?:source|stalls|quick|verbose|times|save-times|check-arguments)$/;
 const FILE_NAME = /\.(?:ts|md)$/;
 
 const [kind = "unit", ...args] = joinValues(Deno.args) as [Kind?, ...string[]];
-const flags = args.filter((argument) => argument.startsWith("--") && !OWN_FLAG.test(argument))
+const flags = args.filter((argument) => argument.startsWith("--"))
+  .filter((argument) => !OWN_FLAG.test(argument) && !OWN_SWITCH.test(argument))
   .filter((argument) => kind !== "soak" || !SOAK_FLAG.test(argument));
 const targets = args.filter((argument) => !argument.startsWith("--"));
 const isFiltered = flags.some((argument) => argument.startsWith("--filter="));
@@ -125,6 +127,13 @@ if (missing.length > 0) {
   );
   Deno.exit(2);
 }
+// A mistyped `--resume` would otherwise start anew, and erase the record.
+if (kind === "soak" && !await deno(["test", ...flags, "--help"], { stdout: "null" })) {
+  console.error("`deno task soak --help` lists the flags.");
+  Deno.exit(2);
+}
+if (args.includes("--check-arguments")) Deno.exit(0);
+
 const suiteReaders = kind === "conformance"
   ? selectFiles(targets)
   : targets.filter((target) => CONFORMANCE_FILE.test(target));

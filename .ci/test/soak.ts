@@ -24,6 +24,8 @@ const modules = [...new Set(["_internal", ...folders])]
 
 const fullSize = ["run", "-A", ...std, ".ci/test/run_tests.ts", "soak", ...args];
 if (args.includes("--help")) Deno.exit(await deno(fullSize) ? 0 : 1);
+if (!await deno([...fullSize, "--check-arguments"])) Deno.exit(2);
+if (args.includes("--check-arguments")) Deno.exit(0);
 
 const fullParts = FULL_PARTS.filter((part) => wanted.includes(part));
 const runs = new Map<string, string[]>();

@@ -9,7 +9,6 @@
  * all of a file's tests.
  */
 import { join, toFileUrl } from "@std/path";
-import { openSync, writeSync } from "node:fs";
 import { examplesOf } from "./_examples.ts";
 import { ROOT } from "../_project.ts";
 import { definitionOf } from "./_definition.ts";
@@ -22,6 +21,7 @@ import {
   QUICK_MARK,
   SOAK_MARK,
 } from "./_kinds.ts";
+import { ProgressLog } from "./_progress_log.ts";
 import { deadlineMsOf, watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";
 import { isOrdered, type Order } from "./soak/order.ts";
@@ -29,8 +29,7 @@ import { isOrdered, type Order } from "./soak/order.ts";
 const [kind, scratch, ...files] = Deno.args as [Kind, string, ...string[]];
 const register = Deno.test;
 const stopwatch = new Stopwatch(join(scratch, "timings.jsonl"));
-/** It stays open, since a test may give up the permission to open it. */
-const progressFile = openSync(join(scratch, "progress.jsonl"), "a");
+const progressLog = new ProgressLog(join(scratch, "progress.jsonl"));
 const order: Order | null = JSON.parse(Deno.readTextFileSync(join(scratch, "order.json")));
 const realDeno = Deno.execPath();
 const standIn = Deno.env.get("GROUNDWORK_STAND_IN");
@@ -78,8 +77,8 @@ function add(file: string, { name, fn, ...options }: Deno.TestDefinition): void 
       using _timing = stopwatch.start(file, name);
       await watchSeeds(name, () => fn(context), {
         seconds: order?.seconds,
-        firstSeed: order?.firstSeeds?.[name],
-        onProgress: (progress) => writeSync(progressFile, `${JSON.stringify([name, progress])}\n`),
+        replay: order?.replays?.[name],
+        onProgress: (progress) => progressLog.write(name, progress),
       });
     },
   });
@@ -90,7 +89,8 @@ async function addTests(file: string): Promise<void> {
     const definition = definitionOf(args);
     if (isWanted(file, definition.name)) add(file, definition);
   };
-  Object.assign(Deno, { test: Object.assign(test, register) });
+  const ignore = (...args: unknown[]) => test({ ...definitionOf(args), ignore: true });
+  Object.assign(Deno, { test: Object.assign(test, register, { ignore }) });
   useExecutable(executableOf(file, ""));
   using _timing = stopwatch.start(file, "(loading)");
   await import(urlOf(file));

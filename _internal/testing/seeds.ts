@@ -21,13 +21,19 @@ const DEFAULT_SECONDS = 60;
 /** Whether generators get their fixed seeds. Only then can one be sure of what it reaches. */
 export const IS_SHORT_FORM: boolean = !IS_SOAK && setting("GROUNDWORK_SEEDS") === undefined;
 
+/** The cases of an earlier failure. */
+export interface Replay {
+  firstSeed: number;
+  cases: number;
+}
+
 /** The runner's hold on the loop of one test. */
 export interface Supervisor {
   /** In place of `GROUNDWORK_SECONDS`. */
   seconds?: number | undefined;
-  /** In place of a fresh seed. */
-  firstSeed?: number | undefined;
-  /** Called when the loop begins, and when it ends. */
+  /** In place of a fresh seed. These cases run however long they take. */
+  replay?: Replay | undefined;
+  /** Called when the loop begins and when it ends, and in a soak before each case. */
   onProgress(progress: Progress): void;
 }
 
@@ -50,18 +56,19 @@ export function parseSeeds(text: string): Iterable<number> {
   return range(first, last);
 }
 
-/** Yields at least one seed, and more while half of an average case still fits into the time. */
+/** Yields `minCases` seeds, and more while half of an average case still fits into the time. */
 export function* seedsWithin(
   first: number,
   budgetMs: number,
   now: () => number,
+  minCases = 1,
 ): Generator<number> {
   const startMs = now();
   for (let cases = 1;; cases++) {
     yield first + cases - 1;
 
     const spentMs = now() - startMs;
-    if (spentMs + spentMs / cases / 2 >= budgetMs) return;
+    if (cases >= minCases && spentMs + spentMs / cases / 2 >= budgetMs) return;
   }
 }
 
@@ -73,7 +80,8 @@ function chooseSeeds(short: number | readonly number[], first: number): Iterable
   const seconds = supervisor?.seconds ?? Number(setting("GROUNDWORK_SECONDS") ?? DEFAULT_SECONDS);
   if (!(seconds >= 0)) throw new RangeError("GROUNDWORK_SECONDS is not a number of seconds");
   const fresh = 1 + Math.floor(Math.random() * FRESH_SEEDS);
-  return seedsWithin(supervisor?.firstSeed ?? fresh, seconds * 1_000, () => performance.now());
+  const { firstSeed, cases } = supervisor?.replay ?? { firstSeed: fresh, cases: 1 };
+  return seedsWithin(firstSeed, seconds * 1_000, () => performance.now(), cases);
 }
 
 /**
@@ -90,10 +98,8 @@ export function* drawSeeds(
   let state: Progress["state"] = "left";
   try {
     for (const seed of chooseSeeds(short, first)) {
-      if (progress === undefined) {
-        progress = { firstSeed: seed, cases: 0, state: "running" };
-        report?.(progress);
-      }
+      progress ??= { firstSeed: seed, cases: 0, state: "running" };
+      if (progress.cases === 0 || IS_SOAK) report?.(progress);
       yield seed;
       progress.cases++;
     }

@@ -1,4 +1,7 @@
 /** Runs tests at their full size: each generator for its share of the time, and the others once. */
+import { join } from "@std/path";
+import { statSync } from "node:fs";
+import { ROOT } from "../../_project.ts";
 import { DEADLINES_MS, SEEDED_MARK, SOAK_MARK } from "../_kinds.ts";
 import { hasMark, testsAmong } from "../_plan.ts";
 import { type Case, count, line } from "../_report.ts";
@@ -6,7 +9,8 @@ import { type BatchResults, type Results, runBatch, type RunOptions } from "../_
 import { FULL_PARTS, type FullPart, type SoakOptions } from "./options.ts";
 import type { Order } from "./order.ts";
 import { currentCommit, type Result, SoakRecord } from "./record.ts";
-import { describeSoak, failingSeeds } from "./report.ts";
+import { describeSoak } from "./report.ts";
+import { isStepOf, replaysOf, settledAmong } from "./resume.ts";
 import { secondsFor } from "./shares.ts";
 
 interface Job {
@@ -30,14 +34,6 @@ function belongsTo(part: FullPart, file: string): boolean {
 
   const isLong = SIGNS_OF_LONG_FORM.some((sign) => hasMark(file, sign, new Set(COMMON_HELPERS)));
   return isLong === (part === "long");
-}
-
-function firstSeedsOf(results: readonly Result[]): Record<string, number> {
-  const seeds: Record<string, number> = {};
-  for (const { name, outcome, progress } of results) {
-    if (outcome === "failed" && progress) seeds[name] = parseInt(failingSeeds(progress));
-  }
-  return seeds;
 }
 
 export class FullSizeRun {
@@ -74,7 +70,7 @@ export class FullSizeRun {
 
   #orderFor({ part, file }: Job, earlier: readonly Result[]): Order {
     const { minutes, deadlineMinutes } = this.#options;
-    const except = earlier.filter(({ outcome }) => outcome === "passed").map(({ name }) => name);
+    const except = settledAmong(earlier).map(({ name }) => name);
     if (part !== "generators") {
       const deadlineMs = deadlineMinutes ? deadlineMinutes * MINUTE_MS : DEADLINES_MS.soak;
       return { tests: "others", filter: this.#filter, except, deadlineMs };
@@ -87,7 +83,7 @@ export class FullSizeRun {
       filter: this.#filter,
       except,
       seconds,
-      firstSeeds: firstSeedsOf(earlier),
+      replays: replaysOf(earlier),
       deadlineMs: seconds * 1_000 + (deadlineMinutes ?? GENERATOR_DEADLINE_MINUTES) * MINUTE_MS,
     };
   }
@@ -99,12 +95,12 @@ export class FullSizeRun {
   #resultsOf(job: Job, order: Order, { cases, timings, progress }: BatchResults): Result[] {
     // A process that dies reports nothing.
     const unreported = this.#generatorsOf(job)
-      .filter(({ name }) => !order.except?.includes(name))
+      .filter(({ name, outcome }) => outcome !== "skipped" && !order.except?.includes(name))
       .filter(({ name }) => !cases.some((test) => test.name === name))
       .map((test): Case => ({ ...test, outcome: "failed" }));
-    // A step is reported as `TEST > STEP`, and fails its test.
-    const isStep = ({ name }: Case): boolean =>
-      cases.some((test) => name.startsWith(`${test.name} > `));
+    // A step that fails also fails its test. Otherwise the name only looks like a step's.
+    const isStep = (step: Case): boolean =>
+      cases.some((test) => isStepOf(step, test) && [step.outcome, "failed"].includes(test.outcome));
     const tests = cases.filter((test) => test.outcome === "skipped" || !isStep(test));
 
     return [...tests, ...unreported].map((test) => {
@@ -119,16 +115,26 @@ export class FullSizeRun {
     });
   }
 
+  /** Tells whether a file may have tests that its recorded results lack. */
+  #mayHaveNewTests(job: Job, recorded: readonly Result[]): boolean {
+    const isNew = ({ name }: Case): boolean => !recorded.some((result) => result.name === name);
+    return this.#generatorsOf(job).some(isNew) ||
+      statSync(join(ROOT, job.file)).mtimeMs >= this.#record.writtenAtMs(...this.#keyOf(job));
+  }
+
   async #runJob(job: Job): Promise<Result[]> {
     const earlier = this.#record.read(...this.#keyOf(job));
-    const kept = earlier?.filter(({ outcome }) => outcome === "passed") ?? [];
-    const isKept = ({ name }: Case): boolean => kept.some((result) => result.name === name);
-    if (earlier?.length === kept.length && this.#generatorsOf(job).every(isKept)) return kept;
+    const kept = settledAmong(earlier ?? []);
+    if (earlier?.length === kept.length && !this.#mayHaveNewTests(job, kept)) return kept;
 
     const order = this.#orderFor(job, earlier ?? []);
     const options = { ...this.#runOptions, order };
     const batch = await runBatch({ files: [job.file], isExamples: false }, options);
     const results = [...kept, ...this.#resultsOf(job, order, batch)];
+    // A failure before the loop must not erase the seed that has yet to pass.
+    for (const result of results.filter(({ outcome }) => outcome === "failed")) {
+      result.progress ??= earlier?.find(({ name }) => name === result.name)?.progress;
+    }
 
     this.#record.appendLog(...this.#keyOf(job), batch.output);
     this.#record.write(...this.#keyOf(job), results);

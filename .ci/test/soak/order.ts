@@ -1,4 +1,5 @@
 /** What a soak tells the process that runs a file. */
+import type { Replay } from "../../../_internal/testing/seeds.ts";
 import { SEEDED_MARK } from "../_kinds.ts";
 
 export interface Order {
@@ -10,8 +11,8 @@ export interface Order {
   except?: readonly string[];
   /** The share of each generator. */
   seconds?: number;
-  /** The first seed of each generator that failed, by name. Fresh seeds would hide the failure. */
-  firstSeeds?: Record<string, number>;
+  /** The cases of each generator that failed, by name. Fresh seeds would hide the failure. */
+  replays?: Record<string, Replay>;
   deadlineMs: number;
 }
 

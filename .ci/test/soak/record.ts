@@ -1,6 +1,6 @@
 /** The results of a soak on disk, from which it can be resumed. */
 import { dirname, join } from "@std/path";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
 import type { Progress } from "../../../_internal/testing/seeds.ts";
 import { ROOT } from "../../_project.ts";
@@ -39,6 +39,11 @@ export class SoakRecord {
   read(part: string, file: string): Result[] | undefined {
     const path = this.#pathOf(part, `${file}.json`);
     return existsSync(path) ? JSON.parse(Deno.readTextFileSync(path)) : undefined;
+  }
+
+  /** Returns when a file's results were written, in epoch milliseconds. */
+  writtenAtMs(part: string, file: string): number {
+    return statSync(this.#pathOf(part, `${file}.json`)).mtimeMs;
   }
 
   write(part: string, file: string, results: readonly Result[]): void {

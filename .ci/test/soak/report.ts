@@ -1,6 +1,7 @@
 /** What a soak prints at its end. */
 import type { Progress } from "../../../_internal/testing/seeds.ts";
 import { SEEDED_MARK } from "../_kinds.ts";
+import { ENDED_EARLY } from "../_report.ts";
 import type { Result } from "./record.ts";
 
 function quote(text: string): string {
@@ -8,15 +9,15 @@ function quote(text: string): string {
 }
 
 /** Returns the seeds that repeat a failure, as a value of `GROUNDWORK_SEEDS`. */
-export function failingSeeds({ firstSeed, cases, state }: Progress): string {
+function failingSeeds({ firstSeed, cases, state }: Progress): string {
   if (state === "left") return `${firstSeed + cases}`;
-  // The process died or hung in an unknown case, or a check after the last case failed.
+  // Any case so far may have made the process die or hang, or a check after the loop fail.
   return state === "running" ? `${firstSeed}-` : `${firstSeed}-${firstSeed + cases - 1}`;
 }
 
 export function repeatCommand({ file, name, progress }: Result): string {
   const seeds = progress === undefined ? "" : ` GROUNDWORK_SEEDS=${failingSeeds(progress)}`;
-  const filter = name.startsWith("ended early") ? "" : ` --filter ${quote(name)}`;
+  const filter = name.startsWith(ENDED_EARLY) ? "" : ` --filter ${quote(name)}`;
   return `GROUNDWORK_SOAK=1${seeds} deno task test ${file}${filter}`;
 }
 
@@ -26,7 +27,7 @@ function describeGenerators(results: readonly Result[]): string[] {
 
   const rows = generators.map(({ file, name, outcome, seconds, progress }) => {
     const verdict = { passed: "ok", failed: "FAILED", skipped: "not run" }[outcome];
-    const cases = progress?.state === "running" ? "?" : progress?.cases ?? 0;
+    const cases = progress?.cases ?? 0;
     const cells = [verdict, cases, Math.round(seconds), progress?.firstSeed ?? "-"];
     return `${cells.map((cell) => String(cell).padStart(11)).join("")}  ${file}: ${name}`;
   });

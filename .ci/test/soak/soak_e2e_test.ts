@@ -33,9 +33,9 @@ function project() {
           ".ci/test/soak.ts",
           ...std,
           "kv",
+          ...flags,
           "--minutes",
           "0.0001",
-          ...flags,
         ],
         cwd: folder.path,
       }).output();
@@ -95,4 +95,76 @@ Deno.test("`soak` fails a generator that dies, and a loop over seeds without the
   assertEquals(code, 1, out);
   assertStringIncludes(out, `GROUNDWORK_SEEDS=${clone.notes("dies")[0]}- deno task test`);
   assertStringIncludes(out, "failed: kv/a_test.ts: unmarked");
+});
+
+Deno.test("`soak --resume` reaches the case in which a process died, however short its time", async () => {
+  using clone = project();
+  const source = `
+    Deno.test("dies (seeded)", async () => {
+      let cases = 0;
+      for (const seed of drawSeeds(1)) {
+        await new Promise((resolve) => setTimeout(resolve, 20));
+        if (++cases === 3) Deno.kill(Deno.pid, "SIGKILL");
+      }
+    });`;
+
+  await clone.soak(source, "--only=generators", "--minutes=5");
+  const { code, out } = await clone.soak(source, "--only=generators", "--resume");
+  assertEquals(code, 1, out);
+  assertMatch(out, /FAILED +2 .*dies/);
+});
+
+Deno.test("`soak --resume` hides no failure or skip behind a test that passed", async () => {
+  using clone = project();
+  const source = `
+    Deno.test("twin", () => {});
+    Deno.test("twin", () => { throw new Error("wrong"); });
+    Deno.test("a", () => {});
+    Deno.test("a > b", () => { throw new Error("wrong"); });
+    Deno.test("outer", async (test) => {
+      await test.step({ name: "inner", ignore: true, fn() {} });
+    });`;
+
+  await clone.soak(source, "--only=rest");
+  const { out } = await clone.soak(source, "--only=rest", "--resume");
+  assertEquals(out.match(/^(?:skipped|failed): .*/gm), [
+    "skipped: kv/a_test.ts: outer > inner",
+    "failed: kv/a_test.ts: twin",
+    "failed: kv/a_test.ts: a > b",
+  ]);
+});
+
+Deno.test("`soak` keeps its record after a wrong argument, and resumes with a test that is new", async () => {
+  using clone = project();
+  const source = `Deno.test("old", () => note("ran", "old"));`;
+  await clone.soak(source, "--only=rest");
+
+  const codes = [];
+  for (const wrong of ["--resum", "--shard=4/3", "absent"]) {
+    codes.push((await clone.soak(source, "--only=rest", wrong)).code);
+  }
+  const added = `Deno.test("new", () => note("ran", "new"));`;
+  await clone.soak(source + added, "--only=rest", "--resume");
+
+  assertEquals([codes, clone.notes("ran")], [[2, 2, 2], ["old", "new"]]);
+});
+
+Deno.test("`soak` names each generator that did not run its cases, and no other", async () => {
+  using clone = project();
+  const source = `
+    Deno.test.ignore("absent (seeded) (ignored: no peer)", () => {});
+    Deno.test("leaves (seeded)", () => { for (const seed of drawSeeds(1)) return; });
+
+    // Its program is installed after the generators have been listed.
+    note("loads", "x");
+    const ignore = Deno.readTextFileSync("loads").trim() === "x";
+    Deno.test("late (seeded)" + (ignore ? " (no peer)" : ""), { ignore }, () => {
+      for (const seed of drawSeeds(1));
+    });`;
+
+  const { out } = await clone.soak(source, "--only=generators");
+  assertEquals(out.match(/^(?:skipped|failed): .*/gm), [
+    "skipped: kv/a_test.ts: absent (seeded) (ignored: no peer)",
+    "failed: kv/a_test.ts: leaves (seeded)",
+  ]);
 });
