@@ -28,26 +28,38 @@ async function compareWithSingleSteps(seed) {
     200,
     () => next() < 0.05 ? odd[Math.floor(next() * 6)] : Math.floor(next() * 9),
   );
-  const engine = new QueryEngine(),
-    rounded = (value) => Math.abs(value) < 1e-9 ? 0 : Math.fround(value);
+  const engine = new QueryEngine();
   const names = "sum avg min max ts_of_max count mad stdvar".split(" ").map((name) =>
     `${name}_over_time`
   );
   for (const name of [...names, "rate", "changes", "resets", "deriv"]) {
     for (const [query, stepMs] of [[`${name}(x[20s])`, 7000], [`${name}(x[3s])`, 11_000]]) {
-      const expected = new Map();
-      for (let startMs = 0; startMs <= 220_000; startMs += stepMs) {
-        for (const { labels, value } of (await engine.run(source, { query, startMs })).result) {
-          expected.set(labels.s, [...expected.get(labels.s) ?? [], rounded(value)]);
+      const range = { query, startMs: 0, endMs: 220_000, stepMs };
+      const { result } = await engine.run(source, range);
+      assertEquals(result.length, 2, query);
+
+      const slid = new Map(result.map(({ labels, values }) => [labels.s, [...values]]));
+      for (let startMs = 0; startMs <= range.endMs; startMs += stepMs) {
+        const run = async (query) => (await engine.run(source, { query, startMs })).result;
+        // A 1e30 in the middle of a window adds nothing to its slope but an error of rounding.
+        const huge = name === "deriv"
+          ? await run(`${query.replace(name, "max_over_time")} == 1e30`)
+          : [];
+
+        for (const { labels, value } of await run(query)) {
+          const noise = huge.some((series) => series.labels.s === labels.s)
+            ? 1e30 * Number.EPSILON
+            : 1e-9;
+          const rounded = (number) => Math.abs(number) < noise ? 0 : Math.fround(number);
+          assert(slid.get(labels.s).length > 0, query);
+          assertEquals(
+            rounded(slid.get(labels.s).shift()),
+            rounded(value),
+            `${query} at ${startMs}`,
+          );
         }
       }
-      const { result } = await engine.run(source, { query, startMs: 0, endMs: 220_000, stepMs });
-      assertEquals(result.length, 2, query);
-      assertEquals(
-        new Map(result.map(({ labels, values }) => [labels.s, values.map(rounded)])),
-        expected,
-        query,
-      );
+      assertEquals([...slid.values()], [[], []], query);
     }
   }
 }
