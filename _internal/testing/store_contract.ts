@@ -336,6 +336,20 @@ async function damageMemberNames(
   return failures;
 }
 
+/** Returns the format version that a JSON file states, or NaN. */
+function versionIn(path: string): number {
+  const text = fs.existsSync(path) ? fs.readFileSync(path, "latin1") : "";
+  return Number(/"version": ?(\d+)/.exec(text)?.[1]);
+}
+
+/** Puts a file back, and checks that every record is there. */
+async function checkUnharmed(subject: StoreSubject, data: string, copy: string, name: string) {
+  fs.copyFileSync(join(copy, name), join(data, name));
+  const found = new Set<string>();
+  await readKeys(subject, data, ignore, found);
+  assertEquals(KEYS.filter((key) => !found.has(key)), []);
+}
+
 async function damageBySeeds(subject: StoreSubject): Promise<void> {
   using folder = temporaryFolder();
   const data = join(folder.path, "data");
@@ -348,10 +362,17 @@ async function damageBySeeds(subject: StoreSubject): Promise<void> {
   }
 
   for (const seed of drawSeeds(4, { first: 0 })) {
-    copyFolder(copies[seed % copies.length]!, data);
+    const copy = copies[seed % copies.length]!;
+    copyFolder(copy, data);
     const [name, how] = damageAnyFile(data, new Random(seed));
     const mayGoUnnoticed = how.startsWith("flipped") && subject.unchecked?.test(name) === true;
+    const version = versionIn(join(data, name));
+
     await checkNothingGone(subject, data, mayGoUnnoticed).catch((cause: Error) => {
+      // A flipped digit can make it the folder of a later release, which even a repair must refuse.
+      if (version > versionIn(join(copy, name)) && cause.message.includes(`version ${version}`)) {
+        return checkUnharmed(subject, data, copy, name);
+      }
       throw new Error(`Seed ${seed}, ${name} ${how}: ${cause.message}`, { cause });
     });
   }
