@@ -1,13 +1,14 @@
 /**
  * A program that tests kill: it migrates the SQLite file that its first argument names by the migrations in
  * the JSON file that the second names, and ends itself with SIGKILL before the statement whose number is
- * the third. It imports nothing that needs an import map.
+ * the third.
  */
 import type { Driver, DriverConnection } from "../driver.ts";
 import { migrateUp, type Migration } from "../migrations/migrate.ts";
 import { Database } from "../database.ts";
 import { statementsIn } from "../_statements.ts";
 import { SqliteDriver } from "../sqlite/sqlite_driver.ts";
+import { denoRun } from "./deno_run.ts";
 
 async function main(path: string, file: string, stop: string): Promise<void> {
   const inner = new SqliteDriver(path);
@@ -48,18 +49,9 @@ export async function migrateAndDie(
   stop: number,
 ): Promise<boolean> {
   await Deno.writeTextFile(`${path}.json`, JSON.stringify(migrations));
-  const { signal, success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-A",
-      "--quiet",
-      "--no-config",
-      "--no-lock",
-      import.meta.url,
-      path,
-      `${path}.json`,
-      `${stop}`,
-    ],
+  const [program, ...args] = denoRun(import.meta.url, import.meta);
+  const { signal, success, stderr } = await new Deno.Command(program!, {
+    args: [...args, path, `${path}.json`, `${stop}`],
   }).output();
   if (!success && signal !== "SIGKILL") throw new Error(new TextDecoder().decode(stderr));
   return success;
