@@ -108,7 +108,12 @@ function withoutTransactions(results) {
   return Object.fromEntries(
     Object.entries(results).map(([step, result]) => {
       if (!step.endsWith("transaction")) return [step, result];
-      return [step, result.with(3, [{ command: "DELETE", rowCount: 1, oid: null, rows: [] }])];
+
+      // The insert has committed, so a ROLLBACK that succeeded would mislead the program.
+      const [begun, inserted, ended] = result;
+      const end = ended[0].command === "ROLLBACK" ? { rejected: "late rollback" } : ended;
+      const deleted = [{ command: "DELETE", rowCount: 1, oid: null, rows: [] }];
+      return [step, [begun, inserted, end, deleted]];
     }),
   );
 }
