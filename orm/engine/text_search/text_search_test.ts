@@ -99,11 +99,18 @@ function compareHeadlines(urls: string[]): Promise<void> {
   );
 }
 
+async function majorVersionOf(url: string): Promise<number> {
+  await using connection = await PostgresConnection.connect(url);
+  const { rows } = await connection.query<{ server_version: string }>("SHOW server_version");
+  return parseInt(rows[0]!.server_version);
+}
+
 postgresTest(
   "stems, stop words, matches, ranks and headlines are PostgreSQL's (seeded)",
   async () => {
-    await using engine = await openEngine(import.meta.dirname!);
-    const urls = [engine.url, await cluster.createDatabase()];
+    const url = await cluster.createDatabase();
+    await using engine = await openEngine(import.meta.dirname!, await majorVersionOf(url));
+    const urls = [engine.url, url];
 
     for (const seed of drawSeeds(1)) {
       below = randomIntegers(seed);
