@@ -16,7 +16,8 @@ const MORE = `
   create index on big (a, b); create index on big (n) where flag; create index on big (s);
   create index on big (at); create index on big (day); create index on big using gin (tags);
   create index on small (k);
-  create view barrier with (security_barrier) as select id from big where n > 0`;
+  create view barrier with (security_barrier) as select id from big where n > 0;
+  create view computing with (security_barrier) as select 50 / n as id from big where n > 0`;
 
 async function planOf(db: Engine, sql: string, options = ""): Promise<PlanNode> {
   const explained = sql.replace(/^(?:set .*?; )*/, `$& explain (format json${options}) `);

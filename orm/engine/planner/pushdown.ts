@@ -10,16 +10,23 @@ import {
   rewrite,
   sameExpr,
   TRUE,
+  withoutRelabeling,
 } from "../plan/expr.ts";
 import { isObservable } from "../plan/observable.ts";
 import {
+  expressionsOf,
   freeSlots,
+  isPartitionScan,
   isSecurityBarrier,
   isVolatile,
   keyExprs,
   outputsOf,
   type Plan,
 } from "../plan/plan.ts";
+import * as t from "../types/mod.ts";
+
+/** The usual types of keys. PostgreSQL marks their comparisons as leakproof. */
+const KEY_FAMILIES = new Set<t.Type>([t.int8, t.text, t.uuid, t.date, t.timestamp, t.timestamptz]);
 
 /** The conditions that stay above a node, and those for each of its inputs. */
 export interface Split {
@@ -80,6 +87,41 @@ export function isLeakproof(condition: Expr): boolean {
     [found.left, found.right].every(isSafeOperand);
 }
 
+/** Whether it looks for a key in a list, as `id IN (1, 2)` does. */
+function isKeyList(condition: Expr): boolean {
+  if (condition.kind !== "call" || condition.id !== "= ANY") return false;
+
+  const [key, list] = condition.args as [Expr, Expr];
+  const family = familyOf(key.type);
+  return KEY_FAMILIES.has(family) && family === familyOf(list.type.element!) &&
+    isSafeOperand(withoutRelabeling(key)) && isSafeOperand(list);
+}
+
+/** Within OR, no operand may be computed: its error would show the result of the test before it. */
+function comparesPlainKeys(condition: Expr): boolean {
+  const { kind, args } = condition;
+  if (kind === "and" || kind === "or") return args.every(comparesPlainKeys);
+
+  return isLeakproof(condition) &&
+    args.every((arg) =>
+      isPlainValue(withoutRelabeling(arg)) && KEY_FAMILIES.has(familyOf(arg.type))
+    );
+}
+
+/** A condition that enters such a plan may compute a column for a hidden row, and fail. */
+function computesColumns(plan: Plan): boolean {
+  if (isPartitionScan(plan)) return false;
+
+  const exprs = "conditions" in plan ? [] : expressionsOf(plan);
+  return !exprs.every(isPlainValue) || plan.inputs.some(computesColumns);
+}
+
+/** Whether a condition may see the rows that a policy or a view hides, and so use an index. */
+function passesBarrier(barrier: Plan, condition: Expr): boolean {
+  if (isLeakproof(condition)) return true;
+  return (isKeyList(condition) || comparesPlainKeys(condition)) && !computesColumns(barrier);
+}
+
 /** For a node that treats each group of equal `keys` alone: a condition on the keys removes whole groups. */
 function byGroup(plan: Plan, keys: Expr[], conditions: Expr[]): Split {
   const outputs = outputsOf(plan), stable = keys.filter((key) => !isVolatile(key));
@@ -136,7 +178,7 @@ export function pushThrough(plan: Plan, conditions: Expr[]): Split {
       return { kept: [], pushed: [conditions] };
     case "limit": {
       if (!isSecurityBarrier(plan)) break;
-      const [moved, kept] = partition(conditions, isLeakproof);
+      const [moved, kept] = partition(conditions, (test) => passesBarrier(plan, test));
       return { kept, pushed: [moved] };
     }
   }

@@ -26,6 +26,8 @@ const PLANNER_SETTINGS = [
   ["from_collapse_limit = 1", "join_collapse_limit = 1"],
   ["cursor_tuple_fraction = 1"],
   ["work_mem = '1GB'"],
+  // No switch chooses the outer side of a nested loop, but cheaper calls may change it.
+  ["cpu_operator_cost = 0.00001", "enable_hashjoin = off", "enable_mergejoin = off"],
 ];
 
 const LASTING = /^(?:write|nextval|lock|NOTIFY|ERROR)/;

@@ -59,10 +59,20 @@ function entersSelectList(input: Plan, condition: Expr): boolean {
   return !hasSubplan && passesSelectList(input, condition);
 }
 
+/** Whether it is `f(x) IN (SELECT …)` with a volatile call, and never true if `slots` are NULL. */
+function searchRejectsNulls(condition: Expr, slots: number[]): boolean {
+  return condition.kind === "subquery" && condition.mode === "any" && callsVolatile(condition) &&
+    rejectsNulls(condition.args[0]!, slots);
+}
+
 /** An outer join without the unmatched rows that the conditions above it would reject. */
-function narrowed(plan: Join, above: Expr[]): Join {
+function narrowed(plan: Join, above: Expr[], version: number): Join {
   const [left, right] = plan.inputs as [Plan, Plan];
-  const needs = (side: Plan) => above.some((condition) => rejectsNulls(condition, outputsOf(side)));
+  const needs = (side: Plan) =>
+    above.some((condition) =>
+      rejectsNulls(condition, outputsOf(side)) ||
+      (version >= 16 && searchRejectsNulls(condition, outputsOf(side)))
+    );
   if (plan.kind === "join") return needs(right) ? { ...plan, type: "inner" } : plan;
   if (needs(left)) return join(needs(right) ? "inner" : "left", left, right, plan.conditions);
   return needs(right) ? join("left", right, left, plan.conditions) : plan;
@@ -124,7 +134,7 @@ export class Placement {
 
   #push(plan: Plan, conditions: Expr[]): Plan {
     if (plan.kind === "join" || plan.kind === "fullJoin") {
-      return this.#join(narrowed(plan, conditions), conditions);
+      return this.#join(narrowed(plan, conditions, this.#planner.backend.version), conditions);
     }
 
     const kept: Expr[] = [];
