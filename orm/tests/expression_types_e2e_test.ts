@@ -37,7 +37,8 @@ const CAST_TYPES = {
   boolean: "boolean",
   timestamp: "Date",
   blob: "Uint8Array",
-  json: "unknown",
+  // `unknown` would swallow the `null` beside it, and so state nothing.
+  json: "string | number | boolean | object",
 };
 
 /** Columns with NULL, without it, and with the NULL of a left join. */
