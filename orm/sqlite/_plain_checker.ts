@@ -219,10 +219,17 @@ class Checker implements Rules<Term> {
 
   apply(name: string, operands: readonly Term[], span: Span): Term {
     const isRead = /^(?:[-+*/(]|CASE|coalesce|nullif|abs|round|AS (?:NUMERIC|INT|INTEGER|BIGINT))$/;
-    const isOpaque = !isRead.test(name) ||
+    const isOpaque = !isRead.test(name) || this.#isUnreadForm(name, operands) ||
       operands.some((term) => term.isOpaque || !(NUMBER.test(term.type) || term.type === "null"));
     const comparesWith = OWN_TIMES.get(name);
     return { isOpaque, comparesWith, ...this.#result(name, operands), ...span };
+  }
+
+  /** The rewriter of a definition's decimals reads no plus sign, and rounds only to fixed places. */
+  #isUnreadForm(name: string, [, second]: readonly Term[]): boolean {
+    if (name === "+") return second === undefined;
+    if (name !== "round" || second?.type !== "integer" || this.#isHole(second)) return false;
+    return !/^[(-]*\d+\)*$/.test(this.#tokens.slice(second.start, second.end).join(""));
   }
 
   #result(name: string, operands: readonly Term[]): Omit<Term, keyof Span> {
@@ -351,12 +358,20 @@ class Checker implements Rules<Term> {
     else if (find("inexact") && !find("real")) this.#distrust(find("inexact")!, isEquality);
   }
 
+  /** Whether the terms are those of a BETWEEN whose bounds are single numbers, with any sign. */
+  #isPlainRange([value, ...bounds]: readonly Term[]): boolean {
+    return this.#words[value!.end] === "BETWEEN" &&
+      bounds.every(({ type, start, end }) =>
+        /^(?:integer|fraction)$/.test(type) && end - start <= 2
+      );
+  }
+
   #compareDecimals(operator: string, terms: readonly Term[], isCommon: boolean): void {
     const isKnown = (term: Term) =>
       NUMBER.test(term.type) || term.type === "string" || this.#isHole(term);
     if (this.#columns !== undefined) {
       // A single column is cast to a double if the other side is not understood.
-      const isCast = terms.length === 2 &&
+      const isCast = (terms.length === 2 || this.#isPlainRange(terms)) &&
         terms.every((term) => isSingle(term) || !isDecimal(term));
       const isRead = terms.every((term) => isKnown(term) && !term.isOpaque && term.type !== "real");
       if (!isCommon || !(isCast || isRead)) this.#distrust({ type: "numeric" });
@@ -501,6 +516,11 @@ class Checker implements Rules<Term> {
       return { type: "integer", isFlat, isOpaque: false };
     }
 
+    // PostgreSQL takes such a constant as JSON, and removes a key.
+    if (operator === "-" && left.type === "string" && /^\s*[[{]/.test(left.text ?? "")) {
+      return this.#distrust({ type: "json" });
+    }
+
     const stranger = terms.find((term) => isSpecial(term) && !NUMBER.test(term.type));
     if (stranger) return this.#distrust(stranger, !/seconds$|^member$/.test(stranger.type));
     const type = widest(terms) ?? "integer";
@@ -527,9 +547,9 @@ class Checker implements Rules<Term> {
     const { type, fit, hasOtherDigits } = first;
     const picks = /^(?:min|max|nullif)$/.test(name);
     if (operands.some(isDecimal)) {
-      const isRead = this.#columns &&
+      const isRead = this.#columns && !this.#isUnreadForm(name, operands) &&
         !operands.some((term) => term.isOpaque || term.type === "real");
-      if (!isRead || /^(?:min|max|sum|avg|\+)$/.test(name)) {
+      if (!isRead || /^(?:min|max|sum|avg)$/.test(name)) {
         return this.#distrust({ type: "numeric" });
       }
       return { type: name === "sign" ? "integer" : "computed" };
