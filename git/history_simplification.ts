@@ -75,17 +75,16 @@ export class PathLimit {
     if (parents.length === 0) return { changesPaths: !this.#isSame(id, undefined), parents };
 
     const candidates = firstParent ? parents.slice(0, 1) : parents;
+    const ways = candidates.filter((parent) => excludedTips.has(parent) || !isExcluded(parent, id));
     if (!fullHistory) {
-      const ways = candidates.filter((parent) =>
-        excludedTips.has(parent) || !isExcluded(parent, id)
-      );
       const origin = ways.find((parent) => this.#isSame(id, parent));
       if (origin !== undefined) return { changesPaths: false, parents: [origin] };
       if (ways.length > 0) return { changesPaths: true, parents };
     }
 
-    const inRange = this.#inRange(candidates);
-    const compared = inRange.length > 0 ? inRange : candidates;
+    // If all parents are outside, those decide that the walk did not yet know to be so.
+    const compared = [this.#inRange(candidates), ways].find(({ length }) => length > 0) ??
+      candidates;
     return { changesPaths: compared.some((parent) => !this.#isSame(id, parent)), parents };
   }
 
@@ -142,8 +141,9 @@ export function simplifyMerges(
   store: ObjectStore,
   commits: readonly HistoryNode[],
   same: (id: ObjectId, parent: ObjectId | undefined) => boolean,
-  { firstParent, excludedTips }: Pick<LimitedWalk, "firstParent" | "excludedTips">,
+  walk: Pick<LimitedWalk, "firstParent" | "excludedTips" | "isExcluded">,
 ): HistoryNode[] {
+  const { firstParent, excludedTips, isExcluded } = walk;
   // What stands for a commit in the result: itself, an ancestor, or nothing at all.
   const standIns = new Map<ObjectId, ObjectId | undefined>();
   const standInOf = (id: ObjectId) => standIns.has(id) ? standIns.get(id) : id;
@@ -170,9 +170,10 @@ export function simplifyMerges(
 
     const isSource = (standIn?: ObjectId) =>
       sources.some((parent) => standInOf(parent) === standIn);
+    const ways = original.filter((parent) => isInRange(parent) || !isExcluded(parent, id));
     const compared = decisive(parents);
     const changesNothing = original.length === 0 ? same(id, undefined) : (
-      decisive(original).every((parent) => sources.includes(parent)) ||
+      decisive(ways.length > 0 ? ways : original).every((parent) => sources.includes(parent)) ||
       (compared.length === 0 ? isSource(undefined) : compared.every(isSource))
     );
 

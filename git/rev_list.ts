@@ -92,7 +92,7 @@ interface Range {
  * Returns the commits that `include` reaches and `exclude` does not. Only a walk of all history
  * could prove that; this relies on parents being, by and large, no newer than their children.
  */
-function commitsInRange(store: ObjectStore, options: RevListOptions): Range {
+export function commitsInRange(store: ObjectStore, options: RevListOptions): Range {
   const walk = new AncestryWalk(store, EXCLUDED, { skipsMissing: (marks) => marks >= EXCLUDED });
   for (const id of options.exclude ?? []) walk.mark(id, EXCLUDED);
   for (const id of options.include) walk.mark(id, INCLUDED);

@@ -196,7 +196,8 @@ interface Period {
 function timelineOf({ refs, algorithm }: Repository, name: ByteString): Period[] {
   const log = refs.readLog(name) ?? [];
   const present = refs.id(name);
-  if (log.length === 0) return present === undefined ? [] : [{ id: present, since: -Infinity }];
+  // An empty log still has `@{0}`, but covers no date.
+  if (log.length === 0) return present === undefined ? [] : [{ id: present, since: Infinity }];
 
   return log.flatMap(({ oldId, newId, who }, at) => {
     const { time, zone } = parseSignature(who);
@@ -246,7 +247,7 @@ function formerValue(
 
   const title = `The reflog of '${name || currentBranch(repository) || "HEAD"}'`;
   if (period === undefined) {
-    const count = recorded.filter(({ since }) => since > -Infinity).length;
+    const count = recorded.filter(({ since }) => Number.isFinite(since)).length;
     throw new GitError(
       "not_found",
       `${title} ${count === 0 ? "is empty" : `ends after ${count} entries`}`,

@@ -12,7 +12,14 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { boundaryOf, passesFilters, walkCommits, type WalkedCommit } from "../rev_list.ts";
+import {
+  boundaryOf,
+  commitsInRange,
+  passesFilters,
+  type RevListOptions,
+  walkCommits,
+  type WalkedCommit,
+} from "../rev_list.ts";
 import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
@@ -64,6 +71,7 @@ export function walkHistory(
   const store = cli.repo.objects;
   const include = startingCommits(cli, revs), exclude = excludedCommits(cli, revs);
   const time = (id: ObjectId): number => commitLinks(store, id).time;
+  const symmetric = revs.symmetric !== undefined;
   const simplifies = settings.simplifyMerges || settings.simplifyByDecoration;
   const walk = (): Iterable<WalkedCommit> =>
     walkCommits(store, {
@@ -72,7 +80,7 @@ export function walkHistory(
         : include,
       exclude,
       ...settings.walk,
-      symmetric: revs.symmetric !== undefined,
+      symmetric,
       ancestryPath: pathCommits(cli, exclude, settings),
       ...(simplifies
         ? { order: settings.walk.order ?? "topo", minParents: undefined, maxParents: undefined }
@@ -90,7 +98,9 @@ export function walkHistory(
     return { commits: walk(), picked, source };
   }
   let commits = [...walk()];
-  if (simplifies) commits = simplified(cli, commits, exclude, settings, pathspec);
+  if (simplifies) {
+    commits = simplified(cli, commits, { include, exclude, symmetric, pathspec }, settings);
+  }
   if (sided && revs.symmetric !== undefined) {
     const left = leftSide(cli, revs);
     if (settings.cherryPick || settings.cherryMark) {
@@ -119,10 +129,10 @@ export function walkHistory(
 function simplified(
   cli: Cli,
   commits: readonly WalkedCommit[],
-  exclude: readonly ObjectId[],
+  range: RevListOptions,
   settings: LogSettings,
-  pathspec: Pathspec | undefined,
 ): WalkedCommit[] {
+  const { exclude = [], pathspec } = range;
   const store = cli.repo.objects;
   const decorated = settings.simplifyByDecoration ? new Decorations(cli, settings) : undefined;
   const same = (id: ObjectId, parent: ObjectId | undefined): boolean => {
@@ -134,7 +144,11 @@ function simplified(
     return diffTrees(store, before, commitLinks(store, id).tree, { pathspec }).length === 0;
   };
 
-  const walk = { firstParent: settings.walk.firstParent ?? false, excludedTips: new Set(exclude) };
+  const walk = {
+    firstParent: settings.walk.firstParent ?? false,
+    excludedTips: new Set(exclude),
+    isExcluded: exclude.length > 0 ? commitsInRange(store, range).isExcluded : () => false,
+  };
   return simplifyMerges(store, commits, same, walk)
     .filter((commit) => passesFilters(store, commit, settings.walk));
 }
