@@ -179,7 +179,10 @@ function stagedChanges(cli: Cli): DiffPair[] {
 
 /** Keeps the user's staged changes out of the commits, and out of the reach of `--abort`. */
 function protectStaged({ cli, queue }: Job): void {
-  const paths = stagedChanges(cli).map((pair) => pair.new.path).join(" ");
+  const intents = cli.repo.readIndex().entries.filter(({ intentToAdd }) => intentToAdd);
+  const files = [...stagedChanges(cli).map((pair) => pair.new), ...intents];
+  const paths = [...new Set(files.map(({ path }) => path))].join(" ");
+
   queue.write({ dirtyindex: paths === "" ? undefined : "t\n" });
   if (paths !== "") die(`Cannot apply patches over staged changes; commit or stash ${paths}`);
 }

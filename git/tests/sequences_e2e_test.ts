@@ -39,6 +39,11 @@ const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' reba
 const SAME: Record<string, string> = {
   "am -3 stops at an edited file that needs a merge":
     "format-patch -1 -o ../mail/cur HEAD~; !line a 10 w; am -3 ../mail",
+  "am refuses to start over a file added with -N":
+    "format-patch -1 -o ../mail/cur topic~; !write k w; add -N k; am ../mail; am --abort",
+  "apply takes the patch of a submodule that is only dirty":
+    "checkout sub; submodule update --init; r/lib: !line b 6 w; diff --output=../fix; " +
+    "apply ../fix; apply -R ../fix",
   "apply --allow-overlap lets a hunk build on another":
     "apply --allow-overlap <<< --- a/b\n+++ b/b\n" +
     "@@ -2,3 +2,3 @@\n line 2 of b\n-line 3 of b\n+x\n line 4 of b\n" +
@@ -55,6 +60,8 @@ const SAME: Record<string, string> = {
     "!write .gitattributes 'x zz' '* b a' 'a zz binary c'; ? check-attr -a a",
   "a change follows our rename onto their copy":
     "checkout side -- d/b; !line b 10 w; commit -am w; checkout side; cherry-pick main",
+  "stash pop keeps added files staged where a file and a folder have swapped":
+    "!write d/e w; !write a/k w; add -A; stash; stash pop",
   "stash pop --index stops at an edited file that it would stage":
     "!line a 2 w; add a; restore -s HEAD a; !line b 2 w; stash; !line a 2 w; stash pop --index",
   "status lists the command before a rescheduled one twice":

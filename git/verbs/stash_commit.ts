@@ -244,6 +244,8 @@ interface Goal {
   readonly files: MergeTreesResult;
   /** The tree of the index afterwards. */
   readonly wanted: ObjectId;
+  /** The new files that were staged when the stash was made. */
+  readonly added: readonly ByteString[];
   /** Whether the index is replaced. Otherwise, it also gains the new files. */
   readonly replacesIndex: boolean;
   readonly outcome: StashOutcome;
@@ -286,6 +288,8 @@ function goalOf(
   return {
     start,
     files,
+    added: diffTrees(context.repo.objects, trees.base, trees.staged)
+      .filter(({ status }) => status === "A").map((pair) => pair.new.path),
     replacesIndex,
     outcome,
     wanted: outcome === "applied" ? staged.tree : files.tree,
@@ -293,22 +297,30 @@ function goalOf(
 }
 
 /**
- * Takes the index, which holds the tree `merged`, to the tree `wanted`, and leaves the files as
- * they are. With `keepsNew`, files that `wanted` lacks stay tracked.
+ * Takes the index, which holds the merged files, to the tree `wanted`, and leaves the files as
+ * they are. Unless the index is replaced, files that `wanted` lacks stay tracked.
  */
 function restage(
   repository: Repository,
   index: GitIndex,
-  { merged, wanted, keepsNew }: { merged: ObjectId; wanted: ObjectId; keepsNew: boolean },
+  { files: { tree: merged }, wanted, added, replacesIndex }: Goal,
 ): void {
+  // A deletion stays staged if an added file, or its folder, has taken the place.
+  const kept = new Set(replacesIndex ? [] : added.filter((path) => index.hasPath(path)));
+  const keptFolders = new Set([...kept].flatMap((path) => directoriesAbove(path)));
+  const isTaken = (path: ByteString) =>
+    keptFolders.has(path) || directoriesAbove(path).some((above) => kept.has(above));
+
   const gate = new WorktreeGate(repository, FORCE.checkout, index);
   for (const { old, new: { path, mode, id } } of diffTrees(repository.objects, merged, wanted)) {
+    if (isTaken(path)) continue;
+
     // A change that is not staged exists only as a file, even outside a sparse checkout.
     if (index.get(path)?.skipWorktree && !exists(repository.worktreePath(path))) {
       index.add(checkoutFile(gate, { ...old, path }));
     }
     if (mode !== 0) index.add(makeEntry(path, mode, id));
-    else if (!keepsNew) index.remove(path);
+    else if (replacesIndex) index.remove(path);
   }
 }
 
@@ -323,15 +335,12 @@ function recordReset(context: Context): void {
 }
 
 /** Takes files and index to a goal, with one write of the index. Throws `SwitchError`. */
-function reach(
-  context: Context,
-  index: GitIndex,
-  { start, files, wanted, replacesIndex }: Goal,
-): void {
+function reach(context: Context, index: GitIndex, goal: Goal): void {
+  const { start, files, replacesIndex } = goal;
   using lock = context.repo.lockIndex();
   if (replacesIndex) recordReset(context);
   applyMerge(context, index, start, files);
-  restage(context.repo, index, { merged: files.tree, wanted, keepsNew: !replacesIndex });
+  restage(context.repo, index, goal);
   context.repo.writeIndex(index, lock);
 
   const trees = files.clean ? undefined : undoRecord(start, files.tree);

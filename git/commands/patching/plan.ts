@@ -11,7 +11,7 @@ import type { MergeDriver, MergeDriverInput } from "../../diff/merge_content.ts"
 import { unlessFailing } from "../../errors.ts";
 import { hashObject } from "../../objects/hash_algorithm.ts";
 import { type ObjectStore, readBlob } from "../../objects/object_store.ts";
-import { isGitlinkMode, MODE_FILE, MODE_SYMLINK } from "../../objects/objects.ts";
+import { isGitlinkMode, MODE_FILE, MODE_GITLINK, MODE_SYMLINK } from "../../objects/objects.ts";
 
 /** A file's content and mode. */
 export interface Version {
@@ -201,15 +201,23 @@ function contentOf({ patch, source }: Encounter, options: PlanOptions): Content 
     patchedContent(patch, ours ?? EMPTY, options);
 }
 
+/** The mode that a patch expects. That of a submodule which is only dirty shows in its lines. */
+function expectedMode({ patch, source }: Encounter): number | undefined {
+  const isSubmodule = source?.isFolder &&
+    patch.hunks[0]?.lines.every((line) => line.startsWith("Subproject commit ", 1));
+  return patch.oldMode ?? (isSubmodule ? MODE_GITLINK : undefined);
+}
+
 /** The reason to refuse a patch. Work that would be lost is named before a mere mismatch. */
-function objection({ patch, source, target }: Encounter, content: Content): ByteString | undefined {
+function objection(encounter: Encounter, content: Content): ByteString | undefined {
+  const { patch, source, target } = encounter;
   if (target?.takenIn && !(patch.isNew && content.isMerged)) {
     return `${patch.newName}: already exists in ${target.takenIn}`;
   }
   if (source === undefined) return content.problem;
 
   const mode = source.version?.mode;
-  const expected = patch.oldMode ?? mode ?? 0;
+  const expected = expectedMode(encounter) ?? mode ?? 0;
   const reasons = {
     "it has unstaged changes": source.worktreeDiffers,
     "the patch deletes it, but does not account for all of its lines": patch.isDelete &&
@@ -277,8 +285,8 @@ export class Plan {
     const metMode = encounter.source?.version?.mode;
     if (problem !== undefined) return { patch, problem, metMode };
 
-    const { oldName, newName, oldMode, newMode } = patch;
-    const mode = newMode ?? metMode ?? oldMode ?? MODE_FILE;
+    const { oldName, newName, newMode } = patch;
+    const mode = newMode ?? metMode ?? expectedMode(encounter) ?? MODE_FILE;
     const vacates = patch.isDelete || (patch.isRename && !this.changes.has(oldName!));
     if (oldName && vacates) this.changes.set(oldName, undefined);
     if (newName) this.changes.set(newName, { data: content.data!, mode, stages: content.stages });
