@@ -62,6 +62,18 @@ function withoutIntents(step: Case): string {
   );
 }
 
+/** The step's command, while the staged links are plain files, as under `core.symlinks=false`. */
+function withLinksAsFiles(step: Case): string {
+  const links = [...entriesOf(step, step.before)].filter(([, entry]) => entry.startsWith("120000"));
+  const forEach = (script: string) =>
+    `for f in ${quoted(links.map(([path]) => path))}; do ${script}; done`;
+  return around(
+    { ...step, command: step.command.replace("git", "git -c core.symlinks=false") },
+    forEach(`to=$(readlink "$f") && rm "$f" && printf %s "$to" >"$f"`),
+    forEach(`[ -f "$f" ] && [ $(wc -l <"$f") = 0 ] && ln -sf "$(cat "$f")" "$f"`),
+  );
+}
+
 /** The paths that are in conflict after Git's command. */
 function conflicts(step: Case): string[] {
   const stages = [...entriesOf(step, step.state).keys()].filter((name) => /:\d$/.test(name));
@@ -165,11 +177,11 @@ function stashWithIndex({ line }: Case): string {
 }
 
 /** The two heads of an octopus merge, merged in turn without renames, and recorded as one merge. */
-function mergesInTurn({ line }: Case): string {
-  const [, first, second] = line.split(" ");
+function mergesInTurn({ line, command }: Case): string {
+  const [first, second] = line.split(" ").slice(-2);
   const merge = "git merge -q --no-ff -s recursive -X no-renames";
   return `start=$(git rev-parse HEAD); d=$(git rev-parse --git-dir); mkdir $d/saved
-    git merge -q -s ours --no-commit ${first} ${second}; cp -r $d/logs $d/MERGE_* $d/saved
+    ${command} -q -s ours --no-commit; cp -r $d/logs $d/MERGE_* $d/saved
     git merge --quit; ${merge} --no-edit ${first} && ${merge} --no-commit ${second}; code=$?
     git update-ref HEAD $start; git update-ref ORIG_HEAD $start; rm -r $d/logs; mv $d/saved/* $d
     [ $code = 0 ] || exit $code; git commit -q --no-edit`;
@@ -295,6 +307,18 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
         (log) => log.replace(/^(parent \w{40}\n)+author .*\ncommitter .*\n\n/gm, ""),
       ),
   },
+  "a skipped fixup -C does not replace the message": {
+    when: ({ line }) => line === "rebase --skip",
+    ours: (step) =>
+      asGitWith(
+        step,
+        around(
+          step,
+          `${REBASE_FOLDER}; tail -1 $d/done | grep '^fixup -C' && [ -f $d/message-fixup ] &&
+          git log -1 --format=%B | git stripspace --strip-comments >$d/message-fixup`,
+        ),
+      ),
+  },
   "a rebase takes an unchanged file outside a sparse checkout for unchanged": {
     when: ({ line, git }) =>
       /rebase -/.test(line) &&
@@ -406,6 +430,10 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
       /beyond a symbolic link|appears as both a file and as a directory/.test(git.err),
     ours: withObstaclesStashed,
   },
+  "a staged link in place of a folder can be stashed": {
+    when: ({ git }) => /beyond a symbolic link[^]*Cannot save the current worktree/.test(git.err),
+    ours: (step) => asGitWith(step, withLinksAsFiles(step)),
+  },
   "stash saves untracked files that are in the way": {
     when: (step) =>
       /^(Saved working|Created autostash)/m.test(step.git.out) &&
@@ -469,6 +497,25 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
     when: ({ line, git }) =>
       /^diff .*--merge-base v1$/.test(line) && git.err.includes("only works with commits"),
     ours: (step) => asGitWith(step, `${step.command}'^{commit}'`),
+  },
+  "am -3 merges a missing file that it has restored": {
+    when: ({ line, git }) => line.startsWith("am ") && git.err.includes("overwritten by merge"),
+    ours(step) {
+      const restored = [...entriesOf(step, step.before).keys()].filter((path) =>
+        !step.before.has(`${step.folder}/${path}`) && step.state.has(`${step.folder}/${path}`)
+      );
+      return asGitWith(step, around(step, `git checkout-index -u -- ${quoted(restored)}`));
+    },
+  },
+  "a failed am --skip or --abort keeps the conflict": {
+    when: ({ line, git }) =>
+      /^am --(skip|abort)/.test(line) && git.err.includes("failed to clean index"),
+    ours: (step) => unchanged(step, 128),
+  },
+  "diff --output leaves its file alone if a revision is unknown": {
+    when: ({ line, git }) =>
+      line.startsWith("diff --output=") && /unknown revision|bad revision/.test(git.err),
+    ours: (step) => unchanged(step, 128).put("output", ""),
   },
   "apply --cached writes no file": {
     when: ({ line }) => line.startsWith("apply -3 --cached"),

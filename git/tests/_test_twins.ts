@@ -63,8 +63,16 @@ const TRUSTS_STAT =
 const PREPARES =
   /^(config|update-index --(refresh|skip-worktree|assume-unchanged)|diff|format-patch)\b/;
 
-/** The heading of a combined hunk, of which Git drops the last character. */
-const COMBINED_HEADING = /(?<=^@@@ .* @@@) .*/gm;
+/** The heading of a combined hunk, with or without colors. */
+const COMBINED_HEADING = /(?<=^\S*@@@ .* @@@\S*) (?<reset>\p{Cc}\[m|)(?<text>.+)\k<reset>$/gmu;
+
+/** Our output as Git has it, which drops the last character of each such heading. */
+function withCutHeadings(output: string): string {
+  return output.replace(
+    COMBINED_HEADING,
+    (_, reset, text) => text.length === 1 ? "" : ` ${reset}${text.slice(0, -1)}${reset}`,
+  );
+}
 
 const REFRESH = ["update-index", "-q", "--refresh", "--force-write-index"];
 
@@ -305,10 +313,10 @@ export class Twins implements AsyncDisposable {
     state.set("exit code", `${expected.code}`);
     ourState.set("exit code", `${actual.code}`);
     const comparable = (out: string, root: string) =>
-      maskOutput(words, out).replaceAll(root, "ROOT").replace(COMBINED_HEADING, "");
+      maskOutput(words, out).replaceAll(root, "ROOT");
     if (comparesOutput) {
       state.set("output", comparable(expected.out, real));
-      ourState.set("output", comparable(decodeText(actual.out), ours));
+      ourState.set("output", comparable(withCutHeadings(decodeText(actual.out)), ours));
     }
     this.counts.commands++;
     const differences = stateDifferences(state, ourState);

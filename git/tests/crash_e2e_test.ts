@@ -38,6 +38,9 @@ async function killAgainAndAgain(
       await realGit(cwd, "add", "start");
       assertEquals((await realGit(cwd, "commit", "-q", "-m", `start ${i}`)).code, 0);
     }
+    // `multi-pack-index write` needs a pack, and the first `repack` may be killed.
+    if (mode === "maintain") assertEquals((await realGit(cwd, "repack", "-q")).code, 0);
+
     const acknowledged: string[] = [];
     let next = 1;
     let kills = 0;

@@ -217,6 +217,32 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
     "an octopus merge treats files as other merges do",
     "config merge.conflictStyle diff3; merge topic side",
   ],
+  ["an octopus merge treats files as other merges do", "merge --log topic side"],
+  // Git gives the commit the message of the one that the user has left out.
+  [
+    "a skipped fixup -C does not replace the message",
+    String.raw`-c 'sequence.editor=printf "p topic~2\nf topic~\nf -C side~\nf sub\n" >' ` +
+    "rebase -i v1; rebase --skip",
+  ],
+  // Git gives up, since it looks for the folder's files behind the link.
+  [
+    "a staged link in place of a folder can be stashed",
+    "!link d/e nowhere; add -A; rebase --autostash topic",
+  ],
+  // Git restores the file too, and then takes that for a local change.
+  [
+    "am -3 merges a missing file that it has restored",
+    "format-patch -1 -o ../mail/cur HEAD~; !remove a; am -3 ../mail",
+  ],
+  // In these two, Git has destroyed a file's content by the time that it refuses.
+  [
+    "a failed am --skip or --abort keeps the conflict",
+    "format-patch -1 -o ../mail/cur side~; am -3 ../mail; !line d/b 2 mine; am --skip",
+  ],
+  [
+    "diff --output leaves its file alone if a revision is unknown",
+    "!write ../fix mine; diff --output=../fix nowhere",
+  ],
 ];
 
 /** The differences that only long random sequences have shown. */
