@@ -239,9 +239,11 @@ function visitOrder(
     return [...new Set(options.include)].filter(graph.has);
   }
   const byTime = newestFirst(store, graph, options);
-  return (options.order ?? "time") === "time"
-    ? byTime
-    : inOrder(store, [...byTime], graph, options);
+  const { order = "time", until = Infinity } = options;
+  if (order === "time") return byTime;
+
+  const oldEnough = [...byTime].filter((id) => commitLinks(store, id).time <= until);
+  return inOrder(store, oldEnough, graph, options);
 }
 
 /** Sorts commits so that children come first, and otherwise by `order`. */

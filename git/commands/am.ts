@@ -21,7 +21,7 @@ import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
-import { forgetMerge, writeStateFiles } from "../verbs/merging/merge_state.ts";
+import { forgetOperations, writeStateFiles } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
 import { recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
@@ -473,7 +473,7 @@ function rewind(job: Job, ref: string): void {
   }
 
   clearOpenConflicts(cli);
-  forgetMerge(cli);
+  forgetOperations(cli);
 }
 
 /** The options that take one of a few words. */

@@ -7,6 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
+import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
@@ -54,9 +55,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     return cli.error(`A merge needs three text files, but ${found}`, 255);
   }
 
+  const defaultStyle = cli.findRepository() ? conflictStyle(cli) : "merge";
   const result = mergeFile(base.text, ours.text, theirs.text, {
     labels: { ours: ours.label, base: base.label, theirs: theirs.label },
-    style: o.flag("zdiff3") ? "zdiff3" : o.flag("diff3") ? "diff3" : "merge",
+    style: o.flag("zdiff3") ? "zdiff3" : o.flag("diff3") ? "diff3" : defaultStyle,
     favor: o.flag("ours")
       ? "ours"
       : o.flag("theirs")

@@ -307,6 +307,14 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
         (log) => log.replace(/^(parent \w{40}\n)+author .*\ncommitter .*\n\n/gm, ""),
       ),
   },
+  "status lists all steps of a rebase in one form": {
+    when: ({ line }) => line.startsWith("status"),
+    ours: (step) =>
+      asGit(step).replacing(/(?<=^ {3}\w+ -[Cc] \w{7})\w{33}/gm, "").replacing(
+        /(?<=^ {3}\w+ \w{7}) $/gm,
+        "",
+      ),
+  },
   "a skipped fixup -C does not replace the message": {
     when: ({ line }) => line === "rebase --skip",
     ours: (step) =>
@@ -412,7 +420,7 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
   },
   "a failed merge changes nothing": {
     when: ({ git }) => git.code === 2,
-    ours: (step) => filesUnchanged(step, 2),
+    ours: (step) => filesUnchanged(step, 2).keeping((key) => key.endsWith("/REVERT_HEAD")),
   },
   "a failed merge --abort keeps the autostash": {
     when: ({ line, git }) => line === "merge --abort" && git.code !== 0,
@@ -517,6 +525,11 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
       line.startsWith("diff --output=") && /unknown revision|bad revision/.test(git.err),
     ours: (step) => unchanged(step, 128).put("output", ""),
   },
+  "the patch of a file does not fit a folder": {
+    when: ({ line, git }) =>
+      line.startsWith("apply") && git.code === 0 && /unable to rmdir '(?!lib')/.test(git.err),
+    ours: (step) => unchanged(step, 1),
+  },
   "apply --cached writes no file": {
     when: ({ line }) => line.startsWith("apply -3 --cached"),
     ours(step) {
@@ -566,6 +579,12 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
     when: ({ line, ours }) =>
       line.startsWith("checkout -B") && /in use by the worktree/.test(ours.err),
     ours: (step) => unchanged(step, 128),
+  },
+  "mv -k leaves a folder whose target has no parent": {
+    when: ({ line, git, folder, before }) =>
+      /^mv -k.* \w+\/\w+$/.test(line) && git.code === 0 &&
+      !before.has(`${folder}/${line.split(" ").at(-1)}`.replace(/[^/]+$/, "")),
+    ours: (step) => unchanged(step, 0),
   },
   "mv never moves an entry without its file": {
     when: (step) =>

@@ -171,6 +171,14 @@ compare("`--full-history` hides a merge that equals a parent far outside the ran
   "log --oneline --simplify-merges side..main -- f",
 ]);
 
+compare("Commits after `--until` play no part in the order", [
+  `sh on() { year=$1; shift; GIT_COMMITTER_DATE="$year-06-01 12:00 +0000" git "$@"; }
+  git init -qb main; on 2019 commit -qm root --allow-empty
+  git checkout -qb side; on 2020 commit -qm side --allow-empty
+  git checkout -q main; on 2021 commit -qm main --allow-empty; on 2023 merge -q --no-edit side`,
+  ...["topo", "date", "author-date"].map((by) => `log --oneline --until=2022-01-01 --${by}-order`),
+]);
+
 compare("An empty reflog has no value for a date", [
   "sh git init -qb main; git commit -qm one --allow-empty; git reflog expire --expire=all --all",
   ...["main@{0}", "main@{1}", "main@{now}", "@{1.day.ago}"].map((name) => `rev-parse ${name}`),

@@ -234,6 +234,20 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
     "am -3 merges a missing file that it has restored",
     "format-patch -1 -o ../mail/cur HEAD~; !remove a; am -3 ../mail",
   ],
+  // Git takes the folder for a submodule, and reports success without having applied anything.
+  [
+    "the patch of a file does not fit a folder",
+    "apply <<< --- a/d\n+++ b/d\n@@ -1 +1 @@\n-x\n+y\n",
+  ],
+  // Git forgets the revert.
+  ["a failed merge changes nothing", "revert -n HEAD; merge topic"],
+  // Git has the full id after -C or -c, and a trailing space if there is no subject.
+  [
+    "status lists all steps of a rebase in one form",
+    String.raw`-c 'sequence.editor=printf "e topic~2\\nf -C topic~\\n" >' rebase -i v1; status`,
+  ],
+  // Git renames the entries, although it could not move the files.
+  ["mv -k leaves a folder whose target has no parent", "mv -k o n/k"],
   // In these two, Git has destroyed a file's content by the time that it refuses.
   [
     "a failed am --skip or --abort keeps the conflict",

@@ -39,6 +39,12 @@ const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' reba
 const SAME: Record<string, string> = {
   "am -3 stops at an edited file that needs a merge":
     "format-patch -1 -o ../mail/cur HEAD~; !line a 10 w; am -3 ../mail",
+  "am --abort and --skip end a revert or a cherry-pick":
+    "format-patch -1 -o ../mail/cur side~; revert -n HEAD; restore -SW .; am ../mail; " +
+    "am --abort; cherry-pick HEAD; am ../mail; am --skip",
+  "merge-file obeys merge.conflictStyle, but only in a repository":
+    "config merge.conflictStyle diff3; ? merge-file -p a b c.txt; " +
+    "? -C .. -c merge.conflictStyle=diff3 merge-file -p r/a r/b r/c.txt",
   "am refuses to start over a file added with -N":
     "format-patch -1 -o ../mail/cur topic~; !write k w; add -N k; am ../mail; am --abort",
   "apply takes the patch of a submodule that is only dirty":
