@@ -8,6 +8,7 @@
  * 2 returned:  likewise; each of these has had one more failed delivery
  * ```
  */
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { BrokerLogError, type LogReader, type LogRecord, type NewRecord } from "../log/mod.ts";
 import { batchesOf } from "../log/record_batch.ts";
 import { FieldReader, FieldWriter } from "./fields.ts";
@@ -77,7 +78,12 @@ export class MessageReader {
       place = this.#windows.push(readWindow(log, offset)) - 1;
     }
     const records = this.#windows[place]!;
-    return readMessage(new FieldReader(records[offset - records[0]!.offset]!.value!));
+    let record = records[offset - records[0]!.offset];
+    // Damage can leave a gap in the offsets.
+    if (record?.offset !== offset) {
+      record = records[partitionPoint(0, records.length, (at) => records[at]!.offset < offset)]!;
+    }
+    return readMessage(new FieldReader(record.value!));
   }
 
   clear(): void {

@@ -131,10 +131,12 @@ export class Segment {
     while (has(BATCH_HEADER_BYTES) && has(batchSizeAt(chunk, 0))) {
       const batch = new RecordBatch(chunk.subarray(0, batchSizeAt(chunk, 0)));
       if (!batch.isIntact) break;
+      if (batch.baseOffset > Number.MAX_SAFE_INTEGER) throw this.damage(this.sizeBytes);
       if (batch.baseOffset < this.endOffset) {
         // A torn write can lower an offset, but only damage raises one past the next batch.
-        if (gapAt !== undefined) throw this.damage(gapAt);
-        break;
+        if (gapAt === undefined) break;
+        this.sizeBytes = gapAt;
+        throw this.damage(gapAt);
       }
       gapAt = batch.baseOffset > this.endOffset ? this.sizeBytes : undefined;
       this.#note(batch.bytes);
