@@ -9,6 +9,9 @@ import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { LockFile } from "./lock_file.ts";
 import { isHex } from "./objects/objects.ts";
 
+/** Depth that stands for all of history. */
+export const FULL_DEPTH = 0x7fffffff;
+
 const LOCK_TIMEOUT_MS = 1000;
 
 /** The commits at which history ends; none in a complete repository. */

@@ -45,6 +45,9 @@ const SAME: Record<string, string> = {
   "merge-file obeys merge.conflictStyle, but only in a repository":
     "config merge.conflictStyle diff3; ? merge-file -p a b c.txt; " +
     "? -C .. -c merge.conflictStyle=diff3 merge-file -p r/a r/b r/c.txt",
+  "fetch --unshallow completes a history that a forced push has replaced":
+    "clone --no-local --depth 1 ../origin.git ../c; push -f origin side:main; " +
+    "-C ../c fetch --unshallow",
   "am refuses to start over a file added with -N":
     "format-patch -1 -o ../mail/cur topic~; !write k w; add -N k; am ../mail; am --abort",
   "apply takes the patch of a submodule that is only dirty":

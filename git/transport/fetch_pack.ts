@@ -40,9 +40,6 @@ export interface RemoteRef {
   readonly symbolic?: ByteString | undefined;
 }
 
-/** Depth that stands for all of history. */
-export const FULL_DEPTH = 0x7fffffff;
-
 /**
  * The objects to fetch, and the options of the transfer.
  *

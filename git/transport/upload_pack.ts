@@ -17,6 +17,7 @@ import { isHex } from "../objects/objects.ts";
 import { packChunks, packChunksAfter } from "../objects/pack_writer.ts";
 import type { FileRefStore } from "../refs/ref_store.ts";
 import { type ObjectFilter, parseFilter, walkObjects } from "../rev_list.ts";
+import { FULL_DEPTH } from "../shallow.ts";
 import { cloneObjects, listObjects } from "./_clone_cache.ts";
 import { inNamespace } from "./namespace.ts";
 import { DELIMITER, FLUSH, packet, PacketReader, type PacketSource, sideBand } from "./pkt_line.ts";
@@ -340,6 +341,7 @@ function shallowBoundary(
   source: UploadPackSource,
   request: FetchRequest,
   options: UploadPackOptions,
+  version: number,
 ): Boundary | undefined {
   const store = source.objects;
   const own = shallowCommits(store);
@@ -367,6 +369,13 @@ function shallowBoundary(
     id !== undefined
   );
   let level = wanted;
+
+  // `--unshallow` also opens the ends that no want reaches, if the client could ask for them.
+  const isUnrestricted = allowsAnyWant(options, version) && !options.strictWants;
+  if (request.depth === FULL_DEPTH && own.size === 0 && isUnrestricted) {
+    level = wanted.concat(request.shallow.filter((id) => store.describe(id)?.type === "commit"));
+  }
+
   if (request.relative && request.depth > 0) {
     // Counted from where the client's history ends now.
     const client = new Set(request.shallow);
@@ -541,6 +550,11 @@ function childrenAbove(
   return children;
 }
 
+/** Whether a client may ask for any object, unless `strictWants` is set. */
+function allowsAnyWant({ allow }: UploadPackOptions, version: number): boolean {
+  return version === 2 || allow === undefined || allow.any;
+}
+
 function* authorise(
   source: UploadPackSource,
   request: FetchRequest,
@@ -551,7 +565,7 @@ function* authorise(
     if (!source.objects.has(id)) throw new GitError("protocol", `upload-pack: not our ref ${id}`);
   }
   const { allow, strictWants = false } = options;
-  const free = version === 2 || allow === undefined || allow.any;
+  const free = allowsAnyWant(options, version);
   if (free && !strictWants) return;
   const refs = advertisedRefs(source, allow?.tips && !strictWants ? {} : options);
   const shown = new Set(
@@ -702,7 +716,7 @@ function* answerFetch(
   const negotiates = !request.done && haves.length + wants.length > 0;
   const sendsPack = !negotiates ||
     (!capabilities.has("wait-for-done") && enoughInCommon(source.objects, wants, common));
-  const boundary = sendsPack ? shallowBoundary(source, request, options) : undefined;
+  const boundary = sendsPack ? shallowBoundary(source, request, options, 2) : undefined;
   const acknowledged = common.length === 0 ? ["NAK"] : common.map((id) => `ACK ${id}`);
 
   yield* formatSections({
@@ -835,7 +849,7 @@ export function* serveV0(
   yield* authorise(source, request, options, 0);
   const asked = request.depth > 0 || request.deepenSince !== undefined ||
     request.deepenNot.length > 0;
-  const boundary = asked ? shallowBoundary(source, request, options) : undefined;
+  const boundary = asked ? shallowBoundary(source, request, options, 0) : undefined;
   if (boundary !== undefined) {
     yield* [...boundaryLines(boundary).map((line) => packet(line)), FLUSH];
   }

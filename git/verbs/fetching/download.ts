@@ -8,10 +8,10 @@ import { currentProcess } from "../../_process.ts";
 import { editConfig, updateConfigFile } from "../../config.ts";
 import { approximateDate } from "../../date.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
+import { FULL_DEPTH } from "../../shallow.ts";
 import {
   type FetchRequest,
   FetchSession,
-  FULL_DEPTH,
   isConnected,
   type RemoteRef,
 } from "../../transport/fetch_pack.ts";
