@@ -123,7 +123,7 @@ function movedPaths({ line, folder }: Case): [source: string, target: string] | 
 
 /** A patch with the texts that its binary changes give, in the place of their instructions. */
 function withBinaryResults(patch: string, { askGit }: Case): string {
-  if (!/^delta \d+$/m.test(patch)) return patch;
+  if (!/^(delta|literal) \d+$/m.test(patch)) return patch;
   const blob = (id: string) =>
     Uint8Array.from(askGit("cat-file", "blob", id), (c) => c.charCodeAt(0));
   const results = parsePatches(patch).flatMap(({ binary, oldId, newId }) =>
@@ -131,7 +131,9 @@ function withBinaryResults(patch: string, { askGit }: Case): string {
       ? [patchedBytes(blob(oldId), binary.forward), patchedBytes(blob(newId), binary.reverse!)]
       : []
   );
-  return [patch.replace(/(?<=^delta )\d+\n(.+\n)+/gm, ""), ...results].join("\0");
+  return [patch.replace(/((?<=^delta )\d+|(?<=^literal \d+))\n(.+\n)+/gm, ""), ...results].join(
+    "\0",
+  );
 }
 
 /** Git's result with commits of ours, whose logs are those of Git's commits after an edit. */
@@ -154,7 +156,15 @@ function withFilesInTheWay(step: Case, result: Result, askGit = step.askGit): Re
 
   const places = displaced(step).map((path) => `${step.folder}/${path}/`);
   const isMeant = (key: string) => places.some((place) => `${key}/`.startsWith(place));
-  return result.keeping(isMeant);
+  result.keeping(isMeant);
+
+  // They come back by a checkout, which converts their line endings.
+  if (step.askGit("config", "core.autocrlf") === "true\n") {
+    for (const key of worktreeFiles(step.before).keys()) {
+      if (isMeant(key)) result.put(key, step.before.get(key)!.replace(/\r?\n/g, "\r\n"));
+    }
+  }
+  return result;
 }
 
 /** What Git does once the files in the way are gone or tracked again, with those files saved. */
@@ -619,7 +629,7 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
       asGit(step).withEquivalents((text) => text.replace(/(?<=^similarity index )\d\d%$/gm, "")),
   },
   "a binary delta has other instructions with the same result": {
-    when: ({ state }) => has(state, /./, /^delta \d+$/m),
+    when: ({ state }) => has(state, /./, /^(delta|literal) \d+$/m),
     ours: (step) => asGit(step).withEquivalents((text) => withBinaryResults(text, step)),
   },
   "the lines of a graph take other columns": {
