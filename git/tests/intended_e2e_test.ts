@@ -229,9 +229,10 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
     "a staged link in place of a folder can be stashed",
     "!link d/e nowhere; add -A; rebase --autostash topic",
   ],
-  // Git restores the file too, and then takes that for a local change.
+  // Git restores the file too, and then takes its new time for a local change.
   [
     "am -3 merges a missing file that it has restored",
+    "-c 'alias.age=!touch -t 200101010000 a' age; update-index --refresh; " +
     "format-patch -1 -o ../mail/cur HEAD~; !remove a; am -3 ../mail",
   ],
   // Git takes the folder for a submodule, and reports success without having applied anything.
