@@ -208,7 +208,7 @@ ifAllowed.test("No load of a `TieredCache` undoes another process's write in Red
   }
 });
 
-Deno.test("No load of a `TieredCache` undoes another one's write in `kv`", async () => {
+Deno.test("No load of a `TieredCache` undoes another one's write in `kv` (seeded)", async () => {
   for (const world of worlds(6)) {
     await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
     // Each operation takes effect at once, as it does in the database, and its result is late.
@@ -229,14 +229,14 @@ Deno.test("No load of a `TieredCache` undoes another one's write in `kv`", async
   }
 });
 
-Deno.test("No load of a `TieredCache` undoes another one's write in a `Map`", async () => {
-  for (const world of worlds(6)) {
+Deno.test("No load of a `TieredCache` undoes another one's write in a `Map` (seeded)", async () => {
+  for (const world of worlds(30)) {
     const map = new Map();
     await runTiers(world, () => map, (key) => map.get(key));
   }
 });
 
-Deno.test("No load of a `TieredCache` undoes a write in a store that reorders writes", async () => {
+Deno.test("No load of a `TieredCache` undoes a write in a store that reorders writes (seeded)", async () => {
   for (const world of worlds(30)) {
     const map = new Map();
     const store = {
