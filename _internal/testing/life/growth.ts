@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import * as fs from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Life } from "./life.ts";
 import type { LifeSubject } from "./subject.ts";
 
@@ -10,6 +11,9 @@ type Usage = Record<"bytes" | "files" | "descriptors", number>;
 /** Steady growth would triple a figure between the first third of the rounds and the last. */
 const MAX_GROWTH = 1.6;
 const SLACK: Usage = { bytes: 4_096, files: 4, descriptors: 4 };
+const PAUSE_MS = 25;
+/** Some stores write a little all the time. */
+const MAX_PAUSES = 20;
 const DESCRIPTORS = "/proc/self/fd";
 
 /** Lists the open files below a folder, removed ones included. Only Linux tells. */
@@ -35,6 +39,15 @@ function usageOf(folder: string): Usage {
   return { bytes, files: names.length, descriptors: openFiles(folder).length };
 }
 
+/** Lets checkpoints and compactions catch up, since a backlog of them looks like growth. */
+async function untilQuiet(folder: string): Promise<void> {
+  for (let pause = 0; pause < MAX_PAUSES; pause++) {
+    const { bytes } = usageOf(folder);
+    await sleep(PAUSE_MS);
+    if (usageOf(folder).bytes === bytes) return;
+  }
+}
+
 /** Runs `life.workload` for some runs of some rounds each. */
 export async function assertLevel<Store, Model>(
   subject: LifeSubject<Store, Model>,
@@ -46,7 +59,8 @@ export async function assertLevel<Store, Model>(
     await using store = await subject.open(life);
     for (let round = 0; round < roundsPerRun; round++) {
       await subject.steady[life.workload!]!(store, life, usages.length);
-      await subject.settle?.(store, life);
+      if (subject.settle) await subject.settle(store, life);
+      else await untilQuiet(life.folder);
       usages.push(usageOf(life.folder));
     }
   }
