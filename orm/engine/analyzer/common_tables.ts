@@ -248,6 +248,7 @@ export function withCommonTables(
         columns: columns.map(({ expr }) => expr),
         writes,
         mayInline: !writes && table.materialized !== "materialized",
+        isNotMaterialized: table.materialized === "not materialized",
       }
     ),
     result.plan,

@@ -2,16 +2,7 @@
 import { byName } from "../catalog/catalog.ts";
 import type { Policy, StoredSql, Table } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
-import {
-  call,
-  conjuncts,
-  constant,
-  contains,
-  type Expr,
-  hasSubquery,
-  junction,
-  sameExpr,
-} from "../plan/expr.ts";
+import { call, conjuncts, constant, type Expr, hasSubquery, junction } from "../plan/expr.ts";
 import { filter, type Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { PolicyCommand } from "../syntax/access_ast.ts";
@@ -55,19 +46,6 @@ function distinct(demands: Demand[]): Demand[] {
   const isSame = ({ alternatives: a }: Demand, { alternatives: b }: Demand) =>
     a.length === b.length && a.every((sql, i) => sql === b[i]);
   return demands.filter((demand) => demands.find((other) => isSame(other, demand)) === demand);
-}
-
-/** PostgreSQL may test a condition first if two scans share it and it reads no row. */
-function hoistShared(conditions: Expr[], earlier: Expr[]): void {
-  for (const condition of conditions) {
-    const readsRows = contains(condition, ({ kind }) => kind === "slot" || kind === "subquery");
-    if (readsRows || condition.kind === "const") continue;
-
-    const twin = earlier.find((other) => sameExpr(other, condition));
-    if (twin === undefined) continue;
-    twin.policyLevel = undefined;
-    condition.policyLevel = undefined;
-  }
 }
 
 /** The value of a condition, if its constants decide it. */
@@ -116,15 +94,13 @@ export class RowSecurity {
       conjuncts({ ...this.#condition(demand), policyLevel })
     );
 
-    const ofStatement = this.scope.analysis.policies ??= [];
-    hoistShared(conditions, ofStatement);
-    ofStatement.push(...conditions);
+    this.scope.analysis.hasPolicies = true;
     return securityBarrier(filter(scan, conditions));
   }
 
   /** Assertions about a new row, or with `existing` about the one that is to be changed. */
   checks(commands: PolicyCommand[], existing?: "new" | "target"): Expr[] {
-    this.scope.analysis.policies ??= [];
+    this.scope.analysis.hasPolicies = true;
 
     const demands = commands.flatMap((command) =>
       this.#demands(command, existing || command === "select" ? "using" : "check")

@@ -86,8 +86,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   untypedUses: Map<number, number> | undefined;
   /** Whether it calls a volatile function. */
   hasVolatileCall = false;
-  /** The conditions that policies put on the rows that it reads. Absent if none applies. */
-  policies: Expr[] | undefined;
+  /** Whether policies apply to a table that it reads or writes. */
+  hasPolicies = false;
   #extensions: Set<string> | undefined;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}

@@ -11,7 +11,7 @@ import type { Value } from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import { followedBy } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
-import { GroupTable, type Reducer, sortedGroups } from "./grouping.ts";
+import { GroupTable, type Reducer, Rollup, sortedGroups } from "./grouping.ts";
 import { inGroupOrder } from "./hash_order.ts";
 import { findKey, KEY_BYTES } from "./key_table.ts";
 import { sortWithPauses } from "./paused_sort.ts";
@@ -218,7 +218,20 @@ function stepwiseGroups(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
     let group; ${c.forEach(plan.inputs[0]!, `{ ${each} }`)} if (group) yield group;`;
 }
 
+/** Like `stepwiseGroups()`, for the sets of a ROLLUP. */
+function stepwiseRollup(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  const reducer = compileReducer(c, plan, inputs);
+  const each = `const row = ${c.row(plan.keys)};
+    yield* rollup.finished(row);
+    rollup.add(row.concat(${c.row(inputs.slice(plan.keys.length))}));`;
+  return c.js`const rollup = new ${Rollup}(${c.workspace(plan)}, ${reducer}, ${plan.sets});
+    ${c.forEach(plan.inputs[0]!, `{ ${each} }`)} yield* rollup.finished();`;
+}
+
 function groupStream(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  if (plan.sorted && plan.sets.length > 1) {
+    return c.call(c.subroutine(() => stepwiseRollup(c, plan, inputs)));
+  }
   if (plan.sorted && inputs.some(isVolatile)) {
     return c.call(c.subroutine(() => stepwiseGroups(c, plan, inputs)));
   }

@@ -17,6 +17,8 @@ export interface Operator {
   open: Code;
   /** Statements that fill its slots with the next row, or else run `end`, which jumps to a label. */
   next(end: Code): Code;
+  /** For a hash table that is built first, an expression that builds it and tests its size. */
+  isEmpty?: Code;
 }
 
 /** The measurements of a node, for EXPLAIN ANALYZE. */
@@ -35,7 +37,7 @@ export class Compiler extends CodeBuilder {
   readonly optimizer: Optimizer;
   readonly usage = new Map<Plan, Usage>();
   /** The plan of each subquery, and a function that emits its evaluation. */
-  readonly subqueries = new Map<Expr, { plan: Plan; emit(): Code }>();
+  readonly subqueries = new Map<Expr, { plan: Plan; emit(isTest: boolean): Code }>();
   /** For the set-returning calls of a select list, the volatile columns before and after them. */
   readonly besideSets: Map<Plan, { before: Code; after: Code }> = new Map();
   /** Whether the loops, rows and time of each node are counted. */
@@ -91,6 +93,7 @@ export class Compiler extends CodeBuilder {
     const now = this.js`${systemClock}.monotonic()`;
     const [start, stop] = [`${usage}.ms -= ${now};`, `${usage}.ms += ${now};`];
     return {
+      ...operator,
       open: `${usage}.loops++; ${start} ${operator.open} ${stop}`,
       next: (end) => `${start} ${operator.next(`{ ${stop} ${end} }`)} ${stop} ${usage}.rows++;`,
     };

@@ -1,6 +1,14 @@
-import { type Expr, familyOf, isNativelyOrdered, unchanged } from "../plan/expr.ts";
+import {
+  contains,
+  type Expr,
+  familyOf,
+  isNativelyOrdered,
+  partOf,
+  unchanged,
+} from "../plan/expr.ts";
 import { evaluate, isConstant } from "../planner/folding.ts";
 import { freeSlots, isVolatile } from "../plan/plan.ts";
+import { isObservable } from "../plan/observable.ts";
 import { taskOf } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
@@ -102,17 +110,47 @@ function logical(c: Compiler, args: readonly Expr[], deciding: boolean): Code {
 /** CASE as a flat chain, which may be far longer than V8 can nest. */
 function conditional(c: Compiler, args: readonly Expr[]): Code {
   const result = c.temporary();
+  const test = (when: Expr) => isVolatile(when) ? `${c.expr(when)} === true` : compileTest(c, when);
   const branches = args.slice(0, -1).map((arg, i) =>
-    i % 2 === 0 ? `${compileTest(c, arg)} &&` : `(${result} = ${c.expr(arg)}, true) ||`
+    i % 2 === 0 ? `${test(arg)} &&` : `(${result} = ${c.expr(arg)}, true) ||`
   );
   return `(${branches.join(" ")} (${result} = ${c.expr(args.at(-1)!)}), ${result})`;
+}
+
+/** Whether it is a value such as `(SELECT auth.uid())`, which may fail at its first use. */
+function isLazyValue(expr: Expr): boolean {
+  return expr.kind === "subquery" && expr.mode === "scalar" && freeSlots(expr.plan).length === 0;
+}
+
+/**
+ * Whether one can tell that an AND within OR goes on after NULL, as it does in PostgreSQL. A NULL
+ * that is known to its planner ends the AND.
+ */
+function goesOnAfterNull(c: Compiler, arm: Expr, isPolicy: boolean): boolean {
+  if (arm.kind !== "and") return false;
+
+  const isNoticed = (test: Expr) => isVolatile(test) || (isPolicy && contains(test, isLazyValue));
+  const mayBeKnownNull = (part: Expr) =>
+    part.kind === "const"
+      ? part.value === null
+      : part.kind === "param" && c.optimizer.hasClientParameters;
+  return arm.args.slice(1).some(isNoticed) && !contains(arm, mayBeKnownNull);
 }
 
 /** Whether a condition is true, where NULL need not be told from false. */
 export function compileTest(c: Compiler, expr: Expr): Code {
   if (expr.kind === "and") return c.test(expr.args);
+  if (expr.kind === "subquery" && expr.mode === "any" && isObservable(expr.args[0]!)) {
+    return `${c.withTemporaries(() => compileSubquery(c, expr, true))} === true`;
+  }
   if (expr.kind !== "or") return `${c.expr(expr)} === true`;
-  return `(${expr.args.map((arg) => compileTest(c, arg)).join(" || ") || false})`;
+
+  const arms = expr.args.map((arm) =>
+    goesOnAfterNull(c, arm, expr.policyLevel !== undefined)
+      ? `${c.expr(arm)} === true`
+      : compileTest(c, arm.kind === "or" ? partOf(expr, arm) : arm)
+  );
+  return `(${arms.join(" || ") || false})`;
 }
 
 export function compileExpr(c: Compiler, expr: Expr): Code {

@@ -37,6 +37,46 @@ export function* sortedGroups(
   if (group) yield group;
 }
 
+/** The open groups of a ROLLUP over sorted rows. Each set has one key less than the one before. */
+export class Rollup {
+  readonly #levels: { width: number; compare(a: Row, b: Row): number; workspace: Workspace }[];
+  readonly #groups: (Value[] | undefined)[] = [];
+
+  constructor(workspace: Workspace, readonly reducer: Reducer, sets: number[][]) {
+    this.#levels = sets.map(({ length: width }) => ({
+      width,
+      compare: ascendingOrder(reducer.keys.slice(0, width)),
+      workspace: workspace.nested(),
+    }));
+
+    // The grand total exists even without rows.
+    if (sets.at(-1)!.length === 0) this.#groupOf(sets.length - 1, []);
+  }
+
+  add(row: Row): void {
+    for (const set of this.#levels.keys()) this.reducer.add(this.#groupOf(set, row), row);
+  }
+
+  /** Closes and yields the groups that end before the keys of the `next` row, or else all. */
+  *finished(next?: Row): RowStream {
+    for (const [set, { width, compare }] of this.#levels.entries()) {
+      const group = this.#groups[set];
+      if (!group || (next && (width === 0 || compare(group, next) === 0))) continue;
+
+      this.#groups[set] = undefined;
+      yield group.with(-1, set);
+    }
+  }
+
+  #groupOf(set: number, row: Row): Value[] {
+    const { width, workspace } = this.#levels[set]!;
+    return this.#groups[set] ??= this.reducer.start(
+      this.reducer.keys.map((_, key) => key < width ? row[key]! : null),
+      workspace.clear(),
+    );
+  }
+}
+
 export class GroupTable extends KeyTable {
   readonly groups: Value[][] = [];
   overflow: Sorter | undefined;

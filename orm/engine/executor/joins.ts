@@ -11,11 +11,25 @@ function nulls(c: Compiler, plan: Plan): Code {
   return c.assign(c.live(plan), () => "null");
 }
 
+/** Once `outer` has had a row, each further run is skipped if `isNeedless` holds at its start. */
+function skippable(c: Compiler, outer: Operator, isNeedless: Code): Operator {
+  const hadRow = c.local();
+  const isSkipped = c.local();
+  return {
+    open:
+      `${isSkipped} = ${hadRow} === true && ${isNeedless}; if (!${isSkipped}) { ${outer.open} }`,
+    next: (end) => `if (${isSkipped}) { ${end} } ${outer.next(end)} ${hadRow} = true;`,
+  };
+}
+
 export function nestedLoop(c: Compiler, { inputs, type }: Of<Plan, "join">): Operator {
   const padding = type === "left" ? nulls(c, inputs[1]!) : undefined;
   const loop = { driver: inputs[0]!, inner: inputs[1]! };
   const inner = c.repeated(() => c.rescans.within(loop, () => c.plan(loop.inner)));
   const outer = c.plan(inputs[0]!);
+  if (type === "inner" && inner.isEmpty) {
+    return nested(c, skippable(c, outer, inner.isEmpty), inner);
+  }
   if (type === "inner" || type === "left") return nested(c, outer, inner, padding);
   const exists = c.local(), search = c.label();
   const probe = `${exists} = false; ${inner.open}
@@ -49,14 +63,15 @@ function hashProbe(c: Compiler, plan: Of<Plan, "hash" | "fullJoin">, input: Plan
       `if ((${index} = ${following}) < 0) { ${end} }
       ${following} = ${table}.next[${index}]; ${c.tick()} ${load}`,
   };
-  return { table, index, following, load, matches, build: `${table} = ${built()};` };
+  return { table, index, following, load, matches, built, build: `${table} = ${built()};` };
 }
 
 export function hashLookup(c: Compiler, plan: Of<Plan, "hash">): Operator {
   const input = plan.inputs[0]!;
   if (plan.keys.length > 0) {
-    const { build, following, matches } = hashProbe(c, plan, input);
+    const { build, built, following, matches } = hashProbe(c, plan, input);
     const open = build + matches.open;
+    if (plan.isBuiltFirst) return { ...matches, open, isEmpty: `${built()}.size === 0` };
     if (input.kind !== "functions" || !isVolatile(input)) return { ...matches, open };
 
     // No row matches NULL, so a function is not called for that.

@@ -13,6 +13,7 @@ import {
   unfoldedParts,
 } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
+import { hoistSharedPolicies } from "../planner/policy_joins.ts";
 import { withoutUnusedJoins } from "../planner/unused_joins.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -94,11 +95,12 @@ export class CompiledQuery {
     c.optimizer.isOfCursor = scope.analysis.isOfCursor;
     c.optimizer.hasClientParameters = !scope.analysis.lifted;
 
-    const { policies } = scope.analysis;
-    const plan = policies
+    const { hasPolicies } = scope.analysis;
+    if (hasPolicies) hoistSharedPolicies(naive);
+    const plan = hasPolicies
       ? withoutUnusedJoins(c.optimizer, naive, exprs.flatMap(freeSlots))
       : naive;
-    const operands = policies ? estimatedOperands(c.optimizer, plan, exprs) : [];
+    const operands = hasPolicies ? estimatedOperands(c.optimizer, plan, exprs) : [];
     this.plan = c.optimizer.optimize(plan);
     const listNodes = listNodesOf(this.plan);
     for (const node of listNodes) {

@@ -23,11 +23,17 @@ import type { Workspace } from "./workspace.ts";
 import { isObservable } from "../plan/observable.ts";
 
 type Subquery = Of<Expr, "subquery">;
+/** Emits an evaluation. With `isTest`, NULL need not be told from false. */
+type Emitter = (isTest: boolean) => Code;
 
 /** The right side of IN. */
 export class ValueSet extends KeyTable {
   /** The result for a value that is not in it: NULL if it has NULL. */
   otherwise: false | null = false;
+
+  get hasValues(): boolean {
+    return this.size > (this.otherwise === null ? 1 : 0);
+  }
 
   include(value: Value, workspace?: Workspace): void {
     if (value === null) this.otherwise = null;
@@ -64,6 +70,10 @@ class RowSet {
     this.#types = keys.map(({ type }) => type);
     this.#complete = new KeyTable(keys);
     this.#withoutNulls = this.#groupFor([...keys.keys()]);
+  }
+
+  get hasCompleteRows(): boolean {
+    return this.#complete.size > 0;
   }
 
   get isEmpty(): boolean {
@@ -154,21 +164,22 @@ function guardingPrefixes(probes: Expr[]): Expr[][] {
 }
 
 /** IN for a row: it reads the whole subquery first, and makes the calls of its left side once. */
-function rowMembership(c: Compiler, plan: Plan, keys: Expr[], probes: Expr[]): () => Code {
+function rowMembership(c: Compiler, plan: Plan, keys: Expr[], probes: Expr[]): Emitter {
   const build = () =>
     c.js`const set = new ${RowSet}(${keys}, ${c.workspace()});
     ${c.forEach(plan, `set.include(${c.row(keys)});`)}
     return set;`;
   const stored = c.memoized(build, { source: plan });
   const prefixes = probes.some(isObservable) ? [] : guardingPrefixes(probes);
-  return () => {
+  return (isTest) => {
     const set = c.temporary();
     const guards = prefixes.map((prefix) => `${set}.test(${c.row(prefix)}) !== false && `);
+    if (isTest) guards.unshift(`${set}.hasCompleteRows && `);
     return `(!(${set} = ${stored()}).isEmpty && ${guards.join("")}${set}.test(${c.row(probes)}))`;
   };
 }
 
-function hashed(c: Compiler, plan: Plan, expr: Subquery): (() => Code) | undefined {
+function hashed(c: Compiler, plan: Plan, expr: Subquery): Emitter | undefined {
   const sides = sidesOf(expr.args[0]!, plan);
   if (!sides) return undefined;
   const { keys, probes } = sides;
@@ -179,16 +190,19 @@ function hashed(c: Compiler, plan: Plan, expr: Subquery): (() => Code) | undefin
     ${c.forEach(plan, `set.include(${c.expr(keys[0]!)}, workspace);`)}
     return set;`;
   const set = c.memoized(build, { source: plan });
-  return () => membership(c, set(), probes[0]!);
+  return (isTest) => {
+    const search = membership(c, set(), probes[0]!);
+    // Nothing is found in a list of NULLs, so a condition makes no call for it.
+    return isTest ? `(${set()}.hasValues && ${search})` : search;
+  };
 }
 
 function tooManyRows(): SqlError {
   return new SqlError("21000", "more than one row returned by a subquery used as an expression");
 }
 
-/** The body of a function that returns the value of a subquery. */
-function evaluation(c: Compiler, { mode, args }: Subquery, plan: Plan): Code {
-  const value = c.expr(args[0]!);
+/** The body of a function that returns the value of a subquery. `value` is that of one row. */
+function evaluation(c: Compiler, { mode, args }: Subquery, plan: Plan, value: Code): Code {
   switch (mode) {
     case "exists":
       return `${c.forEach(plan, "return true;")} return false;`;
@@ -211,7 +225,7 @@ function evaluation(c: Compiler, { mode, args }: Subquery, plan: Plan): Code {
 }
 
 /** As in PostgreSQL, an uncorrelated subquery runs once even if it is volatile. */
-function emitter(c: Compiler, expr: Subquery, plan: Plan): () => Code {
+function emitter(c: Compiler, expr: Subquery, plan: Plan): Emitter {
   const test = expr.args[0]!;
   const correlated = isObservable(expr)
     ? c.rescans.readsParent(expr.plan)
@@ -219,11 +233,14 @@ function emitter(c: Compiler, expr: Subquery, plan: Plan): () => Code {
   const lookup = expr.mode === "any" && !correlated && hashed(c, plan, expr);
   if (lookup) return lookup;
   const isRescanned = !correlated && (isVolatile(test) || !readsOnly(test, outputsOf(plan)));
-  const build = () =>
-    c.rescans.within(
+  const build = () => {
+    // The left side of a comparison belongs to the query around the subquery.
+    const value = c.expr(test);
+    return c.rescans.within(
       { driver: expr, inner: expr.plan },
-      () => evaluation(c, expr, isRescanned ? materialize(plan) : plan),
+      () => evaluation(c, expr, isRescanned ? materialize(plan) : plan, value),
     );
+  };
   if (!isRescanned && !(correlated && (isVolatile(expr) || isObservable(test)))) {
     return c.memoized(build, { source: plan });
   }
@@ -232,10 +249,10 @@ function emitter(c: Compiler, expr: Subquery, plan: Plan): () => Code {
   return () => `(${step ? `${step}, ` : ""}yield* ${c.call(routine)})`;
 }
 
-export function compileSubquery(c: Compiler, expr: Subquery): Code {
+export function compileSubquery(c: Compiler, expr: Subquery, isTest = false): Code {
   if (!c.subqueries.has(expr)) {
     const plan = c.optimizer.optimize(expr.plan);
     c.subqueries.set(expr, { plan, emit: c.repeated(() => emitter(c, expr, plan)) });
   }
-  return c.subqueries.get(expr)!.emit();
+  return c.subqueries.get(expr)!.emit(isTest);
 }

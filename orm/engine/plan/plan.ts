@@ -173,6 +173,8 @@ export type Plan =
     // Stores its input once and produces the rows whose keys equal the probes. With `buckets`, they
     // come in the order of such a table of PostgreSQL.
     | { kind: "hash"; keys: Expr[]; probes: Expr[]; buckets?: number | undefined }
+      // Such a table, if empty, keeps the outer side of its join from running again.
+      & Optional<{ isBuiltFirst: boolean }>
     // Slots for the keys, for the calls, then one for the index of the grouping set.
     | {
       kind: "aggregate";
@@ -195,6 +197,7 @@ export type Plan =
     | { kind: "recursive"; all: boolean; columns: Expr[][] }
     // The inputs are the body and the common table, whose rows the slot holds.
     | { kind: "with"; columns: Expr[]; writes: boolean; mayInline?: boolean }
+      & Optional<{ isNotMaterialized: boolean }>
     | { kind: "cteScan"; name: string; source: Slot }
     // Its slots have the old row while the actions are evaluated, and then the row for RETURNING.
     | { kind: "modify"; table: Table; actions: Action[]; merge: boolean }

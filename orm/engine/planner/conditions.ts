@@ -47,7 +47,10 @@ export function isCostly(condition: Expr): boolean {
 /** Whether a policy has a value such as `(SELECT auth.uid())`, which may fail at its first use. */
 export function isPolicyWithValue(condition: Expr): boolean {
   return condition.policyLevel !== undefined && !isCostly(condition) &&
-    contains(condition, (part) => part.kind === "subquery" && part.mode === "scalar");
+    contains(
+      condition,
+      (part) => part.kind === "subquery" && ["scalar", "exists"].includes(part.mode),
+    );
 }
 
 /** `(a AND b) OR (a AND c)` becomes `a` and `b OR c`. */

@@ -20,10 +20,11 @@ import {
   SINGLE_ROW,
 } from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
-import { inlined, isJoined } from "./calls/mod.ts";
+import { inlined, isJoined, withMatchesOnly } from "./calls/mod.ts";
 import { factor, isNeverTrue, readsAny } from "./conditions.ts";
 import { isFoldable, listNodesOf, plannedExprs } from "./folding.ts";
 import type { Planner } from "./planner.ts";
+import { isDenied } from "./policy_joins.ts";
 import { constantSlots, neededInputs, subqueriesOf } from "./removable.ts";
 import { fateIfUnused, isFlattened, remainingInputs, scannedTable } from "./unused_joins.ts";
 
@@ -93,7 +94,27 @@ function comparedValues(planner: Planner, tests: readonly Expr[], column: number
 
 function readsOneSource(plan: Plan): boolean {
   const inputs = remainingInputs(plan);
-  return inputs.length < 2 && inputs.every(readsOneSource);
+  return inputs.length < 2 && !isDenied(plan) && inputs.every(readsOneSource);
+}
+
+/** The nodes of a query's own joins, IN among them, that no outer join can replace by NULLs. */
+function innerNodes(plan: Plan): Plan[] {
+  if (!isFlattened(plan) || plan.kind === "fullJoin") return [];
+
+  const inputs = plan.kind === "join" && plan.type === "left" ? [plan.inputs[0]!] : plan.inputs;
+  const lists = expressionsOf(plan)
+    .filter((test) => plan.kind === "filter" && test.policyLevel === undefined && isJoined(test))
+    .flatMap((test) => test.kind === "subquery" ? [test.plan] : []);
+  return [plan, ...inputs.concat(lists).flatMap(innerNodes)];
+}
+
+/** The nodes whose conditions without columns are tested before a statement reads any row. */
+function startingNodes(plan: Plan): Plan[] {
+  if (isDenied(plan)) return [];
+  if (plan.kind === "modify") return startingNodes(withMatchesOnly(plan).inputs[0]!);
+
+  const isAboveJoins = ["project", "aggregate", "sort", "distinct"].includes(plan.kind);
+  return isAboveJoins ? startingNodes(plan.inputs[0]!) : innerNodes(plan);
 }
 
 /** Whether it equates a column with a constant or a parameter. */
@@ -194,6 +215,7 @@ class OperandSearch {
   readonly #commonTables: Set<number>;
   readonly #mayNeverRun: boolean;
   readonly #hasOneSource: boolean;
+  readonly #startingNodes: Plan[];
 
   constructor(planner: Planner, root: Plan, outer?: OperandSearch) {
     this.#planner = planner;
@@ -203,6 +225,8 @@ class OperandSearch {
     this.#hasOneSource = readsOneSource(root);
     this.#mayNeverRun = outer !== undefined || this.#hasEmptyPart(root) ||
       hasZeroLimit(planner, root);
+    if (outer) this.#startingNodes = outer.#startingNodes;
+    else this.#startingNodes = this.#mayNeverRun ? [] : startingNodes(root);
   }
 
   /** `above` are the expressions that read the plan's rows; `testsAbove` also filter them. */
@@ -237,7 +261,8 @@ class OperandSearch {
     const rivals = this.#mayNeverRun ? [...tests, ...testsAbove.filter(fixesValue)] : tests;
     const estimated = tests.filter((test) => !hasRival(test, rivals))
       .flatMap((test) => operandsIn(test, outputsOf(plan)));
-    if (this.#mayNeverRun || !this.#hasOneSource) return estimated;
+    const isOnlySource = this.#hasOneSource && !this.#mayNeverRun;
+    if (!isOnlySource && !this.#startingNodes.includes(plan)) return estimated;
 
     return estimated.concat(
       outputsOf(plan).flatMap((column) => comparedValues(this.#planner, tests, column)),

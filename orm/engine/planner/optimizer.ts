@@ -48,6 +48,8 @@ import { planAsPostgres, planCatalogsAsPostgres, scanAsPostgres } from "./small/
 import { CallRewriter, FunctionInliner, inTestOrder, needsGuard } from "./calls/mod.ts";
 import { withLateColumns } from "./late_columns.ts";
 import { checkFullJoins, isKeylessFullJoin } from "./full_joins.ts";
+import { inCallOrder, pairsFunctions } from "./function_pairs.ts";
+import { skippedIfDenied, withImpliedEqualities } from "./policy_joins.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -123,19 +125,6 @@ function bestStepFor(condition: Expr, steps: readonly JoinStep[]): JoinStep {
   const earliest = steps.findLastIndex(({ access }) => readsAny(condition, access.operand.outputs));
   const candidates = steps.slice(Math.max(0, earliest));
   return candidates.reduce((best, step) => step.rows < best.rows ? step : best);
-}
-
-/**
- * Whether a lateral function is joined by keys to a function that does not supply its arguments. One hash
- * table then serves all rows of that other function.
- */
-function pairsFunctions(previous: JoinStep | undefined, { access }: JoinStep): boolean {
-  const { operand, equalities } = access;
-  const other = previous?.access.operand;
-  return other?.plan.kind === "functions" && operand.plan.kind === "functions" &&
-    operand.isCorrelated &&
-    equalities.keys.length > 0 &&
-    !freeSlots(operand.plan).some((slot) => other.outputs.includes(slot));
 }
 
 /** Whether a volatile subquery in FROM reads an enclosing query, but not the rows that it is joined to. */
@@ -248,8 +237,14 @@ export class Optimizer implements Planner {
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }
-    if (plan.kind !== "filter" || plan.isGate) return plan;
 
+    const skipped = skippedIfDenied(plan);
+    if (skipped) return skipped;
+    if (plan.kind !== "filter" || plan.isGate) return plan;
+    return withImpliedEqualities(plan, (rest) => this.#joinLists(rest));
+  }
+
+  #joinLists(plan: Of<Plan, "filter">): Plan {
     return joinLists(plan, (list, test) => {
       const hasLookup = lookupCost(this, plan.inputs[0]!, [test]) < Infinity;
       return hasLookup && this.enabled("decorrelation") ? this.#rewrite(list) : undefined;
@@ -517,7 +512,10 @@ export class Optimizer implements Planner {
         ? "materialize"
         : chosen;
       const joined = plan ? this.#join("inner", plan, access, method) : this.#inner(access, method);
-      plan = this.filter(joined, costlyByStep.get(step) ?? []);
+      plan = this.filter(
+        isPair ? inCallOrder(joined, access.conditions) : joined,
+        costlyByStep.get(step) ?? [],
+      );
     }
     return filter(plan!, inTestOrder(this, volatile));
   }

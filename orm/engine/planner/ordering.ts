@@ -3,6 +3,8 @@ import type { Of } from "../syntax/ast.ts";
 import { hasOwnOrder } from "../types/collation.ts";
 import { indexCost, ROW_BYTES, sortCost } from "./costs.ts";
 import { constant, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
+import { callsVolatile } from "../plan/observable.ts";
+import { runsSubquery } from "./conditions.ts";
 import { isRoutine } from "../catalog/objects.ts";
 import { int8 } from "../types/mod.ts";
 import { isComputable } from "./folding.ts";
@@ -12,6 +14,7 @@ import {
   groupingKeys,
   isPartitionScan,
   isVolatile,
+  keyExprs,
   NULL_KEY,
   type Plan,
   sort,
@@ -121,13 +124,28 @@ function extremeRow(
   return { kind: "limit", inputs: [values], slots: [], count, offset, ties: undefined };
 }
 
+/**
+ * Whether it is a ROLLUP with volatile arguments that PostgreSQL cannot hash. A reader that stops
+ * early must not cause the calls of later groups.
+ */
+function isStepwiseRollup(plan: Of<Plan, "aggregate">): boolean {
+  const { sets, keys, calls } = plan;
+  const isRollup = sets.length > 1 &&
+    sets.every((set, i) => set.length === keys.length - i && set.every((key, at) => key === at));
+  return isRollup && !keys.some((key) => callsVolatile(key) || runsSubquery(key)) &&
+    calls.some((call) => call.distinct || call.order.length > 0) &&
+    calls.some(({ args, order }) => args.concat(keyExprs(order)).some(isVolatile));
+}
+
 export function grouped(planner: Planner, plan: Of<Plan, "aggregate">): Plan {
   const extreme = extremeRow(planner, plan);
   if (extreme) return { ...plan, inputs: [extreme] };
   const { sets, inputs } = plan, keys = groupingKeys(plan);
   const isSortable = sets.length === 1 && keys.length > 0 &&
     !keys.some(isVolatile);
-  if (!isSortable || prefersHashing(planner, plan)) return plan;
+  const isSorted = (isSortable && !prefersHashing(planner, plan)) || isStepwiseRollup(plan);
+  if (!isSorted) return plan;
+
   const input = ordered(planner, inputs[0]!, ascending(keys));
   // An aggregate such as `array_agg` sees its rows in the same order either way.
   return {

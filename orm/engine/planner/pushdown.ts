@@ -98,7 +98,7 @@ function isKeyList(condition: Expr): boolean {
 }
 
 /** Within OR, no operand may be computed: its error would show the result of the test before it. */
-function comparesPlainKeys(condition: Expr): boolean {
+export function comparesPlainKeys(condition: Expr): boolean {
   const { kind, args } = condition;
   if (kind === "and" || kind === "or") return args.every(comparesPlainKeys);
 

@@ -16,6 +16,7 @@ import { inlineCommonTables } from "../inlining.ts";
 import type { Planner } from "../planner.ts";
 import { forExistence } from "./existence.ts";
 import { Placement } from "./placement.ts";
+import { withPulledColumns } from "./pulled_columns.ts";
 import { withSharedValues } from "./shared_values.ts";
 import { readsAny } from "../conditions.ts";
 import { withoutUnused } from "./unused.ts";
@@ -23,7 +24,7 @@ import { isFixed } from "./equalities.ts";
 import { withOuterTests } from "./semi_joins.ts";
 
 /** MERGE needs no outer join if it does nothing for an unmatched row of its source. */
-function withMatchesOnly(plan: Of<Plan, "modify">): Plan {
+export function withMatchesOnly(plan: Of<Plan, "modify">): Plan {
   const input = plan.inputs[0]!;
   const keepsSource = plan.merge && input.kind === "join" &&
     readsAny(plan.tuple!, outputsOf(input.inputs[1]!));
@@ -80,7 +81,7 @@ export class CallRewriter {
     const naive = given.kind === "modify" ? withMatchesOnly(given) : inlineCommonTables(given);
     const shared = withSharedValues(
       this.#planner,
-      this.#withJoinedLists(naive),
+      this.#withJoinedLists(withPulledColumns(naive)),
     );
     const inputs = shared.inputs.map((input) => this.#node(input));
     const plan = mapExpressions(

@@ -7,7 +7,10 @@ function sourceOf(plan: Plan, isBelowList: boolean): Plan | undefined {
   switch (plan.kind) {
     case "project":
       return isBelowList ? plan : sourceOf(input, true);
-    case "sort":
+    case "sort": {
+      const computesKeys = isBelowList && input.kind === "project" && input.keepsInput;
+      return sourceOf(computesKeys ? input.inputs[0]! : input, isBelowList);
+    }
     case "distinct":
       return sourceOf(input, isBelowList);
     case "limit": {

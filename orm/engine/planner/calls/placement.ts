@@ -21,12 +21,13 @@ import {
   type Plan,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
-import { partition, readsAny, rejectsNulls } from "../conditions.ts";
+import { partition, readsAny, rejectsNulls, runsSubquery } from "../conditions.ts";
 import type { Planner } from "../planner.ts";
 import { passesSelectList, pushThrough } from "../pushdown.ts";
 import { bool } from "../../types/mod.ts";
 import { inlined, isMerged, merged } from "./merging.ts";
 import { withKnownValue, withKnownValues, withLocalEqualities } from "./equalities.ts";
+import { isJoined } from "./test_order.ts";
 
 type Join = Of<Plan, "join" | "fullJoin">;
 
@@ -108,11 +109,14 @@ export class Placement {
       (condition) =>
         hasCalls && !(hasEffects && (isMerged(plan) || plan.kind === "hash")) &&
         !callsVolatile(condition) && !inOrder.includes(condition) &&
+        !(plan.kind === "aggregate" && runsSubquery(condition)) &&
         !readsAny(condition, outputs),
     );
 
     const rows = hasEffects ? this.#push(plan, varying) : filter(this.#push(plan, []), varying);
-    const isNever = conditions.some((test) => isFalse(test) || this.#isImpossible(plan, test));
+    const isNever = conditions.some((test) =>
+      isFalse(test) || this.#joinsNothing(test) || this.#isImpossible(plan, test)
+    );
     return gate(rows, isNever || isEmpty(rows) ? [FALSE] : fixed);
   }
 
@@ -215,6 +219,13 @@ export class Placement {
 
   #split(conditions: Expr[]): Expr[] {
     return conditions.flatMap((condition) => conjuncts(this.#planner.fold(condition)));
+  }
+
+  /** Whether it is an IN that becomes a join with a subquery without rows. */
+  #joinsNothing(test: Expr): boolean {
+    return test.kind === "subquery" && test.mode === "any" && test.policyLevel === undefined &&
+      isEmpty(test.plan) && isJoined(test) &&
+      (this.#planner.backend.version >= 17 || !isCorrelated(test.plan));
   }
 
   /** Since version 17, IS NULL of a column that is NOT NULL keeps the table from being read. */

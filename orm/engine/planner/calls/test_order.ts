@@ -9,7 +9,7 @@ import { readsOnly } from "../conditions.ts";
 import { asSemiJoin } from "../decorrelation.ts";
 import { isFoldable } from "../folding.ts";
 import type { Planner } from "../planner.ts";
-import { isLeakproof } from "../pushdown.ts";
+import { comparesPlainKeys, isLeakproof } from "../pushdown.ts";
 import { type CostRange, costRangeOf } from "./call_costs.ts";
 
 /** The stages of a filter. Between the first and the last, each policy has one, and then the query. */
@@ -68,10 +68,11 @@ function stageOf(planner: Planner, condition: Expr, isUnderPolicies: boolean): n
     return condition.policyLevel === undefined ? BEFORE_ROWS : 0;
   }
   if (isUnderPolicies && isLeakproof(condition)) return 0;
-  if (
-    condition.policyLevel && revealsNothing(condition) &&
-    costRangeOf(planner, condition).max < CHEAP_COST
-  ) return 0;
+
+  const mayGoFirst = condition.policyLevel
+    ? revealsNothing(condition)
+    : isUnderPolicies && comparesPlainKeys(condition);
+  if (mayGoFirst && costRangeOf(planner, condition).max < CHEAP_COST) return 0;
   return condition.policyLevel ?? (isJoined(condition) ? AS_JOIN : AFTER_POLICIES);
 }
 

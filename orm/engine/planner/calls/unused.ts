@@ -8,6 +8,7 @@ import {
   keyExprs,
   outputsOf,
   type Plan,
+  SlotUsage,
   type WindowCall,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
@@ -79,6 +80,22 @@ function pruned(plan: Plan, read: Set<number>, lateral: number[]): Plan {
   }
 }
 
+function scansOf(table: number, plan: Plan): Plan[] {
+  if (plan.kind === "cteScan" && plan.source.slot === table) return [plan];
+  return plan.inputs.flatMap((input) => scansOf(table, input));
+}
+
+/** The columns of a common table, with NULL for those that no scan in `body` is asked for. */
+function usedColumns({ slots, columns }: Of<Plan, "with">, body: Plan, read: Set<number>): Expr[] {
+  const scans = scansOf(slots[0]!, body);
+  const references = new SlotUsage().add(body).commonTables.filter((slot) => slot === slots[0]);
+  if (scans.length < references.length) return columns;
+
+  return columns.map((column, i) =>
+    scans.some((scan) => read.has(scan.slots[i]!)) ? column : nullFor(column)
+  );
+}
+
 /** `read` has the slots that the nodes above read, and gets those that this plan reads. */
 export function withoutUnused(
   planner: Planner,
@@ -88,6 +105,14 @@ export function withoutUnused(
 ): Plan {
   if (given.kind === "join" && isIdle(planner, given, read)) {
     return withoutUnused(planner, given.inputs[0]!, read, lateral);
+  }
+
+  if (given.kind === "with" && given.mayInline && given.isNotMaterialized) {
+    const body = withoutUnused(planner, given.inputs[0]!, read, lateral);
+    const columns = isVolatile(given.inputs[1]!) ? given.columns : usedColumns(given, body, read);
+    for (const slot of columns.flatMap(freeSlots)) read.add(slot);
+    const table = withoutUnused(planner, given.inputs[1]!, read, lateral);
+    return { ...given, columns, inputs: [body, table] };
   }
 
   const plan = pruned(given, read, lateral);

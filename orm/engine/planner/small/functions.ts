@@ -9,7 +9,7 @@ import { type Candidate, cheapest, OPERATOR_COST, ROW_COST } from "./candidates.
 import { operatorCount } from "./guesses.ts";
 import { type JoinContext, restricted } from "./joins.ts";
 
-const DEFAULT_ROWS = 1000;
+export const DEFAULT_FUNCTION_ROWS = 1000;
 const JSON_ROWS = 100;
 const ARRAY_ROWS = 10;
 
@@ -22,10 +22,10 @@ function elementCount(array: Expr): number {
 function seriesLength(args: Expr[]): number {
   const values = args.map((arg) => isConstant(arg) ? tryEvaluate(arg) : undefined);
   if (!values.every((value) => typeof value === "number" || typeof value === "bigint")) {
-    return DEFAULT_ROWS;
+    return DEFAULT_FUNCTION_ROWS;
   }
   const [start, end, step = 1] = values.map(Number) as [number, number, number?];
-  return step === 0 ? DEFAULT_ROWS : Math.floor((end - start + step) / step);
+  return step === 0 ? DEFAULT_FUNCTION_ROWS : Math.floor((end - start + step) / step);
 }
 
 function rowsOfCall({ name, args, isScalar }: SetCall): number {
@@ -33,7 +33,12 @@ function rowsOfCall({ name, args, isScalar }: SetCall): number {
   if (name === "unnest" && args.length === 1) return elementCount(args[0]!);
   if (name === "generate_series") return seriesLength(args);
   if (name === "aclexplode" || name === "regexp_matches") return ARRAY_ROWS;
-  return name.startsWith("json") ? JSON_ROWS : DEFAULT_ROWS;
+  return name.startsWith("json") ? JSON_ROWS : DEFAULT_FUNCTION_ROWS;
+}
+
+/** The rows that functions are expected to return for one set of arguments. */
+export function expectedRows({ calls }: Of<Plan, "functions">): number {
+  return Math.max(1, ...calls.map(rowsOfCall));
 }
 
 /** The candidate for the rows of functions, unless one is known to return many. */
@@ -42,8 +47,8 @@ export function expanded(
   plan: Of<Plan, "functions">,
   conditions: Expr[],
 ): Candidate[] | undefined {
-  const rowsEach = Math.max(1, ...plan.calls.map(rowsOfCall));
-  if (rowsEach > DEFAULT_ROWS) return undefined;
+  const rowsEach = expectedRows(plan);
+  if (rowsEach > DEFAULT_FUNCTION_ROWS) return undefined;
 
   const { kept, pushed: [pushed = []] } = pushThrough(plan, conditions);
   const inputs = context.candidatesOf(plan.inputs[0]!, pushed);

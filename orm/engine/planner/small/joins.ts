@@ -3,13 +3,16 @@ import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
 import { comparisons, type Expr } from "../../plan/expr.ts";
 import {
   freeSlots,
+  isSecurityBarrier,
   isVolatile,
   outputsOf,
   type Plan,
   type SlotUsage,
   type SortKey,
 } from "../../plan/plan.ts";
-import { hashKeys, isPinned, partition, rejectsNulls } from "../conditions.ts";
+import type { Of } from "../../syntax/ast.ts";
+import { hashKeys, isPinned, isPolicyWithValue, partition, rejectsNulls } from "../conditions.ts";
+import { pushThrough } from "../pushdown.ts";
 import { type Candidate, cheapest, type Search, wholeRows } from "./candidates.ts";
 import type { Guesses } from "./guesses.ts";
 import { hashJoin, mergeJoin, mergeOrder, nestedLoop, type Pairing } from "./join_methods.ts";
@@ -109,6 +112,11 @@ function joinTypeOf(outerJoin: OuterJoin | null, inner: Relation): Pairing["type
   if (!outerJoin) return "inner";
   if (outerJoin.type === "full") return "full";
   return inner.tables & outerJoin.right ? "left" : "right";
+}
+
+function policiesOf(leaf: Plan): Of<Plan, "filter"> | undefined {
+  const rows = leaf.inputs[0];
+  return isSecurityBarrier(leaf) && rows?.kind === "filter" ? rows : undefined;
 }
 
 export class JoinSearch {
@@ -449,6 +457,8 @@ export class JoinSearch {
     switch (plan.kind) {
       case "filter":
         return this.#isKeyOf(plan.inputs[0], keys);
+      case "limit":
+        return this.#isKeyOf(this.#policiesOf(plan), keys);
       case "project":
         return this.#isKeyOf(plan.inputs[0], positions.flatMap((i) => plan.exprs[i] ?? []));
       case "aggregate":
@@ -458,9 +468,16 @@ export class JoinSearch {
     }
   }
 
-  /** The table that a set consists of, also under a filter with a volatile condition. */
+  /** The filter under a table's barrier, if a policy in the join may fail for some rows. */
+  #policiesOf(leaf: Plan | undefined): Of<Plan, "filter"> | undefined {
+    const mayFail = (other: Plan) => policiesOf(other)?.conditions.some(isPolicyWithValue);
+    return leaf && this.#leaves.some(mayFail) ? policiesOf(leaf) : undefined;
+  }
+
+  /** The table that a set consists of, also under a volatile condition or a policy. */
   #tableIn({ tables }: Relation): SmallTable | undefined {
-    const leaf = this.#leaves[Math.log2(tables)];
+    const given = this.#leaves[Math.log2(tables)];
+    const leaf = this.#policiesOf(given) ?? given;
     const scan = leaf?.kind === "filter" && !leaf.isGate ? leaf.inputs[0] : leaf;
     return scan && this.context.tableOf(scan);
   }
@@ -550,7 +567,15 @@ export class JoinSearch {
             ...one,
             build: () => one.buildFor([...own, ...tested, ...conditions]),
           }));
-      return leaf.kind === "filter" ? this.context.filtered(leaf.conditions, find)! : find([]);
+      if (leaf.kind === "filter") return this.context.filtered(leaf.conditions, find)!;
+
+      const policies = this.#policiesOf(leaf);
+      if (!policies) return find([]);
+
+      // Only conditions that can reveal nothing may see the rows that policies hide.
+      if (pushThrough(leaf, [...tested, ...conditions]).kept.length > 0) return [];
+      return this.context.filtered(policies.conditions, find)!
+        .map((one) => ({ ...one, build: () => ({ ...leaf, inputs: [one.build()] }) }));
     });
   }
 

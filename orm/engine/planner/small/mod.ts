@@ -1,2 +1,3 @@
 export { planCatalogsAsPostgres } from "./catalog_model.ts";
+export { DEFAULT_FUNCTION_ROWS, expectedRows } from "./functions.ts";
 export { planAsPostgres, scanAsPostgres } from "./model.ts";
