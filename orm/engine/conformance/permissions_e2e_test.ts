@@ -7,7 +7,12 @@ import { DATABASE } from "../_test_cases.ts";
 import { Client } from "../_test_client.ts";
 import { startPostgres } from "../_test_incumbent.ts";
 import { Engine } from "../mod.ts";
-import { comparePermissions, type Comparison, type Verdict } from "./permissions/compare.ts";
+import {
+  comparePermissions,
+  type Comparison,
+  isFailure,
+  type Verdict,
+} from "./permissions/compare.ts";
 import { CASES_PER_SEED, generateScenario } from "./permissions/generator.ts";
 import { SCHEMA } from "./permissions/schema.ts";
 
@@ -52,7 +57,7 @@ async function compare(): Promise<void> {
     for (const comparison of await comparePermissions(ours, theirs, generateScenario(seed))) {
       const { verdict, isSetup, theirs: { error } } = comparison;
       if (!isSetup) totals[verdict] = (totals[verdict] ?? 0) + 1;
-      if (!verdict.endsWith("by both")) failures.push(describe(seed, comparison));
+      if (isFailure(verdict)) failures.push(describe(seed, comparison));
       unmet = unmet.filter((refusal) => !error?.includes(refusal));
     }
     assert(failures.length === 0, failures.join("\n"));

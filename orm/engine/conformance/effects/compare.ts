@@ -1,34 +1,12 @@
 /** Compares what a statement does on two servers. */
 import type { Client } from "../../_test_client.ts";
+import { forgetStatistics, otherStatistics, PLANNER_SETTINGS } from "../other_plans.ts";
 import { REFILL_MIXED, SCHEMA, TARGETS } from "./schema.ts";
 
 /** How often each notice, notification, error, lock, returned row and stored row occurs. */
 type Effects = Map<string, number>;
 
-const JOIN_METHODS_OFF = [
-  [],
-  ["hashjoin", "mergejoin"],
-  ["nestloop", "mergejoin"],
-  ["nestloop", "hashjoin"],
-];
-const OTHER_METHODS_OFF = [
-  [],
-  ["material", "memoize"],
-  ["hashagg"],
-  ["sort"],
-  ["seqscan"],
-  ["indexscan", "bitmapscan"],
-];
-const PLANNER_SETTINGS = [
-  ...OTHER_METHODS_OFF.flatMap((others) =>
-    JOIN_METHODS_OFF.map((joins) => [...joins, ...others].map((name) => `enable_${name} = off`))
-  ).slice(1),
-  ["from_collapse_limit = 1", "join_collapse_limit = 1"],
-  ["cursor_tuple_fraction = 1"],
-  ["work_mem = '1GB'"],
-  // No switch chooses the outer side of a nested loop, but cheaper calls may change it.
-  ["cpu_operator_cost = 0.00001", "enable_hashjoin = off", "enable_mergejoin = off"],
-];
+const TABLE_GROUPS = [["plain"], ["keyed"], ["vacant"], ["mixed"], Object.values(TARGETS)];
 
 const LASTING = /^(?:write|nextval|lock|NOTIFY|ERROR)/;
 const RESET = "CLOSE ALL; DEALLOCATE ALL; DELETE FROM log; " +
@@ -40,12 +18,13 @@ const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
 
 /**
  * - `same`: the effects of PostgreSQL's default plan.
+ * - `another plan`: exactly the effects that it has under other settings or statistics.
  * - `in range`: each count is between those that its planner settings give, and there is no
  *   write, lock or error beyond those of the default plan.
  * - `fewer stable calls`: in range, but for the calls of a stable function, which may be optimized
  *   away ("Function Volatility Categories" in the manual).
  */
-export type Verdict = "same" | "in range" | "fewer stable calls" | "different";
+export type Verdict = "same" | "another plan" | "in range" | "fewer stable calls" | "different";
 
 async function run(client: Client, sql: string): Promise<string[]> {
   const lines = await client.query(sql);
@@ -63,8 +42,8 @@ export async function prepare(client: Client): Promise<void> {
   await run(client, SCHEMA + REFILL_MIXED + Object.values(TARGETS).map(refill).join("") + RESET);
 }
 
-async function observe(client: Client, sql: string, settings: string[] = []): Promise<Effects> {
-  const lines = await client.query([...settings.map((one) => `SET LOCAL ${one}`), sql].join(";"));
+async function observe(client: Client, sql: string, settings = ""): Promise<Effects> {
+  const lines = await client.query(settings + sql);
   const stored = await run(client, READ_LOG);
 
   const table = TARGETS[/(\w+) (?:AS )?t /.exec(sql)?.[1] ?? ""];
@@ -99,6 +78,23 @@ function unexplained(ours: Effects, plans: Effects[]) {
   return excess.length > 0 ? excess : outOfRange(ours, plans);
 }
 
+function isSame(ours: Effects, theirs: Effects): boolean {
+  return outOfRange(ours, [theirs]).length === 0;
+}
+
+function asSuperuser(statements: string): string {
+  return `RESET ROLE; ${statements} SET ROLE effects_user;`;
+}
+
+async function isOfOtherStatistics(postgres: Client, sql: string, ours: Effects): Promise<boolean> {
+  for (const statistics of otherStatistics(TABLE_GROUPS)) {
+    const theirs = await observe(postgres, sql, asSuperuser(statistics));
+    await run(postgres, asSuperuser(forgetStatistics(TABLE_GROUPS.flat())));
+    if (isSame(ours, theirs)) return true;
+  }
+  return false;
+}
+
 /** Runs a statement on both servers. PostgreSQL tries other plans only if its default differs. */
 export async function compareEffects(
   engine: Client,
@@ -106,17 +102,19 @@ export async function compareEffects(
   sql: string,
 ): Promise<{ verdict: Verdict; details?: string }> {
   const [ours, ...plans] = await Promise.all([observe(engine, sql), observe(postgres, sql)]);
-  if (outOfRange(ours, plans).length === 0) return { verdict: "same" };
+  if (isSame(ours, plans[0])) return { verdict: "same" };
 
   for (const settings of PLANNER_SETTINGS) {
     plans.push(await observe(postgres, sql, settings));
-    if (unexplained(ours, plans).length === 0) return { verdict: "in range" };
+    if (isSame(ours, plans.at(-1)!)) return { verdict: "another plan" };
   }
+  if (unexplained(ours, plans).length === 0) return { verdict: "in range" };
 
   const rest = unexplained(ours, plans).filter(({ name, count, min }) =>
     !(name.startsWith("stable") && count < min)
   );
   if (rest.length === 0) return { verdict: "fewer stable calls" };
+  if (await isOfOtherStatistics(postgres, sql, ours)) return { verdict: "another plan" };
 
   const details = rest
     .map(({ name, count, min, max }) => `${name}: ${count}, not ${min} to ${max}`)

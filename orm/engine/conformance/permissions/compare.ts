@@ -1,7 +1,16 @@
 /** Compares what two servers let a role read and write. */
 import type { Client } from "../../_test_client.ts";
+import { otherStatistics, PLANNER_SETTINGS } from "../other_plans.ts";
 import type { Scenario } from "./generator.ts";
 import { STORED_ROWS } from "./schema.ts";
+
+const OTHER_PLANS = [
+  ...PLANNER_SETTINGS,
+  ...otherStatistics([["docs"], ["notes"], ["low", "high"]]),
+];
+const EMPTY_SETTING_ERROR = 'ERROR 22P02 invalid input syntax for type integer: ""';
+/** A plan that PostgreSQL keeps for a routine would carry one case over to the next. */
+const UNDO = "ROLLBACK TO step; DISCARD PLANS";
 
 interface Outcome {
   error: string | undefined;
@@ -12,6 +21,8 @@ interface Outcome {
 export type Verdict =
   | "allowed by both"
   | "refused by both"
+  | "allowed by another plan"
+  | "refused by another plan"
   | "allowed only here"
   | "refused only here"
   | "different rows";
@@ -36,6 +47,35 @@ function verdictOf(ours: Outcome, theirs: Outcome): Verdict {
   return ours.rows === theirs.rows ? "allowed by both" : "different rows";
 }
 
+/**
+ * A plan decides whether a row is reached for which a policy casts an empty setting. If only one
+ * server fails in that way, PostgreSQL must give exactly our outcome under another plan.
+ */
+async function judge(
+  postgres: Client,
+  sql: string,
+  ours: Outcome,
+  theirs: Outcome,
+): Promise<Verdict> {
+  const verdict = verdictOf(ours, theirs);
+  const error = ours.error ?? theirs.error;
+  if (verdict === "refused by both" || error !== EMPTY_SETTING_ERROR) return verdict;
+
+  for (const plan of OTHER_PLANS) {
+    await postgres.query(`${UNDO}; ${plan}`);
+    const other = await observe(postgres, sql);
+    if (other.error === ours.error && other.rows === ours.rows) {
+      return ours.error ? "refused by another plan" : "allowed by another plan";
+    }
+  }
+  return verdict;
+}
+
+/** Whether PostgreSQL never gave our outcome. */
+export function isFailure(verdict: Verdict): boolean {
+  return verdict.endsWith("only here") || verdict === "different rows";
+}
+
 /** Runs a scenario on both servers, in a transaction that is rolled back. */
 export async function comparePermissions(
   engine: Client,
@@ -48,14 +88,13 @@ export async function comparePermissions(
   await onBoth("BEGIN; SAVEPOINT step");
   for (const [index, sql] of [...setup, ...cases].entries()) {
     const isSetup = index < setup.length;
-    const ending = isSetup ? "RESET SESSION AUTHORIZATION" : STORED_ROWS;
-    const [ours, theirs] = await onBoth(`${sql}; ${ending}`);
-    const verdict = verdictOf(ours, theirs);
+    const step = `${sql}; ${isSetup ? "RESET SESSION AUTHORIZATION" : STORED_ROWS}`;
+    const [ours, theirs] = await onBoth(step);
+    const verdict = await judge(postgres, step, ours, theirs);
     comparisons.push({ sql, isSetup, verdict, ours, theirs });
 
-    // A plan that PostgreSQL keeps for a routine would carry one case over to the next.
     const isKept = isSetup && verdict === "allowed by both";
-    await onBoth(isKept ? "RELEASE step; SAVEPOINT step" : "ROLLBACK TO step; DISCARD PLANS");
+    await onBoth(isKept ? "RELEASE step; SAVEPOINT step" : UNDO);
   }
   await onBoth("ROLLBACK");
   return comparisons;
