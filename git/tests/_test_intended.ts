@@ -319,11 +319,7 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
   },
   "status lists all steps of a rebase in one form": {
     when: ({ line }) => line.startsWith("status"),
-    ours: (step) =>
-      asGit(step).replacing(/(?<=^ {3}\w+ -[Cc] \w{7})\w{33}/gm, "").replacing(
-        /(?<=^ {3}\w+ \w{7}) $/gm,
-        "",
-      ),
+    ours: (step) => asGit(step).replacing(/(?<=^ {3}\w+ -[Cc] \w{7})\w{33}/gm, ""),
   },
   "a skipped fixup -C does not replace the message": {
     when: ({ line }) => line === "rebase --skip",

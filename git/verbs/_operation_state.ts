@@ -5,10 +5,12 @@
  */
 import { type ByteString, joinLines, trimSpace } from "../_bytes.ts";
 import { isDirectory, readTextIfAny, stat } from "../_files.ts";
+import { GitError } from "../errors.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isHex } from "../objects/objects.ts";
-import { refsCalled } from "../revision.ts";
+import { refsCalled, resolveRevision } from "../revision.ts";
 import type { Context } from "./context.ts";
+import { commentCharacter } from "./message.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 
 /** Some lines of `status`, and the hints that follow them unless hints are off. */
@@ -90,14 +92,36 @@ export function detachedLine(context: Context): Landmark {
   return nearest;
 }
 
-/** A line of a todo list that begins with one of its commands; comments and blank lines do not. */
-const STEP = /^[ \t]*[a-z].*/gm;
-
-/** Returns the steps of a todo list as they are shown, with every full ID in them shortened. */
+/** Returns the lines of a todo list, valid or not, without comments and blank lines. */
 function stepsIn(context: Context, file: string): ByteString[] | undefined {
-  const fullId = new RegExp(`\\b[0-9a-f]{${context.repo.algorithm.hexSize}}\\b`, "g");
-  const list = stateFile(context, file)?.replace(fullId, (id) => context.abbrev(id));
-  return list === undefined ? undefined : list.match(STEP)?.map(trimSpace) ?? [];
+  const comment = commentCharacter(context);
+  return stateFile(context, file)?.split("\n").map(trimSpace)
+    .filter((line) => line !== "" && !line.startsWith(comment));
+}
+
+/** The steps whose operand is shown as it was typed. */
+const LITERAL_STEP = /^(exec|x|label|l) |^(merge|m) (?!-|[0-9a-f]{40})/;
+
+/** Returns the object that a word of a todo list names. The user may have typed anything. */
+function objectNamed(context: Context, word: ByteString): ObjectId | undefined {
+  try {
+    return resolveRevision(context.repo, word);
+  } catch (error) {
+    if (error instanceof GitError) return undefined;
+    throw error;
+  }
+}
+
+/** Returns a step as it is shown, with a short ID for its operand. */
+function shownStep(context: Context, step: ByteString): ByteString {
+  const [verb, operand, ...rest] = step.split(" ");
+  if (!operand || LITERAL_STEP.test(step)) return step;
+
+  if (/^-[cC]$/.test(operand) && isHex(rest[0] ?? "", context.repo.algorithm.hexSize)) {
+    return step.replace(rest[0]!, (id) => context.abbrev(id));
+  }
+  const id = objectNamed(context, operand);
+  return id === undefined ? step : `${verb} ${context.abbrev(id)} ${rest.join(" ")}`;
 }
 
 /** A file of steps, and how `status` shows the end of it that is nearest to the present. */
@@ -133,7 +157,8 @@ function excerptOf(context: Context, { file, window, titles, hint, ifMissing }: 
   const { gitDir, workTree } = context.repo.paths;
   const path = `${gitDir === `${workTree}/.git` ? ".git" : gitDir}/${file}`;
 
-  const body = steps?.slice(...window).map((step) => `   ${step}`) ?? ifMissing ?? [];
+  const body = steps?.slice(...window).map((step) => `   ${shownStep(context, step)}`) ??
+    ifMissing ?? [];
   return {
     lines: [titles(count)[Math.min(count, 2)]!, body].flat(),
     hints: count >= hint.minSteps ? [hint.text(path)] : [],
