@@ -54,6 +54,22 @@ function linesOf(text: string): Set<string> {
   return new Set(text.split(/\r?\n/));
 }
 
+/** Takes the entries of trees out of a batch. Their binary ids may contain line feeds. */
+function withoutTrees(batch: string): string {
+  const headings = /\w{40} (?<type>\w+) (?<size>\d+)\n/g;
+  let kept = "";
+  let from = 0;
+  for (let match = headings.exec(batch); match !== null; match = headings.exec(batch)) {
+    const start = headings.lastIndex;
+    headings.lastIndex += Number(match.groups!["size"]);
+    if (match.groups!["type"] !== "tree") continue;
+
+    kept += batch.slice(from, start);
+    from = headings.lastIndex;
+  }
+  return kept + batch.slice(from);
+}
+
 /** The lines and headings of all that a state keeps. Only a reflog is not enough for that. */
 async function keptIn({ state, readObjects }: Side): Promise<Set<string>> {
   const ids = idsIn(
@@ -61,7 +77,7 @@ async function keptIn({ state, readObjects }: Side): Promise<Set<string>> {
     (key) => UNCOMMITTED.test(key) || (BRANCH.test(key) && !key.includes("/logs/")),
   );
   const files = [...worktreeFiles(state).values()].flatMap((text) => [heading(text), text]);
-  return linesOf([...files, await readObjects(ids)].join("\n"));
+  return linesOf([...files, withoutTrees(await readObjects(ids))].join("\n"));
 }
 
 /** Describes the uncommitted work of `before` that Git has kept and we have not. */

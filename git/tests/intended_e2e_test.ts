@@ -341,3 +341,13 @@ ifAllowed.test("the rule above all differences sees a lost line, a lost file and
     "ours has no r/.git/HEAD",
   ]);
 });
+
+ifAllowed.test("the rule above all differences counts lines of blobs, not of trees", async () => {
+  const id = "1".repeat(40);
+  const batch = `${id} tree 29\n100644 a\0${"x".repeat(17)}\nxx\n${id} blob 5\nmine\n\n`;
+  const readObjects = (ids: readonly string[]) => Promise.resolve(ids.length > 0 ? batch : "");
+  const state = new Map([["r/.git/refs/stash", id]]);
+
+  const lost = await lostWork(state, { state, readObjects }, { state: new Map(), readObjects });
+  assertEquals(lost, ['lost the line "mine"']);
+});
