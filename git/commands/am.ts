@@ -7,12 +7,13 @@
  * @module
  */
 import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
-import { directoryName, exists, joinPath, readTextIfAny } from "../_files.ts";
+import { directoryName, exists, joinPath, lstat, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { splitWords } from "../_program.ts";
 import { currentTime, formatZone, localZone } from "../date.ts";
-import { mergeTrees } from "../diff/merge_trees.ts";
+import { mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
+import type { IndexEntry } from "../index_file.ts";
 import { type MailedPatch, parseMail, splitMailbox } from "../mail.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, parseSignature } from "../objects/objects.ts";
@@ -27,6 +28,7 @@ import { recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
+import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 import type { Cli } from "./cli.ts";
 import {
   type Options,
@@ -38,6 +40,7 @@ import {
 import { applyText, treesOfPatch } from "./apply.ts";
 import { readMailboxes } from "./mailsplit.ts";
 import { MailQueue } from "./patching/mail_queue.ts";
+import { findBlocked, withoutBlocked, writeBeside } from "./patching/obstacles.ts";
 import { encodingHeader } from "../verbs/commit_encoding.ts";
 
 const USAGE =
@@ -149,6 +152,8 @@ interface Job {
   readonly cli: Cli;
   readonly o: Options;
   readonly queue: MailQueue;
+  /** The files that `--skip` has removed, because they are outside the sparse checkout. */
+  leftOut: IndexEntry[];
 }
 
 /** The end of a mail's turn without a commit. */
@@ -262,16 +267,26 @@ function misfit({ cli, queue }: Job, error?: ByteString): Outcome {
   return { stops: true, text: `Stopped at patch ${queue.current}: ${titleOf(queue)}` };
 }
 
+function removeUnedited({ repo }: Cli, entries: readonly IndexEntry[]): void {
+  const gate = new WorktreeGate(repo, FORCE.none);
+  for (const entry of entries) {
+    if (!gate.hasEdits(entry)) gate.remove(entry.path);
+  }
+}
+
 function stagePatch(job: Job): Outcome | void {
   const { cli, o, queue } = job;
   const mayMerge = o.toggle("3way") ?? queue.isOn("threeway");
   const patch = queue.read("patch");
   const args = [...splitWords(queue.read("apply-opt")), ...o.forward("reject")];
 
+  // Trying the patch brings its files back, but these should stay away if it does not fit.
+  const absent = job.leftOut.filter(({ path }) => !lstat(cli.repo.worktreePath(path)));
   const direct = ["--index", mayMerge ? "--quiet" : "--no-quiet", ...args];
   const code = applyText(cli, patch, direct, ".git/rebase-apply/patch");
   if (code === 0) return;
 
+  removeUnedited(cli, absent);
   const trees = mayMerge ? treesOfPatch(cli, patch, args, cli.treeOf(cli.repo.head())) : undefined;
   return typeof trees === "object"
     ? stageMerge(job, trees, code === PATCH_OBSTRUCTED)
@@ -280,6 +295,16 @@ function stagePatch(job: Job): Outcome | void {
 
 /** The exit code of `apply` for a patch that fits, where a file or folder is in the way. */
 const PATCH_OBSTRUCTED = 128;
+
+/** In `am`, a file that one side renamed and the other deleted has no base in the index. */
+function withoutDeletedBases(merge: MergeTreesResult): MergeTreesResult {
+  const disputes = merge.messages.filter(({ kind }) => kind === "CONFLICT (rename/delete)");
+  const renamed = new Set(disputes.map(({ paths }) => paths[0]));
+  const conflicts = merge.conflicts.map(({ path, stages: [base, ours, theirs] }) => (
+    { path, stages: [renamed.has(path) ? undefined : base, ours, theirs] as const }
+  ));
+  return { ...merge, conflicts };
+}
 
 /** Stages the change between two trees as a cherry-pick would. */
 function stageMerge(
@@ -292,7 +317,7 @@ function stageMerge(
   const labels = { ours: "HEAD", base: "constructed merge base", theirs: titleOf(queue) };
   // The two trees have only the files of the patch, so they tell nothing of whole directories.
   const settings = { ...mergeSettings(cli), ...labels, directoryRenames: false };
-  const merge = mergeTrees(repo.objects, before, ours, after, settings);
+  const merge = withoutDeletedBases(mergeTrees(repo.objects, before, ours, after, settings));
   const diverged = diffTrees(repo.objects, ours, before).filter(({ status }) => status !== "D");
 
   // A file that has to be merged must be unedited, even if the merge leaves it as it is.
@@ -308,19 +333,24 @@ function stageMerge(
     );
   if (edited) return misfit(job, `Cannot merge ${edited.new.path}: it has local changes`);
 
-  repo.updateIndex((index) => {
+  const blocked = repo.updateIndex((index) => {
+    const blocked = findBlocked(repo, index, { before, after, ours, merged: merge.tree });
+    const rest = withoutBlocked(repo, index, merge, blocked);
     if (sparesIgnored) {
-      switchTree(repo, index, ours, merge.tree, { overwriteIgnored: false, dry: true });
+      switchTree(repo, index, ours, rest.tree, { overwriteIgnored: false, dry: true });
     }
-    applyMerge(cli, index, ours, merge);
+    applyMerge(cli, index, ours, rest);
+    return blocked;
   });
+  for (const file of blocked) writeBeside(cli, repo.readIndex(), file, labels[file.side]);
+
   say(job, [
     "Merging the patch, since it was made for other versions of these files:",
     ...diverged.map((pair) => `${pair.status}\t${pair.new.path}`),
     ...merge.messages.map(({ text }) => text),
   ]);
 
-  if (!merge.clean) {
+  if (!merge.clean || blocked.length > 0) {
     rerere(cli, o.toggle("rerere-autoupdate"));
     return misfit(job, "The patch conflicts with this branch");
   }
@@ -465,9 +495,11 @@ function rewind(job: Job, ref: string): void {
 
   // The files go first: if they cannot, the conflict stays as it was.
   const target = repo.refs.id(ref);
-  repo.updateIndex((index) =>
-    switchTree(repo, index, undefined, cli.treeOf(target), { discardIndex: true })
-  );
+  repo.updateIndex((index) => {
+    const present = new Set(index.entries.flatMap((entry) => entry.skipWorktree ? [] : entry.path));
+    switchTree(repo, index, undefined, cli.treeOf(target), { discardIndex: true });
+    job.leftOut = index.entries.filter((entry) => entry.skipWorktree && present.has(entry.path));
+  });
   if (movesBranch) {
     repo.refs.update({ name: "HEAD", newId: target ?? repo.algorithm.zero, message: "am --abort" });
   }
@@ -519,7 +551,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   refuseMisuse(o);
 
   const queue = new MailQueue(cli);
-  const job = { cli, o, queue };
+  const job = { cli, o, queue, leftOut: [] };
   const action = o.lastOf(...ACTIONS);
   const refusal = refusalOf(job, action);
   if (refusal) die(refusal);

@@ -6,6 +6,7 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { blobId } from "./_test_kept_work.ts";
 import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
@@ -35,6 +36,8 @@ test("random sequences end as in git (seeded)", async (twins) => {
 
 const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' rebase -i`;
 
+const MAIL_FOR_B = "format-patch -1 -o ../mail/cur topic~2";
+
 /** Steps, separated by `; `, after which both sides are equal. */
 const SAME: Record<string, string> = {
   "am -3 stops at an edited file that needs a merge":
@@ -48,6 +51,31 @@ const SAME: Record<string, string> = {
   "fetch --unshallow completes a history that a forced push has replaced":
     "clone --no-local --depth 1 ../origin.git ../c; push -f origin side:main; " +
     "-C ../c fetch --unshallow",
+  "am -3 writes beside an untracked file, under a free name":
+    `${MAIL_FOR_B}; rm b; commit -m w; !write b w; !write b~t1 w; am -3 ../mail; am --abort`,
+  "am -3 writes beside an ignored file":
+    `${MAIL_FOR_B}; rm b; commit -m w; !write .gitignore b; !write b w; am -3 ../mail`,
+  "am -3 writes beside an untracked folder":
+    `${MAIL_FOR_B}; rm b; commit -m w; !write b/k w; am -3 ../mail`,
+  "am -3 records a conflict below an untracked file":
+    "format-patch -1 -o ../mail/cur origin/feature; rm -r d; commit -m w; !write d w; " +
+    "am -3 ../mail",
+  "am -3 writes beside a renamed file with edits":
+    `${MAIL_FOR_B}; mv b e; commit -m w; !write e w; am -3 ../mail`,
+  "am -3 writes a conflict beside a renamed file with edits":
+    `${MAIL_FOR_B}; !line b 2 w; mv b e; commit -am w; !write e w; am -3 ../mail`,
+  "am -3 records no base for a file that is renamed and deleted":
+    "rm b; commit -m w; format-patch -1 -o ../mail/cur; reset --hard HEAD~; mv b e; " +
+    "commit -m w; am -3 ../mail",
+  "am --skip keeps a checkout sparse if the next patch does not fit":
+    "sparse-checkout set; format-patch -o ../mail/cur v1..topic; am ../mail; am ../mail; am --skip",
+  "status resolves the names in an invalid todo list":
+    `-c 'sequence.editor=printf "edit topic~\\nBogus v1 x\\n" >' rebase -i v1; status`,
+  "status resolves the operand of update-ref, but not of label":
+    `-c 'sequence.editor=printf "b\\nl main\\nu refs/heads/side\\n" >' rebase -i v1; status`,
+  "merge --signoff signs off only a commit that it makes itself":
+    "merge --signoff --no-commit topic~2; commit --no-edit; " +
+    "merge --signoff topic; merge --signoff side; add -A; commit --no-edit",
   "am refuses to start over a file added with -N":
     "format-patch -1 -o ../mail/cur topic~; !write k w; add -N k; am ../mail; am --abort",
   "apply takes the patch of a submodule that is only dirty":
@@ -277,6 +305,11 @@ const KEPT: Record<string, [steps: string, path: string]> = {
   "stash --keep-index leaves a file that is marked as unchanged": [
     "update-index --assume-unchanged b; !write b mine; !line a 2 x; stash -k",
     "r/b",
+  ],
+  "am -3 stores the untracked file that --abort deletes": [
+    `${MAIL_FOR_B}; rm b; commit -m w; !write b mine; am -3 ../mail; am --abort; ` +
+    `update-index --add --cacheinfo 100644,${blobId("mine\n")},copy; restore copy`,
+    "r/copy",
   ],
   "a recursive checkout keeps edits": [
     "checkout sub; submodule update --init; r/lib: !write b mine; checkout --recurse-submodules sub2",

@@ -26,7 +26,6 @@ import {
   mergeMessage,
 } from "./merging/merge_message.ts";
 import { parseMergeOptions } from "../commands/merge_options.ts";
-import { addSignoff } from "./message.ts";
 import { resetTo } from "./reset.ts";
 import { verifyObject } from "./signing.ts";
 import { diffStats, formatStat, formatSummary } from "../diff/diff_format.ts";
@@ -279,7 +278,8 @@ function recordingOf(
     action: env.get("GIT_REFLOG_ACTION") ?? `merge ${heads.map(({ name }) => name).join(" ")}`,
     cleanup: options.cleanup ?? config.get("commit.cleanup"),
     edit: options.edit ?? (canAsk && !hasMessage),
-    message: options.signoff ? addSignoff(context, message, { isDraft: true }) : message,
+    message,
+    signoff: options.signoff,
     note: hasMessage ? " (no commit created; -m option ignored)" : "",
     noVerify: options.noVerify === true,
     people: () => ({ author: context.ident("author"), committer: context.ident("committer") }),

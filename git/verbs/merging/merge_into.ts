@@ -29,7 +29,13 @@ import {
   undoRecord,
   writeStateFiles,
 } from "./merge_state.ts";
-import { cleanupMessage, commentCharacter, conflictNote, SCISSORS } from "../message.ts";
+import {
+  addSignoff,
+  cleanupMessage,
+  commentCharacter,
+  conflictNote,
+  SCISSORS,
+} from "../message.ts";
 import { nextParents, setOrigHead } from "../record_commit.ts";
 import { rerere } from "./rerere.ts";
 import { type Signing, storeCommit } from "../signing.ts";
@@ -96,6 +102,8 @@ export interface MergeRequest {
   /** The text after "Fast-forward" in the reflog. */
   note?: string;
   noVerify?: boolean;
+  /** Signs off the commit. The message that a stopped merge leaves is not signed off. */
+  signoff?: boolean | undefined;
   edit?: boolean;
   cleanup?: string | undefined;
   signing: Signing;
@@ -285,9 +293,12 @@ function commitDraft(
   const { edit, noVerify } = request;
   const comment = commentCharacter(context);
   const { help, mode } = editorHelp(request, comment);
+  const proposal = request.signoff
+    ? addSignoff(context, request.message, { isDraft: true })
+    : request.message;
   const submission = {
     file: "MERGE_MSG",
-    text: request.message + help,
+    text: proposal + help,
     source: ["merge"],
     edit,
     noVerify,
