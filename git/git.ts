@@ -79,6 +79,7 @@ import {
 } from "./methods/trees.ts";
 import { keepingStagedWork } from "./methods/abort.ts";
 import { keepResolvedSquash, undoMerge, undoPick } from "./methods/undo_merge.ts";
+import { SwitchError } from "./worktree.ts";
 
 /**
  * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
@@ -1171,11 +1172,17 @@ export class Git {
       checkSettings(context, command);
       const conflicts = () => unmergedPaths(context.repo.readIndex()).map(decodeText);
       const hadConflicts = conflicts().length > 0;
-      const followsSquash = command !== "commit" && exists(context.gitPath("SQUASH_MSG"));
+      const draft = context.gitPath("SQUASH_MSG");
+      const squashMessage = command === "commit" ? undefined : readTextIfAny(draft);
       try {
         expectSuccess(await verb(context));
       } catch (error) {
-        if (followsSquash) keepResolvedSquash(context);
+        if (squashMessage !== undefined) {
+          // A refused merge drops the message, which `continue()` and `abort()` still need.
+          const isRefused = error instanceof Exit && error.cause instanceof SwitchError;
+          if (isRefused) writeFile(draft, squashMessage);
+          keepResolvedSquash(context);
+        }
         if (!(error instanceof Exit)) throw error;
         if (error.code !== 0 && (hadConflicts || conflicts().length === 0)) throw error;
       }

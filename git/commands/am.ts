@@ -396,7 +396,7 @@ function commitStaged(job: Job): void {
     ...draftOf(job),
     parents: head === undefined ? [] : [head],
     tree: repo.updateIndex((index) => writeIndexTree(repo, index)),
-  }, { head, action: "am", signing: signingOption(o) });
+  }, { head, action: "am", signing: signingOption(o), mailed: true });
 
   if (head === undefined) cli.err("The patch made the first commit of the branch\n");
 }

@@ -75,14 +75,16 @@ const OBJECTIONS: Readonly<Record<string, (move: Move, job: Job) => boolean | un
     info && (info.isDirectory ? entries.length === 0 : !isEntry),
   "a folder has taken the place of the tracked file": ({ from: { info, entries, isEntry } }) =>
     info?.isDirectory && isEntry && !isGitlinkMode(entries[0]!.mode),
-  "there is nothing to move": ({ from, isHidden }, { cli }) =>
+  "there is nothing to move": ({ from, isHidden }, { cli, o }) =>
     from.info === undefined
       ? !isHidden
-      : from.entries.some(({ path, skipWorktree }) =>
-        !skipWorktree && !lstat(cli.repo.worktreePath(path))
-      ),
+      : !o.flag("k") && from.entries.some((entry) => isMissing(cli, entry)),
   "nothing can be moved into itself": ({ from, to }) => `${to.path}/`.startsWith(`${from.path}/`),
 };
+
+function isMissing({ repo }: Cli, { path, skipWorktree }: IndexEntry): boolean {
+  return !skipWorktree && !lstat(repo.worktreePath(path));
+}
 
 function entriesAt(index: GitIndex, path: ByteString): IndexEntry[] {
   return index.stages(path).concat(index.entries.slice(...index.range(`${path}/`)));
@@ -208,7 +210,11 @@ function acceptedMoves({ cli, o, index }: Job, verdicts: readonly Verdict[]): Mo
 }
 
 /** Moves a file or folder on disk with one rename, and lets its entries follow. */
-function moveWhole({ cli: { repo }, o, index, gate }: Job, move: Move): void {
+function moveWhole(
+  { cli: { repo }, o, index, gate }: Job,
+  move: Move,
+  entries: readonly IndexEntry[],
+): void {
   try {
     gate.move(move.from.path, move.to.path);
   } catch (error) {
@@ -216,8 +222,7 @@ function moveWhole({ cli: { repo }, o, index, gate }: Job, move: Move): void {
     die(`Cannot move '${move.from.path}': ${reason(error)}`);
   }
 
-  // An earlier move may have taken some of the entries away.
-  for (const entry of entriesAt(index, move.from.path)) {
+  for (const entry of entries) {
     const path = movedPath(move, entry);
     index.remove(entry.path);
     index.add({ ...entry, path });
@@ -226,12 +231,14 @@ function moveWhole({ cli: { repo }, o, index, gate }: Job, move: Move): void {
 }
 
 function perform(job: Job, move: Move): void {
-  const { o, index, inCone } = job;
+  const { cli, o, index, inCone } = job;
+  // An earlier move may have taken some entries away, and `-k` passes over those without a file.
+  const entries = entriesAt(index, move.from.path).filter((entry) => !isMissing(cli, entry));
   const hasSubmodule = move.from.entries.some(({ mode }) => isGitlinkMode(mode));
   const crossesCone = o.flag("sparse") && (move.from.isLeftOut || (move.hides && !hasSubmodule));
-  if (!crossesCone) return moveWhole(job, move);
+  if (!crossesCone) return moveWhole(job, move, entries);
 
-  for (const entry of entriesAt(index, move.from.path)) {
+  for (const entry of entries) {
     const path = movedPath(move, entry);
     moveAcrossCone(job, entry, path, inCone(path));
   }

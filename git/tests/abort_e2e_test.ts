@@ -200,3 +200,13 @@ testWithGit("`Git.abort()` keeps what was staged before Git's revert", async ({ 
   await (await Git.open(`${root}/up`, { env })).abort();
   assertEquals(await sh(STATUS), "A  k");
 });
+
+testWithGit("`Git.continue()` commits a squash after a refused merge", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+  await git.merge("side", { squash: true, message: "Squash" });
+  await assertRejects(() => git.merge("rival"));
+
+  await git.continue();
+  assertEquals(await sh("git -C up log -1 --format=%s"), "Squash");
+});

@@ -76,6 +76,13 @@ const SAME: Record<string, string> = {
   "merge --signoff signs off only a commit that it makes itself":
     "merge --signoff --no-commit topic~2; commit --no-edit; " +
     "merge --signoff topic; merge --signoff side; add -A; commit --no-edit",
+  "a commit of am ends neither a cherry-pick nor a merge":
+    `${MAIL_FOR_B}; cherry-pick HEAD; am ../mail; reset --hard v1; ` +
+    "merge -s ours --no-commit side; am ../mail",
+  "the parents of a root commit are an empty selection":
+    "? rev-list v1~2^@; log v1~2^@; ? show v1~2^@; ? rev-list --default HEAD v1~2^@",
+  "mv -k moves a folder in which a file is missing": "!remove d/e/z; mv d m; mv -k d m",
+  "a refused merge drops the message of a squash": "merge --squash topic; merge side; commit",
   "am refuses to start over a file added with -N":
     "format-patch -1 -o ../mail/cur topic~; !write k w; add -N k; am ../mail; am --abort",
   "apply takes the patch of a submodule that is only dirty":

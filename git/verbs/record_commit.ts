@@ -10,7 +10,7 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Commit } from "../objects/objects.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { forgetOperations } from "./merging/merge_state.ts";
+import { forgetOperations, forgetResults } from "./merging/merge_state.ts";
 import { recordResolutions, rerereEnabled, writeOpenConflicts } from "./merging/rerere.ts";
 import { type Signing, storeCommit } from "./signing.ts";
 
@@ -36,12 +36,18 @@ export function nextParents(context: Context, head: ObjectId | undefined): Objec
 /**
  * Stores a commit, moves `HEAD` to it if that is still at `head`, and ends the merge or pick that
  * was under way. `action` starts the reflog's message. A commit that was `picked` without a stop
- * ends nothing else.
+ * ends nothing else, and one that was `mailed` ends nothing.
  */
 export function recordCommit(
   context: Context,
   commit: Commit,
-  options: { head: ObjectId | undefined; action: ByteString; signing: Signing; picked?: boolean },
+  options: {
+    head: ObjectId | undefined;
+    action: ByteString;
+    signing: Signing;
+    picked?: boolean;
+    mailed?: boolean;
+  },
 ): ObjectId {
   const { refs, algorithm } = context.repo;
   const id = storeCommit(context, commit, options.signing);
@@ -56,7 +62,8 @@ export function recordCommit(
     for (const name of ["CHERRY_PICK_HEAD", "MERGE_MSG"]) removeFile(context.gitPath(name));
   } else {
     const open = recordResolutions(context);
-    forgetOperations(context);
+    if (options.mailed) forgetResults(context);
+    else forgetOperations(context);
     if (rerereEnabled(context)) writeOpenConflicts(context, open);
   }
   return id;

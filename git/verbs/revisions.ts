@@ -31,7 +31,7 @@ export interface RevArguments {
   dashes: boolean;
   /** Names as typed, in order. */
   names: { name: ByteString; id: ObjectId; negative: boolean }[];
-  /** Whether refs were asked for as a group, even one that is empty. */
+  /** Whether refs or parents were asked for as a group, even one that is empty. */
   all: boolean;
 }
 
@@ -198,7 +198,9 @@ export function parseRevs(
 ): RevArguments {
   const { clauses, tail } = resolveClauses(context, args, options);
   const clausesNamed = (name: string) => clauses.filter(({ option }) => option === name);
-  const all = clauses.some(({ option }) => MAY_SELECT_NOTHING.includes(option));
+  const all = clauses.some(({ option, selection }) =>
+    MAY_SELECT_NOTHING.includes(option) || selection?.names.length === 0
+  );
   const fallback = clausesNamed("--default")
     .map(({ value }) => value ?? die("The option --default needs a value")).at(-1);
 

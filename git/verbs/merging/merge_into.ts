@@ -147,7 +147,9 @@ function runStrategy(
     pair.new.path
   );
   if (changed.length > 0) {
-    // Git stashes the changes and puts them back, with a reset that leaves this entry.
+    // Git stashes the changes and puts them back, with a reset that leaves this entry and drops
+    // the message of a squash.
+    writeStateFiles(context, { SQUASH_MSG: undefined });
     context.repo.refs.update({
       name: "HEAD",
       newId: head,

@@ -46,6 +46,13 @@ export function forgetMerge(context: Context): void {
   for (const { path, owner } of traces(context)) if (owner === "merge") removeFile(path);
 }
 
+/** Forgets the trees and conflicts that merges have recorded, but ends no operation. */
+export function forgetResults(context: Context): void {
+  for (const name of Object.keys(OWNERS)) {
+    if (name.startsWith("AUTO_MERGE") || name === "MERGE_RR") removeFile(context.gitPath(name));
+  }
+}
+
 /** Forgets what a sequence of picks or reverts has still to do. */
 export function removeSequence(context: Context): void {
   removeTree(`${context.repo.paths.gitDir}/sequencer`);
