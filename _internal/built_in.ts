@@ -5,7 +5,7 @@ interface BuiltIns {
   "node:async_hooks": typeof import("node:async_hooks");
   "node:buffer": typeof import("node:buffer");
   "node:child_process": typeof import("node:child_process");
-  "node:cluster": typeof import("node:cluster").default;
+  "node:cluster": { readonly isWorker: boolean };
   "node:crypto": typeof import("node:crypto");
   "node:dns/promises": typeof import("node:dns/promises");
   "node:events": typeof import("node:events");
