@@ -218,7 +218,7 @@ Deno.test("`exec()`, `copy()`, `stats()`, mounts and ports work without a networ
   await assertRejects(
     () => server.copy(":/out/secret", `${SANDBOX}/stolen`),
     ContainerError,
-    "does not exist",
+    "Could not find the file /out/secret",
   );
   assertEquals((await server.stop({ timeoutMs: 0 })).code, 137);
   await server.copy(":/tmp/renamed/file", `${SANDBOX}/back`);
