@@ -107,7 +107,7 @@ function refusal(step: Case): Result {
   const merges = /^(merge|pull)/.test(line);
   const isUnborn = step.askOurs("rev-parse", "-q", "--verify", "HEAD") === "";
   const isFatal = (merges && isUnborn) || /^(reset|read-tree|cherry-pick|revert|am)/.test(line) ||
-    MERGING_CHECKOUT.test(line);
+    /^rebase --(abort|skip)/.test(line) || MERGING_CHECKOUT.test(line);
   const code = isFatal ? 128 : merges && /strategy/.test(ours.err) ? 2 : 1;
   return unchanged(step, code).from(
     step.state,
@@ -375,13 +375,6 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
     when: (step) => MERGING_CHECKOUT.test(step.line) && isSparse(step),
     ours: (step) => asGitWith(step, withoutSparsity(step)),
   },
-  "a submodule is not checked out over other files": {
-    when: ({ line, git, before }) =>
-      line.startsWith("submodule update") && git.code === 0 &&
-      has(before, /^[rw]\/lib\/\w$/, /./) &&
-      !has(before, /^[rw]\/lib\/\.git$/, /./),
-    ours: (step) => unchanged(step, 1),
-  },
   "a clean submodule outside a sparse checkout can be deinitialised": {
     when: ({ line, git, askGit }) =>
       line.startsWith("submodule deinit") &&
@@ -491,7 +484,7 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
     ours: (step) => asGitWith(step, withoutSparsity(step)),
   },
   "a stash is named after its own branch": {
-    when: ({ before }) => has(before, /modules\/lib\/HEAD$/, /^ref:/),
+    when: ({ before }) => has(before, /modules\/\w+\/HEAD$/, /^ref:/),
     ours(step) {
       const branchOf = (key: string) =>
         step.before.get(key)!.replace(/^ref: refs\/heads\/|^\w{40}$/, "") || "(no branch)";

@@ -107,10 +107,6 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
     "config merge.autoStash true; switch feature; rm -rf d/y; merge --squash side; add 'd/x'; merge origin/main",
   ],
   [
-    "a submodule is not checked out over other files",
-    "config submodule.recurse true; checkout sub; submodule update --init; r/lib: !line n 2 w1; checkout -B fix/z origin/topic; rebase --autostash sub sub2; submodule update --init",
-  ],
-  [
     "checkout -m merges with the current attributes",
     "!line a 10 w2; commit -a -m w1; !line a 10 w3; stash -u; -c 'sequence.editor=sed -Ezi \"s/pick (\\w)/fixup \\1/2\"' rebase -i --autosquash topic; !write .gitattributes 'a merge=union'; add -A; rebase --continue; stash pop; switch -m topic",
   ],
