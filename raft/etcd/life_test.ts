@@ -2,6 +2,7 @@
 // Slow: it restarts whole stores many times.
 import { assertEquals } from "@std/assert";
 import * as fs from "node:fs";
+import { untilQuiet } from "../../_internal/testing/life/growth.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { decode, encode } from "../testdata/group.ts";
 import { LOG_WORK, observeRaftDisk, openGroup, placeOf, REPLICAS } from "../tests/_test_life.ts";
@@ -191,6 +192,7 @@ lifeContract({
       const value = encode(life.text(30_000));
       for (const key of "abcdefgh") await call(members, "KV.put", { key: encode(key), value });
       await compact(members);
+      await untilQuiet(life.folder);
     },
   },
 });

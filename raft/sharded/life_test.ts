@@ -2,6 +2,7 @@
 // Slow: it restarts whole stores many times.
 import { assert } from "@std/assert";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { untilQuiet } from "../../_internal/testing/life/growth.ts";
 import { Members } from "../../_internal/testing/life/members.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { decode, encode } from "../testdata/group.ts";
@@ -205,6 +206,7 @@ lifeContract({
         await withClient(stores, (db) => db.put(key, value, { ttlMs: HOUR_MS }));
         await life.clock.advance(HOUR_MS);
       }
+      await untilQuiet(life.folder);
     },
   },
 });

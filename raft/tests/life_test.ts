@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: it restarts whole stores many times.
+import { untilQuiet } from "../../_internal/testing/life/growth.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import * as raft from "../mod.ts";
 import { decode, encode } from "../testdata/group.ts";
@@ -87,6 +88,7 @@ function subjectOf(count) {
     steady: {
       async overwrites(members, life) {
         for (let index = 0; index < 8; index++) await put(members, life, `k${index}`);
+        await untilQuiet(life.folder);
       },
     },
   };

@@ -11,6 +11,12 @@ type Usage = Record<"bytes" | "files" | "descriptors", number>;
 /** Steady growth would triple a figure between the first third of the rounds and the last. */
 const MAX_GROWTH = 1.6;
 const SLACK: Usage = { bytes: 4_096, files: 4, descriptors: 4 };
+/**
+ * These lists of files grow until they are written anew: the manifest at 1 MiB, and the inventory
+ * at 8,192 short lines. No run here is that long, so their own tests check it.
+ */
+const FILE_LIST = /\b(MANIFEST-\d+|INVENTORY)$/;
+const MAX_FILE_LIST_BYTES = 2 ** 20;
 const PAUSE_MS = 25;
 /** Some stores write a little all the time. */
 const MAX_PAUSES = 20;
@@ -34,13 +40,14 @@ function usageOf(folder: string): Usage {
   let bytes = 0;
   for (const name of names) {
     const stats = fs.lstatSync(join(folder, name), { throwIfNoEntry: false });
-    if (stats?.isFile()) bytes += stats.size;
+    if (!stats?.isFile()) continue;
+    if (!FILE_LIST.test(name) || stats.size > MAX_FILE_LIST_BYTES) bytes += stats.size;
   }
   return { bytes, files: names.length, descriptors: openFiles(folder).length };
 }
 
 /** Lets checkpoints and compactions catch up, since a backlog of them looks like growth. */
-async function untilQuiet(folder: string): Promise<void> {
+export async function untilQuiet(folder: string): Promise<void> {
   for (let pause = 0; pause < MAX_PAUSES; pause++) {
     const { bytes } = usageOf(folder);
     await sleep(PAUSE_MS);
@@ -59,8 +66,7 @@ export async function assertLevel<Store, Model>(
     await using store = await subject.open(life);
     for (let round = 0; round < roundsPerRun; round++) {
       await subject.steady[life.workload!]!(store, life, usages.length);
-      if (subject.settle) await subject.settle(store, life);
-      else await untilQuiet(life.folder);
+      await subject.settle?.(store, life);
       usages.push(usageOf(life.folder));
     }
   }
