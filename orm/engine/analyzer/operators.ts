@@ -252,6 +252,23 @@ function pairFields(left: Expr, right: Expr, position?: number): [Expr, Expr][] 
   return left.args.map((arg, i) => [arg, right.args[i]!]);
 }
 
+/** Whether an index on `key` might be searched for `bound`. */
+function mayBeIndexed(key: Expr, bound: Expr): boolean {
+  const others = freeReferences(bound);
+  return !isObservable(key) &&
+    freeReferences(key).some(({ relation, level }) =>
+      !relation || !others.some((other) => other.relation === relation && other.level === level)
+    );
+}
+
+/** Whether fields have stable calls, and repeating them would not let an index find the rows. */
+function repeatsCallsInVain(pairs: [Expr, Expr][]): boolean {
+  if (!pairs.flat().some(isObservable)) return false;
+
+  const [left, right] = pairs[0]!;
+  return !mayBeIndexed(left, right) && !mayBeIndexed(right, left);
+}
+
 /** A binary operator, which compares two row constructors field by field. */
 export function binary(
   scope: Scope,
@@ -286,18 +303,19 @@ export function binary(
   }
   const last = compare(operator, pairs.pop()!);
   const tie = (pair: Expr[]): Expr => ({ ...compare(`${qualifier}=`, pair), isUncharged: true });
-  if (!scope.trace && [left, right].some(isVolatile)) {
+  if (!scope.trace && ([left, right].some(isVolatile) || repeatsCallsInVain(pairs))) {
     // Each field is computed at most once, and only if those before it are equal.
     const decide = (pair: Expr[], rest: Expr): Expr => (
       {
         kind: "case",
         type: t.bool,
-        args: [tie(pair), rest, compare(operator, pair)],
+        args: [tie(pair), rest, { ...compare(operator, pair), isUncharged: true }],
       }
     );
-    return pairs.reduceRight(
+    return pairs.reduceRight<Expr>(
       (rest, [a, b]) => sharing(scope, a, (a) => sharing(scope, b, (b) => decide([a, b], rest))),
-      last,
+      // PostgreSQL also charges for the constant fields, which are folded away here.
+      { ...last, chargedFields: left.args.length },
     );
   }
   return pairs.reduceRight(

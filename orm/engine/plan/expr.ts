@@ -40,6 +40,8 @@ export type Expr =
       policyLevel: number;
       /** Whether it repeats the operands of a neighbor, so that PostgreSQL has no cost for it. */
       isUncharged: true;
+      /** For the last comparison of two rows, the number of fields whose cost it carries. */
+      chargedFields: number;
     }
   >
   & (
@@ -66,6 +68,8 @@ export type Expr =
       mode: "exists" | "scalar" | "array" | "any" | "all";
       plan: Plan;
       source: Query;
+      /** Whether PostgreSQL joins it to the rows of its filter, even if it reads none of them. */
+      isSemiJoin?: boolean;
     }
   );
 export type Slot = Of<Expr, "slot">;

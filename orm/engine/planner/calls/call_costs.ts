@@ -3,6 +3,7 @@
 import { SYSTEM_COLUMNS } from "../../analyzer/system_columns.ts";
 import type { Routine } from "../../catalog/objects.ts";
 import { baseType, type Expr, sameExpr, unchanged } from "../../plan/expr.ts";
+import { isObservable } from "../../plan/observable.ts";
 import { expressionsOf, isCorrelated, type Plan } from "../../plan/plan.ts";
 import { taskOf } from "../../state/wait.ts";
 import type { Of } from "../../syntax/ast.ts";
@@ -89,6 +90,8 @@ function searchCost(planner: Planner, left: Expr, list: Expr): CostRange {
     return { min: isFoldable(list, "param") ? 0 : UNKNOWN_LIST_COST, max: UNKNOWN_LIST_COST };
   }
   if (isFoldable(list, "param")) return { min: ofConstants, max: length / 2 };
+  // An IN with such calls is already split into its comparisons.
+  if (isObservable(left) || isObservable(list)) return exactly(length / 2);
 
   // IN makes a comparison for each item that reads a column, and computes its left side for each.
   return { min: ofConstants, max: length * (1 + costRangeOf(planner, left).max) };
@@ -173,6 +176,7 @@ export function costRangeOf(planner: Planner, expr: Expr): CostRange {
   const cost = sum([
     expr.kind === "call" ? callCost(planner, expr) : FREE,
     expr.kind === "subquery" ? subqueryCost(planner, expr) : FREE,
+    expr.chargedFields ? exactly(expr.chargedFields - 1) : FREE,
     ...expr.args.map((arg) => costRangeOf(planner, arg)),
   ]);
   // A plan for the values of the parameters has computed it already, and a generic plan has not.

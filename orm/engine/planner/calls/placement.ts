@@ -109,6 +109,7 @@ export class Placement {
       (condition) =>
         hasCalls && !(hasEffects && (isMerged(plan) || plan.kind === "hash")) &&
         !callsVolatile(condition) && !inOrder.includes(condition) &&
+        !(condition.kind === "subquery" && condition.isSemiJoin) &&
         !(plan.kind === "aggregate" && runsSubquery(condition)) &&
         !readsAny(condition, outputs),
     );

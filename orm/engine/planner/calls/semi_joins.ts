@@ -66,11 +66,12 @@ export function withOuterTests(planner: Planner, condition: Expr, rows: Plan): E
   if (plan.kind !== "project" || !isMerged(plan)) {
     if (test!.kind !== "and" || !isCorrelated(plan) || !isVolatile(plan)) return [condition];
 
+    const [local, joining] = partition(conjuncts(test), (part) => readsOnly(part, outputsOf(plan)));
     // As the conditions of a join, the comparisons end at the first that is not true.
-    const tests = inTestOrder(planner, conjuncts(test)).map((part): Expr => (
+    const tests = inTestOrder(planner, joining).map((part): Expr => (
       { kind: "coalesce", type: bool, args: [part, constant(bool, false)] }
     ));
-    return [{ ...condition, args: [junction("and", tests)] }];
+    return [{ ...condition, plan: filter(plan, local), args: [junction("and", tests)] }];
   }
 
   const source = plan.inputs[0]!;
@@ -83,9 +84,14 @@ export function withOuterTests(planner: Planner, condition: Expr, rows: Plan): E
     remaining.some((part) => readsAny(part, [plan.slots[i]!])) ? expr : constant(expr.type, null)
   );
 
+  const list = { ...plan, exprs, inputs: [hasWhere ? filter(source.inputs[0]!, kept) : source] };
+
+  // A join that compares no columns of its two sides needs only the first inner row that passes.
+  const isUnlinked = isVolatile(list) && !remaining.some((part) => readsAny(part, outer));
   return [...moved, ...compared.map((part) => inlined(part, plan)), {
     ...condition,
-    plan: { ...plan, exprs, inputs: [hasWhere ? filter(source.inputs[0]!, kept) : source] },
-    args: [remaining.length > 0 ? junction("and", remaining) : TRUE],
+    isSemiJoin: isUnlinked,
+    plan: isUnlinked ? filter(list, remaining) : list,
+    args: [isUnlinked || remaining.length === 0 ? TRUE : junction("and", remaining)],
   }];
 }

@@ -63,6 +63,9 @@ function revealsNothing(test: Expr): boolean {
 }
 
 function stageOf(planner: Planner, condition: Expr, isUnderPolicies: boolean): number {
+  const isSemiJoin = condition.kind === "subquery" && condition.isSemiJoin;
+  if (isSemiJoin && condition.policyLevel === undefined) return AS_JOIN;
+
   if (!callsVolatile(condition) && outerSlots(condition).length === 0) {
     // A policy is tested for each row, even if it reads none of its columns.
     return condition.policyLevel === undefined ? BEFORE_ROWS : 0;
