@@ -6,6 +6,8 @@ export interface Relay extends AsyncDisposable {
   readonly port: number;
   /** Stops reading from the server, on all connections from now on. */
   stall(): void;
+  /** Lets later connections pass only so many bytes in all, and resolves when it holds back more. */
+  holdAfter(bytes: number): Promise<void>;
   /** Cuts all connections, and those that follow. */
   cut(): void;
 }
@@ -14,6 +16,7 @@ export interface Relay extends AsyncDisposable {
 export async function startRelay(target: number | (() => number | undefined)): Promise<Relay> {
   const pairs: [client: Socket, server: Socket][] = [];
   let state: "open" | "stalled" | "cut" = "open";
+  let forward = (from: Socket, to: Socket): unknown => from.pipe(to);
   const listener = createServer((client) => {
     const port = typeof target === "number" ? target : target();
     if (state === "cut" || port === undefined) return void client.destroy();
@@ -21,8 +24,8 @@ export async function startRelay(target: number | (() => number | undefined)): P
     pairs.push([client, server]);
     for (const socket of [client, server]) socket.on("error", () => {});
     if (typeof target !== "number") server.on("close", () => client.end());
-    client.pipe(server);
-    if (state === "open") server.pipe(client);
+    forward(client, server);
+    if (state === "open") forward(server, client);
   }).listen(0, "127.0.0.1");
   await once(listener, "listening");
   const cut = () => {
@@ -34,6 +37,17 @@ export async function startRelay(target: number | (() => number | undefined)): P
     stall() {
       state = "stalled";
       for (const [client, server] of pairs) server.unpipe(client).pause();
+    },
+    holdAfter(bytes) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      let left = bytes;
+      forward = (from, to) =>
+        from.on("data", (chunk: Uint8Array) => {
+          if (left > 0) to.write(chunk.subarray(0, left));
+          left -= chunk.length;
+          if (left < 0) resolve();
+        });
+      return promise;
     },
     cut,
     async [Symbol.asyncDispose]() {

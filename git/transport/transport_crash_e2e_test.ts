@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomFractions } from "../../_internal/testing/random.ts";
+import { startRelay } from "../../_internal/testing/relay.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
@@ -10,6 +11,10 @@ import { findUnconnected } from "./connectivity.ts";
 import { createGitHost } from "./host.ts";
 
 const COMMITS = IS_SOAK ? 600 : 60;
+/** More than both sides say before the pack. */
+const NEGOTIATION_BYTES = 3_000;
+/** Less than a commit takes in a pack, with its tree and files. */
+const COMMIT_BYTES = 150;
 
 function start(cwd: string, ...args: string[]): Deno.ChildProcess {
   return new Deno.Command(Deno.execPath(), {
@@ -41,15 +46,41 @@ function configuration(): string[] {
 }
 
 /** Ends a program without a chance to clean up, after some time. */
-async function killAfter(child: Deno.ChildProcess, delayMs: number): Promise<boolean> {
+async function killAfter(child: Deno.ChildProcess, delayMs: number): Promise<void> {
   const timer = setTimeout(() => {
     try {
       child.kill("SIGKILL");
     } catch { /* It was faster. */ }
   }, delayMs);
-  const [status] = await Promise.all([child.status, child.stdout.cancel()]);
+  await Promise.all([child.status, child.stdout.cancel()]);
   clearTimeout(timer);
-  return status.signal === "SIGKILL";
+}
+
+/**
+ * Starts a transfer with a host, and kills one side. An odd seed does so inside the pack, however
+ * busy the machine is. An even one does so after a share of the usual time, to reach the later steps.
+ */
+async function killDuringTransfer(
+  { url, seed, usualMs }: { url: string; seed: number; usualMs: number },
+  begin: (url: string) => { victim: Deno.ChildProcess; ended: Promise<unknown> },
+): Promise<void> {
+  const share = randomFractions(seed)();
+  if (seed % 2 === 0) {
+    const { victim, ended } = begin(url);
+    await Promise.all([killAfter(victim, usualMs * (0.3 + 0.7 * share)), ended]);
+    return;
+  }
+
+  await using relay = await startRelay(Number(new URL(url).port));
+  const held = relay.holdAfter(NEGOTIATION_BYTES + Math.floor(share * COMMITS * COMMIT_BYTES));
+  const { victim, ended } = begin(`http://127.0.0.1:${relay.port}`);
+  const isInPack = await Promise.race([held.then(() => true), ended.then(() => false)]);
+
+  // The receiver gets a moment to store its part.
+  await killAfter(victim, 200);
+  relay.cut();
+  await ended;
+  assert(isInPack, `seed ${seed}: the transfer ended before the kill`);
 }
 
 /** Every ref leads to objects that are all there; nothing that counts is damaged. */
@@ -89,40 +120,43 @@ ifAllowed.test("a client that is killed while it fetches or pushes leaves both s
   await using server = listen(createGitHost({ root }));
   try {
     makeRepository(`${root}/source.git`, { commits: COMMITS, files: 12 });
-    const url = `${server.url}/source.git`;
     // A clone that already has something of its own.
     const own = makeRepository(`${root}/first`, { commits: 3, seed: 99, branch: "refs/heads/own" });
-    const fetchArgs = ["fetch", "-q", url, "+refs/heads/*:refs/remotes/origin/*"];
+    const fetchArgs = (
+      url = server.url,
+    ) => ["fetch", "-q", `${url}/source.git`, "+refs/heads/*:refs/remotes/origin/*"];
     makeRepository(`${root}/first-target.git`, { commits: 2, seed: 50 });
-    const pushTo = (name: string): string[] => [
+    const pushTo = (name: string, url = server.url): string[] => [
       "push",
       "-q",
-      `${server.url}/${name}`,
+      `${url}/${name}`,
       "master:refs/heads/new",
     ];
     let fetchMs = 700, pushMs = 700;
     if (IS_SOAK) {
       await copy(`${root}/first`, `${root}/trial`);
-      fetchMs = await timed(start(`${root}/trial`, ...fetchArgs));
+      fetchMs = await timed(start(`${root}/trial`, ...fetchArgs()));
       await copy(`${root}/first-target.git`, `${root}/trial-target.git`);
       pushMs = await timed(start(`${root}/source.git`, ...pushTo("trial-target.git")));
     }
     for (const seed of drawSeeds([7])) {
-      const next = randomFractions(seed);
       const context = `seed ${seed}`;
       await copy(`${root}/first`, `${root}/copy`);
-      await killAfter(start(`${root}/copy`, ...fetchArgs), fetchMs * (0.4 + 0.6 * next()));
+      await killDuringTransfer({ url: server.url, seed, usualMs: fetchMs }, (url) => {
+        const victim = start(`${root}/copy`, ...fetchArgs(url));
+        return { victim, ended: victim.status };
+      });
       await assertSound(`${root}/copy`, context);
       await copy(`${root}/first-target.git`, `${root}/target.git`);
-      await killAfter(
-        start(`${root}/source.git`, ...pushTo("target.git")),
-        pushMs * (0.4 + 0.6 * next()),
-      );
+      await killDuringTransfer({ url: server.url, seed, usualMs: pushMs }, (url) => {
+        const victim = start(`${root}/source.git`, ...pushTo("target.git", url));
+        return { victim, ended: victim.status };
+      });
       await assertSound(`${root}/target.git`, context);
-      if (IS_SHORT_FORM || seed % 4 === 0) {
+      if (IS_SHORT_FORM || seed % 3 === 0) {
         // What was left does not stand in the way.
         removeLocks(`${root}/copy`);
-        assertEquals((await ourGitHere(`${root}/copy`, ...fetchArgs)).code, 0, context);
+        assertEquals((await ourGitHere(`${root}/copy`, ...fetchArgs())).code, 0, context);
         assertEquals((await ourGitHere(`${root}/source.git`, ...pushTo("target.git"))).code, 0);
         await assertSound(`${root}/copy`, context);
         await assertSound(`${root}/target.git`, context);
@@ -149,16 +183,15 @@ ifAllowed.test("a host that is killed during a push is sound, and gc removes wha
       said += new TextDecoder().decode(value);
     }
     reader.releaseLock();
-    return { child, url: /http:\/\/[^/]+\//.exec(said)![0] };
+    return { child, url: /http:\/\/[^/]+/.exec(said)![0] };
   };
   try {
-    makeRepository(`${root}/source.git`, { commits: COMMITS, files: 12 });
     const kept = makeRepository(`${root}/target.git`, { commits: 2, seed: 50 });
-    using source = Repository.open(`${root}/source.git`);
     const { openTransport, PushSession } = await import("../mod.ts");
     const push = async (url: string, name: string): Promise<number> => {
+      using source = Repository.open(`${root}/source.git`);
       const started = performance.now();
-      const session = await PushSession.open(openTransport(`${url}target.git`));
+      const session = await PushSession.open(openTransport(`${url}/target.git`));
       await session.push(source, [{
         name: `refs/heads/${name}`,
         oldId: source.algorithm.zero,
@@ -167,13 +200,18 @@ ifAllowed.test("a host that is killed during a push is sound, and gc removes wha
       await session.close();
       return performance.now() - started;
     };
-    let usualMs = 300;
+    let usualMs = 2_000;
     for (const seed of drawSeeds([11])) {
       const context = `seed ${seed}`;
+      // A history that an earlier push has delivered would need no pack.
+      makeRepository(`${root}/source.git`, { commits: COMMITS, files: 12, seed });
       const { child, url } = await serving();
-      const pushed = push(url, `n${seed}`).then((took) => void (usualMs = took), () => {});
-      await killAfter(child, usualMs * (0.2 + 0.8 * randomFractions(seed)()));
-      await pushed;
+      await killDuringTransfer({ url, seed, usualMs }, (url) => ({
+        victim: child,
+        ended: push(url, `n${seed}`).then((took) => void (usualMs = took), () => {}),
+      }));
+      await Deno.remove(`${root}/source.git`, { recursive: true });
+
       await assertSound(`${root}/target.git`, context);
       removeLocks(`${root}/target.git`);
     }
