@@ -33,6 +33,22 @@ export class Wire implements Disposable {
   }
 }
 
+/** Sends bytes on a connection of their own, and returns all that the server says before it ends. */
+export async function answerTo(server: { port: number }, bytes: Uint8Array): Promise<string> {
+  using wire = await Wire.to(server);
+  await wire.raw(bytes);
+  // After a protocol error, the server may have closed first.
+  await wire.conn.closeWrite().catch(() => {});
+
+  const buffer = new Uint8Array(4_096);
+  let answer = "";
+  for (;;) {
+    const count = await wire.conn.read(buffer).catch(() => null);
+    if (count === null) return answer;
+    answer += String.fromCharCode(...buffer.subarray(0, count));
+  }
+}
+
 /** The text of an error reply. */
 export const message = (reply: RespValue): string =>
   reply instanceof RespErrorReply ? reply.message : `no error: ${String(reply)}`;

@@ -1,9 +1,11 @@
 /** What hostile and careless clients do: the server stays small, answers others, and never fails itself. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { concat } from "@std/bytes";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { answerTo } from "./_test_wire.ts";
 import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
 
@@ -313,22 +315,22 @@ ifAllowed.test("every command answers random arguments, and none fails in the se
 async function sendDamagedRequests(seed: number): Promise<void> {
   await using server = await RedisServer.start({ port: 0 });
   const random = randomIntegers(seed);
+  let answers = "";
   for (let round = 0; round < 30; round++) {
-    using wire = await Wire.to(server.port);
     const parts: Uint8Array[] = [];
     for (let i = 0; i < 12; i++) {
       const bytes = encodeRequest(["SET", "k".repeat(random(20)), "\x00".repeat(random(90))]);
       for (let n = random(3); n > 0; n--) bytes[random(bytes.length)] = random(256);
       parts.push(bytes.subarray(0, random(5) === 0 ? random(bytes.length) : bytes.length));
     }
-    for (const part of parts) {
-      try {
-        await wire.raw(part);
-      } catch {
-        break;
-      }
-    }
+    answers += await answerTo(server, concat(parts));
   }
+  assert(!answers.includes("internal error"), `seed ${seed}: ${answers}`);
+  if (IS_SHORT_FORM) {
+    assertStringIncludes(answers, "+OK");
+    assertStringIncludes(answers, "Protocol error");
+  }
+
   using wire = await Wire.to(server.port);
   assertEquals(await wire.call("PING"), "PONG", `seed ${seed}`);
 }

@@ -14,7 +14,7 @@ import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { encodeRequest, RespErrorReply, type RespPush, type RespValue } from "./resp.ts";
-import { message, Wire } from "./_test_wire.ts";
+import { answerTo, message, Wire } from "./_test_wire.ts";
 
 Deno.test("`RedisServer` answers the session of the transcript", async () => {
   await using server = await RedisServer.start({ port: 0 });
@@ -446,13 +446,19 @@ Deno.test("random bytes are answered with an error or nothing, and the server li
   for (const seed of drawSeeds(1)) {
     await using server = await RedisServer.start({ port: 0 });
     const random = randomFractions(seed);
+    let answers = "";
     for (let round = 0; round < 60; round++) {
-      using wire = await Wire.to(server);
       const alphabet = "*$+-:\r\n0123456789abSETGET \"'\\\x00\xff";
       let text = random() < 0.5 ? "*" : "";
       for (let i = 0; i < 60; i++) text += alphabet[Math.floor(random() * alphabet.length)];
-      await wire.raw(Uint8Array.from(text, (char) => char.charCodeAt(0)));
+      answers += await answerTo(server, Uint8Array.from(text, (char) => char.charCodeAt(0)));
     }
+    assert(!answers.includes("internal error"), `seed ${seed}: ${answers}`);
+    if (IS_SHORT_FORM) {
+      assertStringIncludes(answers, "Protocol error");
+      assertStringIncludes(answers, "unknown command");
+    }
+
     using wire = await Wire.to(server);
     assertEquals(await wire.call("PING"), "PONG", `seed ${seed}`);
   }

@@ -1,8 +1,8 @@
 /** Bad input and too much of it: the connection or call at fault ends with a reason, others go on. */
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RpcClient, RpcError, type RpcLogEntry, RpcServer, type RpcServerOptions } from "../mod.ts";
 
@@ -123,6 +123,9 @@ ifAllowed.test("random frames end a connection or get an error, and harm no othe
     }
     assertEquals(await rpc.client.call("Echo.same", [seed]), seed);
     assertEquals(rpc.server.stats().connections, 1);
+
+    const reasons = new Set(rpc.log.map(({ error }) => String(error).replaceAll(/\d+/g, "")));
+    if (IS_SHORT_FORM) assertGreater(reasons.size, 3, [...reasons].join("\n"));
   }
 });
 

@@ -1,9 +1,15 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertGreater,
+  assertInstanceOf,
+  assertRejects,
+  assertThrows,
+} from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
-import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { QpackDecoder } from "./_qpack_decoder.ts";
 import { encodeSection } from "./_qpack_encoder.ts";
 import { STATIC_TABLE } from "./_qpack_static_table.ts";
@@ -71,6 +77,7 @@ Deno.test("`QpackDecoder` refuses what is invalid with the protocol's code", () 
 });
 
 Deno.test("`encodeSection()` round-trips, and damaged sections throw only `Http3Error` (seeded)", () => {
+  let refused = 0;
   for (const seed of drawSeeds([9_204])) {
     const pick = randomIntegers(seed);
     const text = () =>
@@ -88,7 +95,9 @@ Deno.test("`encodeSection()` round-trips, and damaged sections throw only `Http3
         make().decode(0, sink.view());
       } catch (error) {
         assertInstanceOf(error, Http3Error, `round ${round}`);
+        refused++;
       }
     }
   }
+  if (IS_SHORT_FORM) assertGreater(refused, 30);
 });
