@@ -9,7 +9,7 @@ import { looksBinary } from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["diff3"] },
@@ -40,6 +40,12 @@ function versionAt(cli: Cli, name: ByteString, label: ByteString = name): Versio
   return { label, text: kind === "text" ? data : undefined, description: `${name} is ${kind}` };
 }
 
+/** Returns the last of some rival options. The `--no-` form of any of them cancels all. */
+function choiceOf<T extends string>(o: Options, names: T[]): T | undefined {
+  const isCancelled = o.forward(...names).at(-1)?.startsWith("--no-");
+  return isCancelled ? undefined : o.lastOf(...names);
+}
+
 /** `git merge-file` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, USAGE);
@@ -56,16 +62,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
 
   const defaultStyle = cli.findRepository() ? conflictStyle(cli) : "merge";
+  const choosesStyle = o.given("diff3") || o.given("zdiff3");
   const result = mergeFile(base.text, ours.text, theirs.text, {
     labels: { ours: ours.label, base: base.label, theirs: theirs.label },
-    style: o.flag("zdiff3") ? "zdiff3" : o.flag("diff3") ? "diff3" : defaultStyle,
-    favor: o.flag("ours")
-      ? "ours"
-      : o.flag("theirs")
-      ? "theirs"
-      : o.flag("union")
-      ? "union"
-      : undefined,
+    style: choiceOf(o, ["diff3", "zdiff3"]) ?? (choosesStyle ? "merge" : defaultStyle),
+    favor: choiceOf(o, ["ours", "theirs", "union"]),
     agreement: "text",
     ...(o.given("marker-size") ? { markerSize: Number(o.text("marker-size")) } : {}),
   });
