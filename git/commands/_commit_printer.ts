@@ -76,6 +76,8 @@ export interface CommitPrinterOptions extends ChangeOptions {
   noCommitId?: boolean;
   /** Marks of `--left-right` and `--boundary`. */
   mark?: (id: ObjectId) => string;
+  /** The value of `%m`. */
+  formatMark?: (id: ObjectId) => string;
   children?: ReadonlyMap<ObjectId, readonly ObjectId[]>;
   mail?: MailSettings | undefined;
   /** The ref through which a commit was found (`--source`). */
@@ -416,7 +418,7 @@ export class CommitPrinter {
       columns: terminalColumns(this.#cli),
       graphWidth: this.graph?.marginColumns ?? 0,
       ...(this.#settings.expandTabs === undefined ? {} : { expandTabs: this.#settings.expandTabs }),
-      mark: this.#options.mark?.(commit.id) || ">",
+      mark: this.#options.formatMark?.(commit.id) ?? ">",
       color: this.#colors.on,
       autoColor: (kind) => kind === "commit" ? this.#colors.diff("commit") : this.#colors.reset,
       reflog,

@@ -19,7 +19,14 @@ import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, type LogSettings, parseLogOptions, reflogFilter } from "./_log_options.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
-import { boundaryCommits, childrenOf, leftSide, singleCommitFilter, walkHistory } from "./_walk.ts";
+import {
+  boundaryCommits,
+  childrenOf,
+  formatMarks,
+  leftSide,
+  singleCommitFilter,
+  walkHistory,
+} from "./_walk.ts";
 import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 /** Draws commits with the history beside them. */
@@ -144,6 +151,7 @@ export function printHistory(
     mergesOnly,
     showRoot: settings.showRoot ?? true,
     mark,
+    formatMark: formatMarks(cli, revs, settings, mark),
     ...settings.children && { children: childrenOf(cli, revs, settings, pathspec) },
     ...(source === undefined ? {} : { source }),
     ...(follow ? { follow: pathspec?.selectors[0]?.rooted ?? "" } : {}),

@@ -52,6 +52,27 @@ export function leftSide(cli: Cli, revs: RevArguments): Set<ObjectId> {
   return out;
 }
 
+/**
+ * Returns the value of `%m` for each commit. Unlike the `mark` before a commit's ID, it tells the
+ * sides apart without `--left-right`, and stays the same in a graph.
+ */
+export function formatMarks(
+  cli: Cli,
+  revs: RevArguments,
+  { format = "" }: LogSettings,
+  mark: (id: ObjectId) => string,
+): (id: ObjectId) => string {
+  const needsSides = revs.symmetric !== undefined && /%[-+ ]?m/.test(format);
+  const left = needsSides ? leftSide(cli, revs) : undefined;
+
+  return (id) => {
+    const sign = mark(id);
+    if (sign === "o") return "-";
+    if (sign !== "" && sign !== "+") return sign;
+    return left?.has(id) ? "<" : ">";
+  };
+}
+
 /** A walk, and what it found out about commits. */
 export interface HistoryWalk {
   commits: Iterable<WalkedCommit>;

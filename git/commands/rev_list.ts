@@ -20,7 +20,7 @@ import { commitFilter, Decorations, type LogSettings, parseLogOptions } from "./
 import { CommitPrinter, outputEncoding } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { showGraph } from "./_show_log.ts";
-import { boundaryCommits, childrenOf, leftSide, walkHistory } from "./_walk.ts";
+import { boundaryCommits, childrenOf, formatMarks, leftSide, walkHistory } from "./_walk.ts";
 import { reencodeCommit } from "../encoding.ts";
 import { warnOfIgnored } from "./_ignored_log_options.ts";
 
@@ -130,7 +130,8 @@ function usageLine(sizeBytes: number, { diskUsage }: LogSettings): ByteString {
 /** One part of a commit's text. */
 type Cell = (commit: WalkedCommit) => ByteString;
 
-function messageCell(cli: Cli, { settings, abbreviate }: Query, { mark }: Listing): Cell {
+function messageCell(cli: Cli, { revs, settings, abbreviate }: Query, { mark }: Listing): Cell {
+  const formatMark = formatMarks(cli, revs, settings, mark);
   const plain = new LogColors(cli, false);
   const decorations = new Decorations(cli, settings);
   const encoding = outputEncoding(cli, settings.encoding);
@@ -151,7 +152,7 @@ function messageCell(cli: Cli, { settings, abbreviate }: Query, { mark }: Listin
       date: dateMode(cli, settings.date),
       decorate: (id, form) =>
         form === "bare" ? decorations.text(id, plain, "", ", ", "") : decorations.text(id, plain),
-      mark: mark(id) || ">",
+      mark: formatMark(id),
     });
     return text === "" && dropsEmpty ? "" : text + ending;
   };
@@ -196,6 +197,7 @@ function drawGraph(
     diff: false,
     showRoot: false,
     mark,
+    formatMark: formatMarks(cli, revs, settings, mark),
     ...settings.children ? { children: childrenOf(cli, revs, settings, pathspec) } : {},
   });
   showGraph(tree, [...commits], settings, mark, (commit) => tree.show(commit));
