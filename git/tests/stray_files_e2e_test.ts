@@ -11,6 +11,16 @@ testWithGit("`stash pop` changes nothing while the index is locked", async ({ ro
   }
 });
 
+testWithGit("`stash push` changes nothing while the index is locked", async ({ root, sh }) => {
+  await sh("cd up; echo edit > a; git add a; echo new > b; touch .git/index.lock");
+  for (const git of [realGit, ourGitHere]) {
+    for (const option of ["--include-untracked", "--staged"]) {
+      assertNotEquals((await git(`${root}/up`, "stash", "push", option)).code, 0);
+      assertEquals(await sh("cd up; cat a b; git stash list"), "edit\nnew");
+    }
+  }
+});
+
 for (const file of [".DS_Store", "a"]) {
   testWithGit(`\`submodule update\` treats a stray ${file} as Git does`, async ({ sh, ours }) => {
     await sh(`git init -q top; cd top; git -c protocol.file.allow=always submodule add ../up sm

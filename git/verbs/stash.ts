@@ -156,7 +156,11 @@ export function pushStash(
     ? `Saved working directory as '${made.message}'`
     : "No local changes to save";
 
-  if (made) storeStash(context, made.id, made.message);
+  if (made) {
+    // A locked index must stop the command before it stores the stash or removes a file.
+    context.repo.lockIndex().rollback();
+    storeStash(context, made.id, made.message);
+  }
   if (!options.quiet) context.out(`${summary}\n`);
   if (made) selection.takeOut(commitLinks(context.repo.objects, made.id).parents[1]!);
   return made !== undefined;
