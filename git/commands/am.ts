@@ -17,7 +17,7 @@ import type { IndexEntry } from "../index_file.ts";
 import { type MailedPatch, parseMail, splitMailbox } from "../mail.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, parseSignature } from "../objects/objects.ts";
-import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../status.ts";
+import { diffTreeIndex, writeIndexTree } from "../status.ts";
 import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
@@ -40,7 +40,14 @@ import {
 import { applyText, treesOfPatch } from "./apply.ts";
 import { readMailboxes } from "./mailsplit.ts";
 import { MailQueue } from "./patching/mail_queue.ts";
-import { findBlocked, withoutBlocked, writeBeside } from "./patching/obstacles.ts";
+import {
+  findBlocked,
+  findEdited,
+  findExposed,
+  storeCopy,
+  withoutBlocked,
+  writeBeside,
+} from "./patching/obstacles.ts";
 import { encodingHeader } from "../verbs/commit_encoding.ts";
 
 const USAGE =
@@ -320,21 +327,13 @@ function stageMerge(
   const merge = withoutDeletedBases(mergeTrees(repo.objects, before, ours, after, settings));
   const diverged = diffTrees(repo.objects, ours, before).filter(({ status }) => status !== "D");
 
-  // A file that has to be merged must be unedited, even if the merge leaves it as it is.
-  const changes = [
-    diverged,
-    diffTrees(repo.objects, before, after),
-    diffTrees(repo.objects, ours, after),
-  ]
-    .map((pairs) => new Set(pairs.map((pair) => pair.new.path)));
-  const edited = merge.tree === ours &&
-    diffIndexWorktree(repo, repo.readIndex()).find(({ status, new: { path } }) =>
-      status !== "D" && changes.every((paths) => paths.has(path))
-    );
-  if (edited) return misfit(job, `Cannot merge ${edited.new.path}: it has local changes`);
+  const trees = { before, after, ours, merged: merge.tree };
+  const edited = findEdited(repo, trees);
+  if (edited !== undefined) return misfit(job, `Cannot merge ${edited}: it has local changes`);
 
+  const exposed = findExposed(repo, trees, merge);
   const blocked = repo.updateIndex((index) => {
-    const blocked = findBlocked(repo, index, { before, after, ours, merged: merge.tree });
+    const blocked = findBlocked(repo, index, trees);
     const rest = withoutBlocked(repo, index, merge, blocked);
     if (sparesIgnored) {
       switchTree(repo, index, ours, rest.tree, { overwriteIgnored: false, dry: true });
@@ -342,6 +341,7 @@ function stageMerge(
     applyMerge(cli, index, ours, rest);
     return blocked;
   });
+  for (const path of exposed) storeCopy(cli, path);
   for (const file of blocked) writeBeside(cli, repo.readIndex(), file, labels[file.side]);
 
   say(job, [

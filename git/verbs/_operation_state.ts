@@ -35,8 +35,14 @@ function stateFile(context: Context, name: string): ByteString | undefined {
   return readTextIfAny(`${context.repo.paths.gitDir}/${name}`)?.replace(/[ \t\r\n]+$/, "");
 }
 
+/** The folder of a rebase's state. Git's apply backend uses that of `am`. */
+function rebaseFolder(context: Context): string {
+  const isApplying = stateFile(context, "rebase-apply/rebasing") !== undefined;
+  return isApplying ? "rebase-apply" : "rebase-merge";
+}
+
 function isRebasing(context: Context): boolean {
-  return isDirectory(`${context.repo.paths.gitDir}/rebase-merge`);
+  return isDirectory(`${context.repo.paths.gitDir}/${rebaseFolder(context)}`);
 }
 
 function isInteractive(context: Context): boolean {
@@ -50,7 +56,7 @@ function shortened(context: Context, word: ByteString): ByteString {
 }
 
 function rebaseTarget(context: Context): ByteString {
-  return shortened(context, stateFile(context, "rebase-merge/onto") ?? "");
+  return shortened(context, stateFile(context, `${rebaseFolder(context)}/onto`) ?? "");
 }
 
 /** The landmark by which a detached HEAD is described. */
@@ -206,8 +212,10 @@ const merge: Detector = (context, { unmerged }) => {
 /** Describes a rebase in one way, with each piece of advice that applies at the moment. */
 const rebase: Detector = (context, { unmerged, dirty, amend }) => {
   if (!isRebasing(context)) return undefined;
-  const isMidStep = unmerged || stateFile(context, "MERGE_MSG") !== undefined;
-  const branch = shortened(context, stateFile(context, "rebase-merge/head-name") ?? "HEAD");
+  const isMidStep = unmerged || stateFile(context, "MERGE_MSG") !== undefined ||
+    rebaseFolder(context) === "rebase-apply";
+  const headName = stateFile(context, `${rebaseFolder(context)}/head-name`);
+  const branch = shortened(context, headName ?? "HEAD");
   const state = isMidStep ? "is in the middle of a step" : "has paused";
 
   const [goOn, ...retreats] = waysOut("rebase", unmerged ? AFTER_CONFLICTS : "to go on");

@@ -83,6 +83,9 @@ const TODO_HELP =
 
 function openRebase(context: Context): RebaseFolder {
   context.demandWorkTree();
+  if (exists(context.gitPath("rebase-apply/rebasing"))) {
+    die("Cannot take over a rebase of Git's apply backend; continue or abort it with Git");
+  }
   if (exists(context.gitPath("rebase-apply"))) {
     die("Cannot rebase: an earlier 'git am' is unfinished");
   }

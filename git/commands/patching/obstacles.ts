@@ -27,11 +27,49 @@ export interface BlockedFile extends TreeFile {
   readonly side: "ours" | "theirs";
 }
 
+/** The trees before and after the patch, of the branch, and of their merge. */
+type Trees = Record<"before" | "after" | "ours" | "merged", ObjectId>;
+
+function changedPaths(repo: Repository, from: ObjectId, to: ObjectId): Set<ByteString> {
+  return new Set(diffTrees(repo.objects, from, to).map((pair) => pair.new.path));
+}
+
+/**
+ * Returns an edited file that the two sides have changed differently, and that the merge leaves as
+ * it is. Writing the merge would not notice that edit.
+ */
+export function findEdited(repo: Repository, trees: Trees): ByteString | undefined {
+  const index = repo.readIndex();
+  const gate = new WorktreeGate(repo, FORCE.none, index);
+  const diverged = changedPaths(repo, trees.ours, trees.before);
+  const disputed = changedPaths(repo, trees.ours, trees.after);
+  const written = changedPaths(repo, trees.ours, trees.merged);
+
+  return [...changedPaths(repo, trees.before, trees.after)].find((path) => {
+    if (!diverged.has(path) || !disputed.has(path) || written.has(path)) return false;
+    const entry = index.get(path);
+    return entry !== undefined && !isGitlinkMode(entry.mode) && gate.hasEdits(entry);
+  });
+}
+
+/** Returns the edited or untracked paths that get a conflict without being written. */
+export function findExposed(repo: Repository, trees: Trees, merge: MergeTreesResult): ByteString[] {
+  const index = repo.readIndex();
+  const gate = new WorktreeGate(repo, FORCE.none, index);
+  const written = changedPaths(repo, trees.ours, trees.merged);
+
+  return merge.conflicts.map(({ path }) => path).filter((path) => {
+    if (written.has(path) || gate.fileAbove(path) !== undefined) return false;
+    const entry = index.get(path);
+    return entry === undefined || gate.hasEdits(entry);
+  });
+}
+
 /** Returns the files of `merged` that must go beside their paths. */
 export function findBlocked(
   repo: Repository,
   index: GitIndex,
-  trees: Record<"before" | "after" | "ours" | "merged", ObjectId>,
+  trees: Trees,
 ): BlockedFile[] {
   const gate = new WorktreeGate(repo, FORCE.none, index);
   const changes = diffTrees(repo.objects, trees.ours, trees.merged);
@@ -78,6 +116,16 @@ export function withoutBlocked(
   return { ...merge, tree: writeFilesTree(repo, files), conflicts, clean: false };
 }
 
+/** Stores the user's file at a path in conflict, since giving up the patch resets that path. */
+export function storeCopy(context: Context, path: ByteString): void {
+  const { repo } = context;
+  const full = repo.worktreePath(path);
+  if (!lstat(full)?.isFile) return;
+
+  const copy = context.abbrev(repo.objects.write("blob", readFileIfAny(full)!));
+  context.warn(`--skip and --abort discard your '${path}'. To get it back: git show ${copy}`);
+}
+
 /** Writes a blocked file under a free name, and tells the user. */
 export function writeBeside(
   context: Context,
@@ -94,12 +142,7 @@ export function writeBeside(
     return;
   }
 
-  // The path is in conflict now, so giving up the patch resets it.
-  const full = repo.worktreePath(path);
-  if (lstat(full)?.isFile) {
-    const copy = context.abbrev(repo.objects.write("blob", readFileIfAny(full)!));
-    context.warn(`--skip and --abort discard your '${path}'. To get it back: git show ${copy}`);
-  }
+  storeCopy(context, path);
 
   const stem = `${path}~${label.replaceAll("/", "_")}`;
   const isTaken = (name: ByteString) => index.hasPath(name) || lstat(repo.worktreePath(name));
