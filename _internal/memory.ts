@@ -39,6 +39,25 @@ export function heapUsedBytes(): number {
     : v8()?.getHeapStatistics().used_heap_size ?? 0;
 }
 
+let loadedSemiSpaceMib: number | undefined;
+
+/** Returns the value of `--max-semi-space-size`, or 0. Deno hides V8's flags from a program. */
+function semiSpaceFlagMib(): number {
+  const { process } = globalThis;
+  if ("deno" in process.versions) return 0;
+
+  const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
+  const matches = [...flags.matchAll(/--max[-_]semi[-_]space[-_]size=(\d+)/g)];
+  return Number(matches.at(-1)?.[1] ?? 0);
+}
+
+function defaultYoungMib(): number {
+  const { versions } = globalThis.process;
+  const major = parseInt(versions.node);
+  if ("deno" in versions || major >= 26) return 96;
+  return major >= 24 ? 192 : 48;
+}
+
 /**
  * Returns the size at which V8 aborts: that of the old generation, as `--max-old-space-size` sets it.
  * V8 reports only its sum with the young generation, whose size depends on the runtime.
@@ -47,12 +66,13 @@ export function heapLimitBytes(): number {
   if (IS_BUN) return Math.min(BUN_HEAP_BYTES, builtIn("node:os")!.totalmem() / 2);
   const totalBytes = v8()?.getHeapStatistics().heap_size_limit;
   if (totalBytes === undefined) return Infinity;
-  const youngMib = "deno" in globalThis.process.versions
-    ? 96
-    : parseInt(globalThis.process.versions.v8) >= 13
-    ? 192
-    : 48;
-  return Math.max(totalBytes - youngMib * MIB, totalBytes / 4);
+
+  // The young generation takes three semi-spaces, each rounded up to a power of two.
+  const semiSpaceMib = loadedSemiSpaceMib ??= semiSpaceFlagMib();
+  const youngBytes = 3 * 2 ** Math.ceil(Math.log2(semiSpaceMib)) * MIB;
+  if (semiSpaceMib > 0 && youngBytes < totalBytes) return totalBytes - youngBytes;
+
+  return Math.max(totalBytes - defaultYoungMib() * MIB, totalBytes / 4);
 }
 
 /** Values from this size on do not fit into the gaps of V8's pages, which hold 256 KiB each. */
