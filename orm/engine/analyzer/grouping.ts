@@ -67,7 +67,7 @@ export class Grouping {
     });
   }
 
-  plan(input: Plan): Plan {
+  plan(input: Plan, hasGroupBy: boolean): Plan {
     const calls = this.#scope.level.aggregates.map((one) => ({
       ...one,
       directArgs: one.directArgs.map((arg) => this.apply(arg)),
@@ -81,6 +81,7 @@ export class Grouping {
       slots,
       keys: this.#keys,
       sets: this.#sets,
+      hasGroupingSets: this.#sets.length > 1 || (hasGroupBy && this.#keys.length === 0),
       calls,
     };
   }

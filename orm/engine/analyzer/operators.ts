@@ -318,14 +318,13 @@ export function binary(
       { ...last, chargedFields: left.args.length },
     );
   }
-  return pairs.reduceRight(
-    (rest, pair) =>
-      junction("or", [
-        compare(qualifier + symbol[0], pair),
-        junction("and", [tie(pair), rest]),
-      ]),
-    last,
-  );
+
+  const hasCalls = !scope.trace && [left, right].some(isObservable);
+  return pairs.reduceRight((rest, pair): Expr => {
+    const onTie = junction("and", [tie(pair), rest]);
+    const either = junction("or", [compare(qualifier + symbol[0], pair), onTie]);
+    return hasCalls ? { ...either, comparesRows: true } : either;
+  }, last);
 }
 
 export function not(arg: Expr): Expr {

@@ -179,7 +179,7 @@ function group(targets: TargetList, node: Select, input: Plan, having: Expr | un
   }
   for (const one of windowCalls) one.filter &&= grouping.apply(one.filter);
   const conditions = conjuncts(having && grouping.apply(having));
-  return filter(grouping.plan(expanded), conditions);
+  return filter(grouping.plan(expanded, node.groupingSets !== undefined), conditions);
 }
 
 function applyWindows({ level }: Scope, input: Plan): Plan {

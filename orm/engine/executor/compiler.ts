@@ -47,6 +47,8 @@ export class Compiler extends CodeBuilder {
   /** Whether the code may run more than once in an execution. */
   isRepeated = false;
   readonly rescans: Rescans = new Rescans(() => `x.memos[${this.#memos++}]`);
+  /** The variables of the expressions that the operator being compiled computes once. */
+  readonly #keptValues = new Map<Expr, Code>();
   #memos = 0;
 
   constructor(readonly scope: Scope<ExecutorContext>) {
@@ -61,7 +63,19 @@ export class Compiler extends CodeBuilder {
   }
 
   expr(expr: Expr): Code {
-    return this.withTemporaries(() => compileExpr(this, expr));
+    const code = this.withTemporaries(() => compileExpr(this, expr));
+    const kept = this.#keptValues.get(expr);
+    return kept ? `(${kept} !== undefined ? ${kept} : ${kept} = ${code})` : code;
+  }
+
+  /** Builds an operator that computes each of `values` at most once after it is opened. */
+  keeping(values: readonly Expr[], build: () => Operator): Operator {
+    for (const value of values) this.#keptValues.set(value, this.local());
+    const forget = values.map((value) => `${this.#keptValues.get(value)} = undefined;`);
+
+    const operator = build();
+    for (const value of values) this.#keptValues.delete(value);
+    return { ...operator, open: forget.join("") + operator.open };
   }
 
   /** An array of the values of expressions and slots. */

@@ -9,6 +9,7 @@ import {
 import { evaluate, isConstant } from "../planner/folding.ts";
 import { freeSlots, isVolatile } from "../plan/plan.ts";
 import { isObservable } from "../plan/observable.ts";
+import { withSharedFields } from "../plan/row_comparisons.ts";
 import { taskOf } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
@@ -143,7 +144,7 @@ export function compileTest(c: Compiler, expr: Expr): Code {
   if (expr.kind === "subquery" && expr.mode === "any" && isObservable(expr.args[0]!)) {
     return `${c.withTemporaries(() => compileSubquery(c, expr, true))} === true`;
   }
-  if (expr.kind !== "or") return `${c.expr(expr)} === true`;
+  if (expr.kind !== "or" || expr.comparesRows) return `${c.expr(expr)} === true`;
 
   const arms = expr.args.map((arm) =>
     goesOnAfterNull(c, arm, expr.policyLevel !== undefined)
@@ -154,6 +155,8 @@ export function compileTest(c: Compiler, expr: Expr): Code {
 }
 
 export function compileExpr(c: Compiler, expr: Expr): Code {
+  if (expr.comparesRows) return c.expr(withSharedFields(c.scope, expr));
+
   const { args } = expr;
   switch (expr.kind) {
     case "const":

@@ -1,6 +1,7 @@
 import type { Expr } from "../plan/expr.ts";
 import { evaluate } from "../planner/folding.ts";
-import { isPartitionScan, isVolatile, keyExprs, type Plan } from "../plan/plan.ts";
+import { isPartitionScan, isVolatile, keyExprs, pathConditions, type Plan } from "../plan/plan.ts";
+import { stableBounds } from "../plan/row_comparisons.ts";
 import { taskOf } from "../state/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -64,7 +65,11 @@ function gate(c: Compiler, { inputs, conditions }: Of<Plan, "filter">): Operator
 }
 
 function filter(c: Compiler, { inputs: [input], conditions }: Of<Plan, "filter">): Operator {
-  if (input!.kind === "scan") return tableScan(c, input!, conditions);
+  if (input?.kind === "scan") {
+    const bounds = stableBounds(pathConditions(input) ?? [], input.slots);
+    return c.keeping(bounds, () => tableScan(c, input, conditions));
+  }
+
   const test = c.test(conditions);
   return filtered(c.plan(input!), test);
 }

@@ -13,7 +13,7 @@ import {
   unfoldedParts,
 } from "../planner/folding.ts";
 import { findsOneRow } from "../planner/indexes.ts";
-import { hoistSharedPolicies } from "../planner/policy_joins.ts";
+import { withImpliedValues } from "../planner/policy_values.ts";
 import { withoutUnusedJoins } from "../planner/unused_joins.ts";
 import { type Task, taskOf } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
@@ -96,10 +96,11 @@ export class CompiledQuery {
     c.optimizer.hasClientParameters = !scope.analysis.lifted;
 
     const { hasPolicies } = scope.analysis;
-    if (hasPolicies) hoistSharedPolicies(naive);
-    const plan = hasPolicies
-      ? withoutUnusedJoins(c.optimizer, naive, exprs.flatMap(freeSlots))
-      : naive;
+    let plan = naive;
+    if (hasPolicies) {
+      plan = withoutUnusedJoins(c.optimizer, plan, exprs.flatMap(freeSlots));
+      plan = withImpliedValues(c.optimizer, plan);
+    }
     const operands = hasPolicies ? estimatedOperands(c.optimizer, plan, exprs) : [];
     this.plan = c.optimizer.optimize(plan);
     const listNodes = listNodesOf(this.plan);

@@ -42,6 +42,8 @@ export type Expr =
       isUncharged: true;
       /** For the last comparison of two rows, the number of fields whose cost it carries. */
       chargedFields: number;
+      /** For an OR, whether it spells out a comparison of rows whose fields have stable calls. */
+      comparesRows: true;
     }
   >
   & (
@@ -70,6 +72,10 @@ export type Expr =
       source: Query;
       /** Whether PostgreSQL joins it to the rows of its filter, even if it reads none of them. */
       isSemiJoin?: boolean;
+      /** Whether the planner uses it in several conditions, for which it runs once. */
+      isShared?: boolean;
+      /** For IN, the value that the other conditions of its query demand of both sides. */
+      onlyMatch?: Expr | undefined;
     }
   );
 export type Slot = Of<Expr, "slot">;

@@ -162,7 +162,8 @@ export type Plan =
     | { kind: "functions"; calls: SetCall[]; inSelectList?: boolean }
     // A gate tests its conditions once, before it opens its input.
     | { kind: "filter"; conditions: Expr[]; isGate?: boolean }
-    | { kind: "project"; exprs: Expr[]; keepsInput?: boolean }
+    // With `isEarly`, it stays below the joins above it.
+    | { kind: "project"; exprs: Expr[]; keepsInput?: boolean; isEarly?: boolean }
     // Opens its second input for each row of the first. `isOfList` marks a comma in FROM.
     | { kind: "join"; type: JoinType; conditions: Expr[]; isOfList?: boolean }
     // Its first input ascends by the probes, and its second by the keys.
@@ -183,6 +184,8 @@ export type Plan =
       expectedGroups?: number;
       keys: Expr[];
       sets: number[][];
+      /** Whether GROUP BY has several sets, or only the empty one. */
+      hasGroupingSets?: boolean;
       calls: AggregateCall[];
     }
     | { kind: "window" } & WindowGroup

@@ -1,5 +1,6 @@
 // To estimate a condition such as `org = current_setting('app.org')::uuid`, PostgreSQL computes its
 // stable operand while it plans. An error there fails the statement whether or not a row is tested.
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import {
   comparisons,
   conjuncts,
@@ -17,16 +18,21 @@ import {
   isVolatile,
   outputsOf,
   type Plan,
-  SINGLE_ROW,
 } from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
-import { inlined, isJoined, withMatchesOnly } from "./calls/mod.ts";
+import { inlined, isJoined } from "./calls/mod.ts";
 import { factor, isNeverTrue, readsAny } from "./conditions.ts";
+import { equatedBy } from "./equivalence_classes.ts";
 import { isFoldable, listNodesOf, plannedExprs } from "./folding.ts";
 import type { Planner } from "./planner.ts";
-import { isDenied } from "./policy_joins.ts";
 import { constantSlots, neededInputs, subqueriesOf } from "./removable.ts";
-import { fateIfUnused, isFlattened, remainingInputs, scannedTable } from "./unused_joins.ts";
+import {
+  fateIfUnused,
+  isFlattened,
+  joinsTables,
+  remainingInputs,
+  scannedTable,
+} from "./unused_joins.ts";
 
 const COMPARISON = /^(?:=|<>|[<>]=?|IS DISTINCT)(?: ANY| ALL)?$/;
 
@@ -67,54 +73,16 @@ function hasRival(test: Expr, tests: readonly Expr[]): boolean {
     tests.some((other) => columnOf(other) === column && !sameExpr(other, test));
 }
 
-/** The expression inside a subquery such as `(SELECT tenant())`, or else the value itself. */
-function unwrapped(planner: Planner, value: Expr): Expr {
-  if (value.kind !== "subquery" || value.mode !== "scalar") return value;
-
-  const { plan, args: [output] } = value;
-  const isBare = plan.kind === "project" && plan.inputs[0] === SINGLE_ROW;
-  return isBare ? planner.foldStored(inlined(output!, plan)) : value;
+function comparesValues(test: Expr): boolean {
+  return test.kind === "call" && test.id === "=" && freeSlots(test).length === 0;
 }
 
-/** Two values that one column must equal are compared with each other before any row is read. */
-function comparedValues(planner: Planner, tests: readonly Expr[], column: number): Expr[] {
-  const values = tests.flatMap(comparisons)
-    .filter(({ left, operator }) =>
-      operator === "=" && left.kind === "slot" && left.slot === column
-    )
-    .map(({ right }) => unwrapped(planner, right))
-    .filter((value) => freeSlots(value).length === 0 && !isVolatile(value));
-  if (values.length < 2) return [];
-
-  // Of more than two, only the first comparison is sure to be made.
-  const pivot = values.find((value) => isFoldable(value, "param")) ?? values.at(-1)!;
-  const other = values.find((value) => !sameExpr(value, pivot));
-  return other ? [other, pivot].filter(isStableValue) : [];
-}
-
-function readsOneSource(plan: Plan): boolean {
-  const inputs = remainingInputs(plan);
-  return inputs.length < 2 && !isDenied(plan) && inputs.every(readsOneSource);
-}
-
-/** The nodes of a query's own joins, IN among them, that no outer join can replace by NULLs. */
-function innerNodes(plan: Plan): Plan[] {
-  if (!isFlattened(plan) || plan.kind === "fullJoin") return [];
-
-  const inputs = plan.kind === "join" && plan.type === "left" ? [plan.inputs[0]!] : plan.inputs;
-  const lists = expressionsOf(plan)
-    .filter((test) => plan.kind === "filter" && test.policyLevel === undefined && isJoined(test))
-    .flatMap((test) => test.kind === "subquery" ? [test.plan] : []);
-  return [plan, ...inputs.concat(lists).flatMap(innerNodes)];
-}
-
-/** The nodes whose conditions without columns are tested before a statement reads any row. */
-function startingNodes(plan: Plan): Plan[] {
-  if (isDenied(plan)) return [];
-  if (plan.kind === "modify") return startingNodes(withMatchesOnly(plan).inputs[0]!);
-
-  const isAboveJoins = ["project", "aggregate", "sort", "distinct"].includes(plan.kind);
-  return isAboveJoins ? startingNodes(plan.inputs[0]!) : innerNodes(plan);
+/** Whether a gate compares the value of an equality with another, which is estimated instead. */
+function isComparedFirst(test: Expr, testsAbove: readonly Expr[]): boolean {
+  const compared = testsAbove
+    .filter(comparesValues)
+    .map(({ args }) => args[0]);
+  return equatedBy(test).some((side) => compared.some((value) => sameExpr(value, side)));
 }
 
 /** Whether it equates a column with a constant or a parameter. */
@@ -214,19 +182,15 @@ class OperandSearch {
   /** The slots of the common tables that planned nodes read. */
   readonly #commonTables: Set<number>;
   readonly #mayNeverRun: boolean;
-  readonly #hasOneSource: boolean;
-  readonly #startingNodes: Plan[];
+  readonly #emptiness = new Map<Plan, boolean>();
 
   constructor(planner: Planner, root: Plan, outer?: OperandSearch) {
     this.#planner = planner;
     this.#constants = constantSlots(root).concat(outer ? outer.#constants : []);
     this.#lists = listNodesOf(root.kind === "modify" ? root.inputs[0]! : root);
     this.#commonTables = outer ? outer.#commonTables : new Set();
-    this.#hasOneSource = readsOneSource(root);
     this.#mayNeverRun = outer !== undefined || this.#hasEmptyPart(root) ||
       hasZeroLimit(planner, root);
-    if (outer) this.#startingNodes = outer.#startingNodes;
-    else this.#startingNodes = this.#mayNeverRun ? [] : startingNodes(root);
   }
 
   /** `above` are the expressions that read the plan's rows; `testsAbove` also filter them. */
@@ -237,8 +201,12 @@ class OperandSearch {
       .map((expr) => this.#planner.foldStored(expr));
     const tests = "conditions" in plan ? computed.flatMap(conjuncts).flatMap(factor) : [];
 
+    const inSubqueries = (expr: Expr) => {
+      const isOfQuery = plan.kind === "filter" && expr.policyLevel === undefined && isJoined(expr);
+      return this.#inSubqueries(expr, isOfQuery ? testsAbove.filter(comparesValues) : []);
+    };
     const operands = this.#inTests(plan, tests, testsAbove)
-      .concat(this.#keptExpressions(plan, computed).flatMap((expr) => this.#inSubqueries(expr)));
+      .concat(this.#keptExpressions(plan, computed).flatMap(inSubqueries));
     if (plan.kind === "cteScan") this.#commonTables.add(plan.source.slot);
 
     const readers = this.#mayBeEmpty(plan) ? above : [...above, ...computed];
@@ -254,27 +222,22 @@ class OperandSearch {
   }
 
   #inTests(plan: Plan, tests: readonly Expr[], testsAbove: readonly Expr[]): Expr[] {
-    if (plan.kind !== "filter" || this.#hasEmptyPart(plan)) return [];
+    if (plan.kind !== "filter" || !tests.some(hasStableCall) || this.#hasEmptyPart(plan)) return [];
     if (mayContradict(this.#planner, plan, [...tests, ...testsAbove])) return [];
 
     // A rival above only puts the error off until the query starts to run.
     const rivals = this.#mayNeverRun ? [...tests, ...testsAbove.filter(fixesValue)] : tests;
-    const estimated = tests.filter((test) => !hasRival(test, rivals))
+    const isEstimated = (test: Expr) => !isComparedFirst(test, testsAbove);
+    return tests.filter((test) => isEstimated(test) && !hasRival(test, rivals.filter(isEstimated)))
       .flatMap((test) => operandsIn(test, outputsOf(plan)));
-    const isOnlySource = this.#hasOneSource && !this.#mayNeverRun;
-    if (!isOnlySource && !this.#startingNodes.includes(plan)) return estimated;
-
-    return estimated.concat(
-      outputsOf(plan).flatMap((column) => comparedValues(this.#planner, tests, column)),
-    );
   }
 
-  #inSubqueries(expr: Expr): Expr[] {
+  #inSubqueries(expr: Expr, testsAbove: Expr[] = []): Expr[] {
     if (!hasSubquery(expr) || mayLoseArguments(expr, this.#constants)) return [];
     if (expr.kind !== "subquery") return expr.args.flatMap((arg) => this.#inSubqueries(arg));
 
     const search = new OperandSearch(this.#planner, expr.plan, this);
-    return search.inPlan(expr.plan, expr.mode === "exists" ? [] : expr.args);
+    return search.inPlan(expr.plan, expr.mode === "exists" ? [] : expr.args, testsAbove);
   }
 
   /** The subqueries of a table's policies are planned even if the table is then left out. */
@@ -342,6 +305,13 @@ class OperandSearch {
   }
 
   #mayBeEmpty(plan: Plan): boolean {
+    return getOrInsert(this.#emptiness, plan, () => this.#hasDecidedTest(plan));
+  }
+
+  #hasDecidedTest(plan: Plan): boolean {
+    // The tables of a join are estimated before the values of their columns are compared.
+    if (plan.kind === "filter" && plan.isGate && joinsTables(plan)) return false;
+
     // Version 15 still estimates the other policies of a table for which one is false.
     const goesOn = this.#planner.backend.version < 16 && plan.inputs[0]?.kind === "scan";
     return "conditions" in plan &&
@@ -357,8 +327,21 @@ class OperandSearch {
   }
 }
 
+/** Whether a filter at any depth may have a stable call, once its functions are inlined. */
+function mayHaveOperands(plan: Plan): boolean {
+  const isCandidate = (part: Expr) =>
+    part.kind === "subquery"
+      ? mayHaveOperands(part.plan)
+      : plan.kind === "filter" && part.kind === "call" && part.volatility !== undefined;
+  const unused = plan.kind === "modify" ? plan.unusedChecks ?? [] : [];
+  return plan.inputs.some(mayHaveOperands) ||
+    expressionsOf(plan).concat(unused).some((expr) => contains(expr, isCandidate));
+}
+
 /** The operands that any plan of PostgreSQL computes, if no parameter is NULL. */
 export function estimatedOperands(planner: Planner, root: Plan, outputs: readonly Expr[]): Expr[] {
+  if (!mayHaveOperands(root)) return [];
+
   const operands = new OperandSearch(planner, root).inPlan(root, outputs);
   return operands.filter((expr, i) => !operands.slice(0, i).some((seen) => sameExpr(seen, expr)));
 }

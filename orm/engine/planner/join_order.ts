@@ -62,8 +62,14 @@ export class JoinOrder {
     }));
   }
 
-  best(): JoinStep[] {
+  /** `singleRow` is an operand to start with, for whose row the other is read once. */
+  best(singleRow?: Plan): JoinStep[] {
     if (!this.planner.enabled("join_reordering")) return this.#from(0);
+    if (singleRow && this.#runs === 1) {
+      const start = this.#vertices.findIndex(({ operand }) => operand.plan === singleRow);
+      return this.#from(start).map((step) => ({ ...step, method: "rescan" }));
+    }
+
     const rowsOf = (i: number) => this.#vertices[i]!.operand.rows;
     const starts = [...this.#vertices.keys()].filter((i) => this.#vertices[i]!.needs.length === 0);
     if (starts.length > MIN_STARTS) {

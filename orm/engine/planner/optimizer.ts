@@ -49,7 +49,12 @@ import { CallRewriter, FunctionInliner, inTestOrder, needsGuard } from "./calls/
 import { withLateColumns } from "./late_columns.ts";
 import { checkFullJoins, isKeylessFullJoin } from "./full_joins.ts";
 import { inCallOrder, pairsFunctions } from "./function_pairs.ts";
-import { skippedIfDenied, withImpliedEqualities } from "./policy_joins.ts";
+import {
+  partitionGuards,
+  skippedIfDenied,
+  startingOperand,
+  withFixedLists,
+} from "./policy_joins.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -241,7 +246,7 @@ export class Optimizer implements Planner {
     const skipped = skippedIfDenied(plan);
     if (skipped) return skipped;
     if (plan.kind !== "filter" || plan.isGate) return plan;
-    return withImpliedEqualities(plan, (rest) => this.#joinLists(rest));
+    return withFixedLists(plan, (rest) => this.#joinLists(rest));
   }
 
   #joinLists(plan: Of<Plan, "filter">): Plan {
@@ -372,7 +377,7 @@ export class Optimizer implements Planner {
 
   /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
   #restrict(plan: Plan, conditions: Expr[]): Plan {
-    const guards = outerGuards(plan, conditions);
+    const guards = outerGuards(plan, conditions).concat(partitionGuards(this, plan, conditions));
     if (guards.length > 0) {
       const rest = conditions.filter((test) => !guards.includes(test));
       return gate(this.#restrict(plan, rest), guards);
@@ -492,7 +497,7 @@ export class Optimizer implements Planner {
       (condition) => isCostly(condition) && !isJoinKey(condition, operands, stable),
     );
 
-    const steps = new JoinOrder(this, operands, cheap).best();
+    const steps = new JoinOrder(this, operands, cheap).best(startingOperand(this, operands));
     const costlyByStep = Map.groupBy(costly, (condition) => bestStepFor(condition, steps));
 
     let plan: Plan | undefined;

@@ -7,6 +7,7 @@ import { callsVolatile } from "../plan/observable.ts";
 import { runsSubquery } from "./conditions.ts";
 import { isRoutine } from "../catalog/objects.ts";
 import { int8 } from "../types/mod.ts";
+import { MAX_SMALL_ROWS } from "./statistics.ts";
 import { isComputable } from "./folding.ts";
 import { inIndexOrder } from "./indexes.ts";
 import type { Planner } from "./planner.ts";
@@ -125,16 +126,17 @@ function extremeRow(
 }
 
 /**
- * Whether it is a ROLLUP with volatile arguments that PostgreSQL cannot hash. A reader that stops
- * early must not cause the calls of later groups.
+ * Whether it is a ROLLUP that PostgreSQL cannot hash, and a reader that stops early could tell: by
+ * the calls of later groups, or by the order of a few rows.
  */
-function isStepwiseRollup(plan: Of<Plan, "aggregate">): boolean {
+function isStepwiseRollup(planner: Planner, plan: Of<Plan, "aggregate">): boolean {
   const { sets, keys, calls } = plan;
   const isRollup = sets.length > 1 &&
     sets.every((set, i) => set.length === keys.length - i && set.every((key, at) => key === at));
   return isRollup && !keys.some((key) => callsVolatile(key) || runsSubquery(key)) &&
     calls.some((call) => call.distinct || call.order.length > 0) &&
-    calls.some(({ args, order }) => args.concat(keyExprs(order)).some(isVolatile));
+    (calls.some(({ args, order }) => args.concat(keyExprs(order)).some(isVolatile)) ||
+      planner.estimates.rows(plan.inputs[0]!) <= MAX_SMALL_ROWS);
 }
 
 export function grouped(planner: Planner, plan: Of<Plan, "aggregate">): Plan {
@@ -143,7 +145,8 @@ export function grouped(planner: Planner, plan: Of<Plan, "aggregate">): Plan {
   const { sets, inputs } = plan, keys = groupingKeys(plan);
   const isSortable = sets.length === 1 && keys.length > 0 &&
     !keys.some(isVolatile);
-  const isSorted = (isSortable && !prefersHashing(planner, plan)) || isStepwiseRollup(plan);
+  const isSorted = (isSortable && !prefersHashing(planner, plan)) ||
+    isStepwiseRollup(planner, plan);
   if (!isSorted) return plan;
 
   const input = ordered(planner, inputs[0]!, ascending(keys));

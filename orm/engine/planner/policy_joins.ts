@@ -1,21 +1,25 @@
 // What a join can conclude from the policies of one table before it reads another, whose own
 // policies may fail.
-import { comparisons, constant, contains, type Expr, sameExpr } from "../plan/expr.ts";
+import { constant, type Expr } from "../plan/expr.ts";
 import {
-  expressionsOf,
   filter,
   freeSlots,
   gate,
+  isCorrelated,
+  isPartitionScan,
   isSecurityBarrier,
   isVolatile,
   outputsOf,
   type Plan,
 } from "../plan/plan.ts";
 import type { Of } from "../syntax/ast.ts";
-import { bool, hasOwnOrder } from "../types/mod.ts";
-import { inlined, isJoined, withMatchesOnly } from "./calls/mod.ts";
-import { hashKeys, isNeverTrue, isPolicyWithValue, partition } from "./conditions.ts";
-import { subqueriesOf } from "./removable.ts";
+import { bool, int8 } from "../types/mod.ts";
+import { withMatchesOnly } from "./calls/mod.ts";
+import { hashKeys, isNeverTrue, isPolicyWithValue, readsAny } from "./conditions.ts";
+import { bestPath, findsOneRow } from "./indexes.ts";
+import type { Planner } from "./planner.ts";
+import { partitionKeys } from "./pruning.ts";
+import { pushThrough } from "./pushdown.ts";
 
 const FALSE = constant(bool, false);
 
@@ -48,86 +52,71 @@ export function skippedIfDenied(plan: Plan): Plan | undefined {
   return isJoin && isDenied(plan) ? gate(plan, [FALSE]) : undefined;
 }
 
-function isPolicyWithoutColumns(test: Expr): boolean {
-  return test.policyLevel !== undefined && test.kind !== "const" &&
-    !contains(test, ({ kind }) => kind === "slot" || kind === "subquery");
+/** The policies that read no column, which PostgreSQL tests before it scans a partition. */
+export function partitionGuards(planner: Planner, plan: Plan, conditions: Expr[]): Expr[] {
+  if (!isPartitionScan(plan) || plan.inputs.length === 0 || conditions.some(isNeverTrue)) return [];
+
+  const guards = conditions.filter((test) =>
+    test.policyLevel !== undefined && freeSlots(test).length === 0 && !isVolatile(test)
+  );
+  // A value that chooses the partition is computed even earlier.
+  const keys = partitionKeys(planner, plan).flatMap(freeSlots);
+  const choosesPartition = (test: Expr) => isPolicyWithValue(test) && readsAny(test, keys);
+  return conditions.some(choosesPartition) ? [] : guards;
+}
+
+/** Whether a policy in a plan has a value that is computed only at its first use. */
+export function hasLazyValue(plan: Plan): boolean {
+  const isLazy = (test: Expr) =>
+    isPolicyWithValue(test) ||
+    (isList(test) && test.policyLevel === undefined && hasLazyValue(test.plan));
+  return plan.inputs.some(hasLazyValue) || (plan.kind === "filter" && plan.conditions.some(isLazy));
+}
+
+function readsByKey(planner: Planner, plan: Plan, tests: Expr[] = []): boolean {
+  if (plan.kind === "scan") return findsOneRow(bestPath(planner, plan, tests));
+  if (plan.inputs.length !== 1 || plan.kind === "functions") return false;
+
+  const below = plan.kind === "filter"
+    ? tests.concat(plan.conditions)
+    : pushThrough(plan, tests).pushed[0];
+  return readsByKey(planner, plan.inputs[0]!, below);
+}
+
+/** Of two joined tables, PostgreSQL starts with one that its policies limit to a single row. */
+export function startingOperand(planner: Planner, operands: Plan[]): Plan | undefined {
+  if (operands.length !== 2 || !operands.some(hasLazyValue)) return undefined;
+  if (operands.some((operand) => isCorrelated(operand) || isVolatile(operand))) return undefined;
+  return operands.find((operand) => readsByKey(planner, operand));
+}
+
+function firstRow(rows: Plan): Plan {
+  const bounds = { count: constant(int8, 1), offset: constant(int8, 0), ties: undefined };
+  return { kind: "limit", inputs: [rows], slots: [], ...bounds };
 }
 
 /**
- * PostgreSQL may test a policy first if it reads no row and two tables of an inner join share it.
- * This takes such conditions out of the order of policies, in place.
+ * If both sides of `a IN (SELECT b …)` must equal one value, the list is read only once a row has
+ * that value, and only up to its first match. `rewrite` gets the rest of the filter.
  */
-export function hoistSharedPolicies(given: Plan, earlier: Expr[] = []): void {
-  const plan = given.kind === "modify" ? withMatchesOnly(given) : given;
-  const policies = plan.kind === "filter" ? plan.conditions.filter(isPolicyWithoutColumns) : [];
-  for (const policy of policies) {
-    const twin = earlier.find((other) => sameExpr(other, policy));
-    if (twin === undefined) continue;
-    twin.policyLevel = undefined;
-    policy.policyLevel = undefined;
-  }
-  earlier.push(...policies);
-
-  for (const [i, input] of plan.inputs.entries()) {
-    const isNullable = plan.kind === "fullJoin" ||
-      (plan.kind === "join" && plan.type === "left" && i > 0);
-    hoistSharedPolicies(input, isNullable ? [] : earlier);
-  }
-  for (const expr of expressionsOf(plan)) {
-    for (const subquery of subqueriesOf(expr)) {
-      hoistSharedPolicies(
-        subquery,
-        expr.policyLevel === undefined && isJoined(expr) ? earlier : [],
-      );
-    }
-  }
-}
-
-function isComputedOnce(value: Expr): boolean {
-  return (value.kind === "const" || value.kind === "subquery") && !isVolatile(value) &&
-    freeSlots(value).length === 0;
-}
-
-/** The value that one policy demands of a column, if a second policy may fail. */
-function demandedValue(rows: Plan, column: Expr): Expr | undefined {
-  const input = rows.inputs[0]!;
-  if (column.kind !== "slot" || hasOwnOrder(column)) return undefined;
-  if (rows.kind === "project") return demandedValue(input, inlined(column, rows));
-  if (isSecurityBarrier(rows) && input.kind === "filter") return demandedValue(input, column);
-  if (rows.kind !== "filter") return undefined;
-
-  for (const test of rows.conditions) {
-    if (!rows.conditions.some((other) => other !== test && isPolicyWithValue(other))) continue;
-
-    const equality = comparisons(test).find(({ left, operator, right }) =>
-      operator === "=" && sameExpr(left, column) && isComputedOnce(right) && !hasOwnOrder(right)
-    );
-    if (equality && test.args.every(({ type }) => type === column.type)) return equality.right;
-  }
-  return demandedValue(input, column);
-}
-
-/** From `a IN (SELECT b …)` and the policy `b = value` follows `a = value`. */
-function impliedEquality(test: Expr): Expr | undefined {
-  if (!isList(test) || test.policyLevel !== undefined) return undefined;
-
-  const comparison = test.args[0]!;
-  if (comparison.args.some((arg) => arg.kind !== "slot" || hasOwnOrder(arg))) return undefined;
-
-  const [key] = hashKeys([comparison], outputsOf(test.plan)).keys;
-  const value = key && demandedValue(test.plan, key);
-  if (!value || value.type !== key.type) return undefined;
-  return { ...comparison, args: comparison.args.map((arg) => arg === key ? value : arg) };
-}
-
-/** Reads such a list only once a row has the value. `rewrite` gets the rest of the filter. */
-export function withImpliedEqualities(
+export function withFixedLists(
   plan: Of<Plan, "filter">,
   rewrite: (rest: Of<Plan, "filter">) => Plan,
 ): Plan {
-  const [lists, rest] = partition(plan.conditions, (test) => impliedEquality(test) !== undefined);
-  if (lists.length === 0) return rewrite(plan);
+  const lists: Expr[] = [];
+  const conditions = plan.conditions.map((test) => {
+    if (!isList(test) || !test.onlyMatch || isVolatile(test)) return test;
 
-  const conditions = rest.concat(lists.map((list) => impliedEquality(list)!));
+    const { keys: [key], probes: [probe] } = hashKeys(test.args, outputsOf(test.plan));
+    if (!key || !probe) return test;
+
+    const hasValue = (side: Expr) => ({ ...test.args[0]!, args: [side, test.onlyMatch!] });
+    lists.push({
+      ...test,
+      onlyMatch: undefined,
+      plan: firstRow(filter(test.plan, [hasValue(key)])),
+    });
+    return hasValue(probe);
+  });
   return filter(rewrite({ ...plan, conditions }), lists);
 }

@@ -313,10 +313,15 @@ export function withSelection(
   return { ...union, partitions: { ...partitions, selection: { args, select } } };
 }
 
+/** The keys of a partitioned table, over the slots of its scan. */
+export function partitionKeys(planner: Planner, union: PartitionScan): Expr[] {
+  return levelOf(planner, union, union.partitions.table).keys;
+}
+
 /** Whether conditions give each key of a partitioned table one value, so that one partition is read. */
 export function selectsOne(planner: Planner, union: PartitionScan, conditions: Expr[]): boolean {
   const { terms } = testOf(conditions, union.slots);
-  return levelOf(planner, union, union.partitions.table).keys.every((key) =>
+  return partitionKeys(planner, union).every((key) =>
     terms.some(({ left, operator }) => operator === "=" && sameExpr(left, key))
   );
 }

@@ -26,7 +26,14 @@ import {
 import * as t from "../types/mod.ts";
 
 /** The usual types of keys. PostgreSQL marks their comparisons as leakproof. */
-const KEY_FAMILIES = new Set<t.Type>([t.int8, t.text, t.uuid, t.date, t.timestamp, t.timestamptz]);
+export const KEY_FAMILIES: ReadonlySet<t.Type> = new Set<t.Type>([
+  t.int8,
+  t.text,
+  t.uuid,
+  t.date,
+  t.timestamp,
+  t.timestamptz,
+]);
 
 /** The conditions that stay above a node, and those for each of its inputs. */
 export interface Split {

@@ -15,7 +15,7 @@ import {
 } from "../plan/plan.ts";
 import type { Of } from "../syntax/ast.ts";
 import { bool, hasOwnOrder } from "../types/mod.ts";
-import { inlined, isMerged } from "./calls/mod.ts";
+import { inlined, isJoined, isMerged } from "./calls/mod.ts";
 import { factor, isNeverTrue, readsAny } from "./conditions.ts";
 import type { Planner } from "./planner.ts";
 
@@ -37,6 +37,16 @@ export function isFlattened(plan: Plan): boolean {
   // The barrier of a view that is read stands above its select list.
   if (isSecurityBarrier(plan)) return plan.inputs[0]!.kind === "filter";
   return ["filter", "join", "fullJoin"].includes(plan.kind) || isMerged(plan);
+}
+
+/** Whether a query has a join of its own, or a subquery that becomes one. */
+export function joinsTables(plan: Plan): boolean {
+  if (!isFlattened(plan)) return false;
+
+  const inputs = remainingInputs(plan);
+  const tests = plan.kind === "filter" ? plan.conditions : [];
+  return inputs.length > 1 || inputs.some(joinsTables) ||
+    tests.some((test) => test.policyLevel === undefined && isJoined(test));
 }
 
 /** Whether no two rows ever have equal values in the columns of a unique index. */

@@ -14,6 +14,7 @@ import {
 import type { Of } from "../../syntax/ast.ts";
 import { inlineCommonTables } from "../inlining.ts";
 import type { Planner } from "../planner.ts";
+import { withEarlyColumns } from "./early_columns.ts";
 import { forExistence } from "./existence.ts";
 import { Placement } from "./placement.ts";
 import { withPulledColumns } from "./pulled_columns.ts";
@@ -81,7 +82,7 @@ export class CallRewriter {
     const naive = given.kind === "modify" ? withMatchesOnly(given) : inlineCommonTables(given);
     const shared = withSharedValues(
       this.#planner,
-      this.#withJoinedLists(withPulledColumns(naive)),
+      this.#withJoinedLists(withPulledColumns(withEarlyColumns(this.#planner, naive))),
     );
     const inputs = shared.inputs.map((input) => this.#node(input));
     const plan = mapExpressions(
@@ -130,6 +131,7 @@ export class CallRewriter {
       if (part.kind === "call" && part.id === "not") return this.#negation(part);
       if (part.kind === "let") return this.#comparison(part);
       if (part.kind !== "subquery") return undefined;
+      if (part.isShared) return part;
 
       const source = part.mode === "exists" && forExistence(part.plan);
       const args = part.args.map((arg) => this.#expr(arg));
@@ -152,7 +154,7 @@ export class CallRewriter {
   #negation(not: Of<Expr, "call">): Expr | undefined {
     const operand = not.args[0]!;
     if (operand.kind === "call" && operand.id === "not") return this.#expr(operand.args[0]!);
-    if (operand.kind !== "and" && operand.kind !== "or") return undefined;
+    if ((operand.kind !== "and" && operand.kind !== "or") || operand.comparesRows) return undefined;
 
     const negated = operand.args.map((arg) => this.#expr({ ...not, args: [arg] }));
     return junction(operand.kind === "and" ? "or" : "and", negated);

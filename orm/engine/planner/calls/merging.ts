@@ -71,7 +71,7 @@ function lifted(
     return { ...plan, inputs, conditions: [...moved, ...plan.conditions] };
   }
 
-  if (top.kind !== "project" || !isMerged(top)) return undefined;
+  if (top.kind !== "project" || top.isEarly || !isMerged(top)) return undefined;
   if (isNullable && !top.exprs.every((expr) => isNullWithout(top.inputs[0]!, expr))) {
     return undefined;
   }

@@ -25,6 +25,7 @@ import { partition, readsAny, rejectsNulls, runsSubquery } from "../conditions.t
 import type { Planner } from "../planner.ts";
 import { passesSelectList, pushThrough } from "../pushdown.ts";
 import { bool } from "../../types/mod.ts";
+import { hasEarlyColumn } from "./early_columns.ts";
 import { inlined, isMerged, merged } from "./merging.ts";
 import { withKnownValue, withKnownValues, withLocalEqualities } from "./equalities.ts";
 import { isJoined } from "./test_order.ts";
@@ -60,10 +61,16 @@ function entersSelectList(input: Plan, condition: Expr): boolean {
   return !hasSubplan && passesSelectList(input, condition);
 }
 
-/** Whether it is `f(x) IN (SELECT …)` with a volatile call, and never true if `slots` are NULL. */
-function searchRejectsNulls(condition: Expr, slots: number[]): boolean {
-  return condition.kind === "subquery" && condition.mode === "any" && callsVolatile(condition) &&
-    rejectsNulls(condition.args[0]!, slots);
+/** Whether PostgreSQL knows that `x IN (SELECT …)` is never true if `slots` are NULL. */
+function searchRejectsNulls(condition: Expr, slots: number[], version: number): boolean {
+  if (condition.kind !== "subquery" || condition.mode !== "any") return false;
+  if (callsVolatile(condition)) return version >= 16 && rejectsNulls(condition.args[0]!, slots);
+  if (!isVolatile(condition) || (version < 17 && isCorrelated(condition.plan))) return false;
+
+  // As the condition of a join, a comparison may have FALSE in place of NULL.
+  const comparisonIn = (test: Expr) =>
+    test.kind === "coalesce" && test.args.slice(1).every(isFalse) ? test.args[0]! : test;
+  return conjuncts(condition.args[0]).some((test) => rejectsNulls(comparisonIn(test), slots));
 }
 
 /** An outer join without the unmatched rows that the conditions above it would reject. */
@@ -72,7 +79,7 @@ function narrowed(plan: Join, above: Expr[], version: number): Join {
   const needs = (side: Plan) =>
     above.some((condition) =>
       rejectsNulls(condition, outputsOf(side)) ||
-      (version >= 16 && searchRejectsNulls(condition, outputsOf(side)))
+      searchRejectsNulls(condition, outputsOf(side), version)
     );
   if (plan.kind === "join") return needs(right) ? { ...plan, type: "inner" } : plan;
   if (needs(left)) return join(needs(right) ? "inner" : "left", left, right, plan.conditions);
@@ -96,7 +103,7 @@ export class Placement {
 
     const outputs = outputsOf(plan);
     const hasCalls = isObservable(plan) || given.some(isObservable);
-    const hasEffects = isVolatile(plan) ||
+    const hasEffects = isVolatile(plan) || hasEarlyColumn(plan) ||
       given.some((test) =>
         isVolatile(test) || (test.kind === "subquery" && test.args.some(isObservable))
       );
@@ -178,7 +185,7 @@ export class Placement {
   #join(given: Join, above: Expr[]): Plan {
     const hasLateralCalls = isCorrelated(given.inputs[1]!) && isObservable(given.inputs[1]!);
     const hasCalls = above.length > 0 || isVolatile(given) || hasLateralCalls ||
-      given.conditions.some(isObservable);
+      given.conditions.some(isObservable) || hasEarlyColumn(given);
     if (given.kind === "fullJoin" || !hasCalls) {
       return filter(
         { ...given, inputs: given.inputs.map((input) => this.place(input, [])) },

@@ -1,6 +1,13 @@
 // The order of a filter's conditions, which decides how many rows each one sees. PostgreSQL tests the
 // cheapest first. Where its costs are not known here, the written order stands.
-import { comparisons, contains, type Expr, hasSubquery, unchanged } from "../../plan/expr.ts";
+import {
+  comparisons,
+  constant,
+  contains,
+  type Expr,
+  hasSubquery,
+  unchanged,
+} from "../../plan/expr.ts";
 import { callsVolatile, isObservable } from "../../plan/observable.ts";
 import { isSecurityBarrier, outerSlots, outputsOf, type Plan } from "../../plan/plan.ts";
 import { taskOf } from "../../state/wait.ts";
@@ -11,10 +18,12 @@ import { isFoldable } from "../folding.ts";
 import type { Planner } from "../planner.ts";
 import { comparesPlainKeys, isLeakproof } from "../pushdown.ts";
 import { type CostRange, costRangeOf } from "./call_costs.ts";
+import { isMerged } from "./merging.ts";
 
 /** The stages of a filter. Between the first and the last, each policy has one, and then the query. */
 const BEFORE_ROWS = -1;
 const AFTER_POLICIES = Number.MAX_SAFE_INTEGER;
+const WITHIN_VIEW = AFTER_POLICIES - 1;
 const AS_JOIN = Infinity;
 
 /** Below this cost, a policy that reveals nothing need not wait for those before it. */
@@ -62,6 +71,18 @@ function revealsNothing(test: Expr): boolean {
   return isLeakproof(test) || (!callsVolatile(test) && outerSlots(test).length === 0);
 }
 
+/**
+ * Whether PostgreSQL tests a volatile condition within a view with a security barrier, since its
+ * calls get no column. Here it stays outside, but precedes the other conditions.
+ */
+function entersView(condition: Expr, rows: Plan): boolean {
+  if (!isSecurityBarrier(rows) || !isMerged(rows.inputs[0]!)) return false;
+  if (!callsVolatile(condition) || hasSubquery(condition)) return false;
+
+  const args = condition.args.map((arg) => readsOnly(arg, []) ? constant(arg.type, null) : arg);
+  return isLeakproof({ ...condition, args });
+}
+
 function stageOf(planner: Planner, condition: Expr, isUnderPolicies: boolean): number {
   const isSemiJoin = condition.kind === "subquery" && condition.isSemiJoin;
   if (isSemiJoin && condition.policyLevel === undefined) return AS_JOIN;
@@ -103,7 +124,9 @@ export function inTestOrder(planner: Planner, conditions: Expr[], rows?: Plan): 
   const followsPolicies = !isUnderPolicies && rows !== undefined && hasPolicies(rows);
   const waiting = new Set(conditions.map((condition): RankedCondition => ({
     condition,
-    stage: stageOf(planner, condition, isUnderPolicies),
+    stage: rows && entersView(condition, rows)
+      ? WITHIN_VIEW
+      : stageOf(planner, condition, isUnderPolicies),
     cost: costRangeOf(planner, condition),
     isHarmless: !needsGuard(condition) && !hasSubquery(condition),
     hasParameter: planner.hasClientParameters &&

@@ -33,6 +33,7 @@ function isIdle(planner: Planner, plan: Of<Plan, "join">, read: Set<number>): bo
   ) {
     const node = source;
     if (node.kind === "project") keys = keys.map((key) => inlined(key, node));
+    if (node.kind === "filter") keys.push(...hashKeys(node.conditions, outputsOf(node)).keys);
   }
   if (source.kind !== "scan") return false;
 

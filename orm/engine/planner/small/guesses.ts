@@ -158,7 +158,8 @@ export class Guesses {
       );
     return conditions.reduce((product, one, i) => {
       // A condition without columns, such as a query builder's `1 = $1`, keeps all rows or needs no plan.
-      if (freeSlots(one).length === 0 && !callsVolatile(one)) return product;
+      const isTestedOnce = one.policyLevel === undefined && !callsVolatile(one);
+      if (isTestedOnce && freeSlots(one).length === 0) return product;
 
       // A column's bounds on one side count once, and those on both sides make a narrow range.
       const earlier = earlierBounds(i);

@@ -12,6 +12,7 @@ import {
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { hashKeys, isPinned, isPolicyWithValue, partition, rejectsNulls } from "../conditions.ts";
+import { equatedBy } from "../equivalence_classes.ts";
 import { pushThrough } from "../pushdown.ts";
 import { type Candidate, cheapest, type Search, wholeRows } from "./candidates.ts";
 import type { Guesses } from "./guesses.ts";
@@ -243,9 +244,18 @@ export class JoinSearch {
     );
   }
 
+  /** The policies of inner joins that equate a column with a value, if any policy may fail. */
+  #policyValues(): Condition[] {
+    if (this.#outerJoins.length > 0) return [];
+
+    return this.#leaves.flatMap((leaf) => this.#policiesOf(leaf)?.conditions ?? [])
+      .filter((test) => equatedBy(test).some(({ kind }) => kind !== "slot"))
+      .map((expr) => ({ expr, needs: this.#tablesOf(expr) }));
+  }
+
   #noteEqualities(): void {
     const { values } = this.context.search;
-    for (const { expr, needs } of this.#conditions) {
+    for (const { expr, needs } of this.#conditions.concat(this.#policyValues())) {
       const found = comparisons(expr).find(({ operator, left }) =>
         operator === "=" && left.kind === "slot"
       );

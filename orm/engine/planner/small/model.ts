@@ -17,7 +17,7 @@ import {
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
 import { hasCostlySearch } from "../access.ts";
-import { isPinned, isPolicyWithValue, partition, runsSubquery } from "../conditions.ts";
+import { isCostly, isPinned, isPolicyWithValue, partition, runsSubquery } from "../conditions.ts";
 import { isConstant, tryEvaluate } from "../folding.ts";
 import { bestPath, findsOneRow } from "../indexes.ts";
 import type { Planner } from "../planner.ts";
@@ -177,10 +177,14 @@ export class Model implements JoinContext {
     conditions: Expr[],
     find: (early: Expr[]) => Candidate[] | undefined,
   ): Candidate[] | undefined {
-    const hasGuarded = conditions.some(needsGuard) || conditions.some(isPolicyWithValue);
+    const hasLazyValue = conditions.some(isPolicyWithValue);
+    const hasGuarded = hasLazyValue || conditions.some(needsGuard);
+    // The list of a policy may spare its value, so the two are put in order together.
+    const isLate = (test: Expr) =>
+      hasLazyValue && test.policyLevel !== undefined ? isCostly(test) : runsSubquery(test);
     const [late, early] = partition(
       conditions,
-      (one) => isVolatile(one) || (hasGuarded ? runsSubquery(one) : hasSubquery(one)),
+      (one) => isVolatile(one) || (hasGuarded ? isLate(one) : hasSubquery(one)),
     );
     const stable = late.filter((condition) => !isVolatile(condition));
     const calls = late.filter(isObservable);
