@@ -12,9 +12,11 @@ function limitMib(flags, options = "") {
   return Number(execFileSync(process.execPath, args, { env: { NODE_OPTIONS: options } }));
 }
 
-// Deno does not show its flags for V8 to a program.
-if (!isDeno()) {
-  Deno.test("`heapLimitBytes()` is the old generation's size, whatever the young one's", () => {
+Deno.test({
+  name: "`heapLimitBytes()` is the old generation's size, whatever the young one's" +
+    (isDeno() ? " (left out: Deno hides V8's flags)" : ""),
+  ignore: isDeno(),
+  fn() {
     const limits = [
       limitMib([]),
       limitMib(["--max-semi-space-size=0"]),
@@ -24,5 +26,5 @@ if (!isDeno()) {
       limitMib([], "--max-semi-space-size=512"),
     ];
     assertEquals(limits, Array(limits.length).fill(256));
-  });
-}
+  },
+});
