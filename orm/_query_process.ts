@@ -48,6 +48,8 @@ function run(request: ProcessRequest): ProcessAnswer {
     }
     const columns = statement.columns().map(({ name }) => name);
     if (columns.length === 0) {
+      // The last inserted key may not fit into a number.
+      statement.setReadBigInts(true);
       const { changes } = statement.run();
       return { columns, rows: [], changes: Number(changes), isCut: false };
     }

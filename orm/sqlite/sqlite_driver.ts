@@ -345,6 +345,8 @@ export class SqliteDriver implements Driver {
         );
       }
       const columns = statement.columns().map((column) => column.name);
+      // After the write, Node.js 26 throws if the last inserted key does not fit into a number.
+      if (columns.length === 0) statement.setReadBigInts(true);
       const schemaVersion = columns.length > 0 && isOpen ? this.#schemaVersion() : undefined;
       return { statement, columns, schemaVersion };
     } catch (error) {

@@ -52,3 +52,14 @@ ifAllowed.test("A change that returns rows is stored in full, or reports its fai
   }
   await Deno.remove(folder, { recursive: true });
 });
+
+ifAllowed.test("Writes succeed after the insert of a key past 2^53", async () => {
+  for (const workers of [0, 1]) {
+    await using db = memory({ workers });
+    await db.createTable(notes);
+
+    await db.run(sql`INSERT INTO notes (id) VALUES (9007199254740993)`);
+    await db.run(sql`UPDATE notes SET body = 'a'`);
+    assertEquals(await db.query(sql`SELECT body FROM notes`), [{ body: "a" }]);
+  }
+});
