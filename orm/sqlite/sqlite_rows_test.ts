@@ -59,7 +59,7 @@ ifAllowed.test("Writes succeed after the insert of a key past 2^53", async () =>
     await db.createTable(notes);
 
     await db.run(sql`INSERT INTO notes (id) VALUES (9007199254740993)`);
-    await db.run(sql`UPDATE notes SET body = 'a'`);
+    await db.update(notes).set({ body: "a" }).where(sql`body IS NULL`);
     assertEquals(await db.query(sql`SELECT body FROM notes`), [{ body: "a" }]);
   }
 });
