@@ -29,13 +29,16 @@ export function readsOnly(expr: Expr, slots: readonly number[]): boolean {
   return outerSlots(expr).every((slot) => slots.includes(slot));
 }
 
-/** Whether it has a subquery other than one whose single value is the same for all rows. */
+/**
+ * Whether it has a subquery other than one whose single value is the same for all rows. The plan
+ * alone does not tell: in `(a, b) > (SELECT …)`, the subquery's argument reads `a` and `b`.
+ */
 export function runsSubquery(expr: Expr): boolean {
   return contains(
     expr,
     (part) =>
       part.kind === "subquery" &&
-      (part.mode === "any" || part.mode === "all" || freeSlots(part.plan).length > 0),
+      (part.mode === "any" || part.mode === "all" || freeSlots(part).length > 0),
   );
 }
 
