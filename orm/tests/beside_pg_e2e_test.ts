@@ -3,6 +3,7 @@
  * Several callers share our pools while schemas and sessions change. Each must get what it gets
  * alone from `pg` on a twin database, or an error that names the option.
  */
+import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import pg from "npm:pg@8.16.3";
 import { randomIntegers } from "../../_internal/testing/random.ts";
