@@ -31,6 +31,7 @@ import type { ExecutorContext } from "./context.ts";
 import { derivedKeyName } from "./derived_keys.ts";
 import type { Effects } from "./effects.ts";
 import { describeValues, type IndexAccess, indexAccess } from "./indexes.ts";
+import { KeySorter } from "./key_sorter.ts";
 import { convertRow, leafOf, refuseMovedRow } from "./partitions.ts";
 import { sortWithPauses } from "./paused_sort.ts";
 import type { TableWriter } from "./table_writer.ts";
@@ -43,8 +44,6 @@ const MAX_SORTED_KEYS = 32_768;
 const MAX_SINGLE_CHECKS = 10_000;
 /** Beyond so many deleted parents, the children of all further ones are changed in the order of their table. */
 const MAX_SINGLE_ACTIONS = 256;
-/** The memory of a key that waits for its check. */
-const KEY_BYTES = 128;
 
 /** The parents that a statement has deleted. */
 interface Deletions {
@@ -261,7 +260,8 @@ export class ForeignKeyGuard {
   /** Whether the rows at some positions have their parents, which it locks. In order, each is looked up once. */
   *#haveParents(first: number, last: number): Task<boolean> {
     const { transaction, scheduler, database: { pager } } = this.backend;
-    const hash = rowHasher(this.#index.keys), keys = new Map<unknown, Row>();
+    const order = ascendingOrder(this.#index.keys);
+    using keys = new KeySorter(pager!, scheduler, order, rowHasher(this.#index.keys));
     const heap = transaction.latest(heapOf(this.#child.oid));
     for (const tuples of leavesOf(heap, { columns: this.key.columns, from: first })) {
       for (const { position, rowId, xmin, values } of tuples) {
@@ -269,27 +269,26 @@ export class ForeignKeyGuard {
           continue;
         }
         const key = this.#childKey(values);
-        if (!key.includes(null)) keys.set(hash(key), key);
+        if (!key.includes(null)) keys.add(key);
         else if (this.key.matchFull && key.some((value) => value !== null)) return false;
       }
 
       if (tuples.at(-1)!.position >= last) break;
-      if (keys.size * KEY_BYTES > pager!.dirtyBytes && !(yield* this.#lockAll(keys))) return false;
+      if (keys.isFull) yield* keys.spill();
       if ((scheduler.fuel -= tuples.length) < 0) yield* scheduler.pause();
     }
-    return yield* this.#lockAll(keys);
+    return yield* this.#lockAll(yield* keys.finish());
   }
 
-  /** Returns whether all keys have their parents, and clears them. */
-  *#lockAll(keys: Map<unknown, Row>): Task<boolean> {
+  /** Returns whether all keys, which come in order, have their parents. */
+  *#lockAll(keys: Iterable<Row>): Task<boolean> {
     const { scheduler, database: { pager } } = this.backend;
-    const order = ascendingOrder(this.#index.keys), pass = new OrderedPass(pager!.cache);
-    for (const key of yield* sortWithPauses(scheduler, [...keys.values()], order)) {
+    const pass = new OrderedPass(pager!.cache);
+    for (const key of keys) {
       if (!(yield* this.#hasParent(key))) return false;
       pass.step();
       if ((scheduler.fuel -= 8) < 0) yield* scheduler.pause();
     }
-    keys.clear();
     return true;
   }
 

@@ -99,6 +99,47 @@ Deno.test("the error of a large insert names the first row without a parent", as
   assertEquals(fields.detail, 'Key (p)=(9) is not present in table "p".');
 });
 
+/** The first 10,000 rows are checked one by one, so they get no key. */
+function insertChildren(key: string): string {
+  return `insert into c select case when g > 10000 then ${key} end from generate_series(1, 14000) g`;
+}
+
+Deno.test("a large insert reads its parents about once, however its keys are scattered", async () => {
+  await using db = await openOn(undefined, { cacheBytes: 2 ** 17 });
+  await db.query(`create table p (id int primary key); create table c (p int references p);
+    insert into p select generate_series(0, 3999)`);
+  const { cache } = folderOf(db).pager;
+  const bytesReadFor = async (key: string) => {
+    const before = cache.addedBytes;
+    await db.query(insertChildren(key));
+    return cache.addedBytes - before;
+  };
+
+  const ordered = await bytesReadFor("g - 10001");
+  const scattered = await bytesReadFor("g * 7919 % 4000");
+  assert(scattered < 2 * ordered, `${scattered} bytes in place of ${ordered}`);
+});
+
+for (const type of ["bigint", "numeric", "text", "jsonb", "uuid"]) {
+  Deno.test(`a large insert checks and locks each ${type} key that it has sorted in a file`, async () => {
+    const keyOf = (number: string) =>
+      type === "uuid" ? `md5((${number})::text)::uuid` : `(${number})::text::${type}`;
+    await using db = await openOn(undefined, { cacheBytes: 2 ** 17 });
+    await db.query(
+      `create table p (id ${type} primary key); create table c (p ${type} references p);
+      insert into p select ${keyOf("g")} from generate_series(0, 1009) g`,
+    );
+
+    const withOrphan = keyOf("case g when 11000 then 5000 else g * 7919 % 1000 end");
+    const { code } = await assertRejects(() => db.query(insertChildren(withOrphan)), SqlError);
+    assertEquals(code, "23503");
+
+    await db.session().query(`begin; ${insertChildren(keyOf("g * 7919 % 1000"))}`);
+    const { rows } = await db.query("select from p for update skip locked");
+    assertEquals(rows.length, 10);
+  });
+}
+
 Deno.test("a mass delete moves the children whose key it sets to NULL to their partition", async () => {
   await using db = await engineWith(`
     create table p (id int primary key); insert into p select generate_series(1, 400);
