@@ -8,7 +8,7 @@
  */
 import { systemClock } from "../_internal/time.ts";
 import type { Operation, Subject, Suite } from "./growth/_suite.ts";
-import { fastGrowing, totalOf, type Work, WorkCounter } from "./growth/_work.ts";
+import { fastGrowing, haveGrownBy, totalOf, type Work, WorkCounter } from "./growth/_work.ts";
 
 /** Reading the counters takes as long as ten operations do. */
 const QUICK_GROUP_SIZE = 40;
@@ -76,9 +76,15 @@ async function check(suite: Suite): Promise<number> {
     const [before, after] = [totalOf(small[i]!), totalOf(large[i]!)];
     const figures = `${(after / before).toFixed(2)} (${before} to ${after})`;
     const names = group.map(({ name }) => name).join(", ");
-    console.log(`  ${culprits.length > 0 ? "GROWS" : "ok   "} ${figures} ${names}`);
-    for (const culprit of culprits.slice(0, MAX_CULPRITS)) console.log(`          ${culprit}`);
-    return culprits.length > 0;
+    const known = isQuick ? undefined : suite.knownFactors?.[names];
+    const isExpected = haveGrownBy(culprits, known ?? {});
+
+    const [passed, failed] = known ? ["known", "DIFFERS"] : ["ok   ", "GROWS"];
+    console.log(`  ${isExpected ? passed : failed} ${figures} ${names}`);
+    for (const culprit of culprits.slice(0, MAX_CULPRITS)) {
+      console.log(`          ${culprit.before} to ${culprit.after}: ${culprit.key}`);
+    }
+    return !isExpected;
   }).length;
 }
 

@@ -21,6 +21,11 @@ export interface Suite {
   sizes: Sizes;
   /** Without these, the quick form leaves the suite out. */
   quickSizes?: Sizes;
+  /**
+   * For an operation, the factors by which some functions are known to outgrow its job at `sizes`. It fails on any
+   * other result, also a better one.
+   */
+  knownFactors?: Record<string, Record<string, number>>;
   open(): Promise<Subject>;
   operations(subject: Subject, isQuick: boolean): Operation[] | Promise<Operation[]>;
 }

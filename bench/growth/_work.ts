@@ -5,11 +5,19 @@
  */
 import type { Profiler } from "node:inspector";
 import { Session } from "node:inspector/promises";
+import { isDeepStrictEqual } from "node:util";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { Sizes } from "./_suite.ts";
 
 /** For each function that has run, how often its busiest block has. */
 export type Work = Map<string, number>;
+
+/** A function whose work has grown faster than the job. */
+export interface Culprit {
+  key: string;
+  before: number;
+  after: number;
+}
 
 type Counted = Profiler.FunctionCoverage;
 
@@ -72,16 +80,24 @@ export function totalOf(work: Work): number {
 }
 
 /**
- * Describes the functions whose work has grown faster than the job, the outermost loops first. They are judged
+ * Lists the functions whose work has grown faster than the job, the outermost loops first. They are judged
  * one by one, since a loop over all tables hides in the total until there are thousands of them.
  */
-export function fastGrowing(small: Work, large: Work, sizes: Sizes, isLinear: boolean): string[] {
+export function fastGrowing(small: Work, large: Work, sizes: Sizes, isLinear: boolean): Culprit[] {
   const limit = LOGARITHMIC_FACTOR * (isLinear ? sizes[1] / sizes[0] : 1);
   // Less than a step for each added item is no loop over them.
   const noise = (sizes[1] - sizes[0]) * (isLinear ? limit : 1);
   return Array.from(large, ([key, after]) => ({ key, before: small.get(key) ?? 0, after }))
     .filter(({ key }) => !TREE_SEARCHES.test(key))
     .filter(({ before, after }) => after > limit * before && after - before >= noise)
-    .sort((a, b) => a.after - b.after)
-    .map(({ key, before, after }) => `${before} to ${after}: ${key}`);
+    .sort((a, b) => a.after - b.after);
+}
+
+/** Whether these functions, and no others, have grown by these factors, rounded to whole numbers. */
+export function haveGrownBy(culprits: Culprit[], factors: Record<string, number>): boolean {
+  const found = culprits.map(({ key, before, after }) => {
+    const name = key.replace(/ \(\d+\)$/, "");
+    return [name, Math.round(after / before)];
+  });
+  return isDeepStrictEqual(found.sort(), Object.entries(factors).sort());
 }
