@@ -4,7 +4,7 @@
  */
 import { DatabaseSync } from "node:sqlite";
 import { addFunctions } from "./sqlite/sqlite_functions.ts";
-import { readRows } from "./sqlite/sqlite_rows.ts";
+import { prepareFirst, readRows } from "./sqlite/sqlite_rows.ts";
 import { DatabaseError } from "./errors.ts";
 import { translate } from "./sqlite/sqlite_errors.ts";
 import type { ProcessAnswer, ProcessRequest } from "./query_process.ts";
@@ -37,7 +37,7 @@ function run(request: ProcessRequest): ProcessAnswer {
   try {
     addFunctions(database);
     database.exec(`PRAGMA hard_heap_limit = ${HEAP_LIMIT_BYTES}`);
-    const statement = database.prepare(text);
+    const statement = prepareFirst(database, text);
     const rest = text.slice(statement.sourceSQL.length);
     if (/[^\s;]/.test(rest.replaceAll(/--[^\n]*/g, ""))) {
       throw new DatabaseError("bad_query", "one statement at a time");

@@ -12,9 +12,24 @@ import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { wholeText } from "./_whole_text.ts";
 
+/** What SQLite passes over before a statement. */
+const LEADING_BLANKS = /^(?:[\s;]+|--[^\n]*|\/\*[^]*?(?:\*\/|$))*/;
+
+/**
+ * Compiles the first statement of a text.
+ *
+ * @throws {DatabaseError} With code `bad_query` if it has none, which would crash Deno 2.9.
+ */
+export function prepareFirst(database: DatabaseSync, text: string): StatementSync {
+  if (text.replace(LEADING_BLANKS, "") === "") {
+    throw new DatabaseError("bad_query", "The SQL query contains no statements", { query: text });
+  }
+  return database.prepare(text);
+}
+
 /** Compiles a statement that gives its rows as arrays; with `wide`, its integers as `bigint`. */
 export function prepareArrays(database: DatabaseSync, text: string, wide: boolean): StatementSync {
-  const statement = database.prepare(wholeText(text));
+  const statement = prepareFirst(database, wholeText(text));
   // Missing from the types of node:sqlite.
   (statement as unknown as { setReturnArrays(on: boolean): void }).setReturnArrays(true);
   if (wide) statement.setReadBigInts(true);

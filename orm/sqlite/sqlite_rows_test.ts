@@ -5,6 +5,7 @@ import {
   desc,
   integer,
   memory,
+  raw,
   runInProcess,
   sql,
   sqlite,
@@ -62,4 +63,13 @@ ifAllowed.test("Writes succeed after the insert of a key past 2^53", async () =>
     await db.update(notes).set({ body: "a" }).where(sql`body IS NULL`);
     assertEquals(await db.query(sql`SELECT body FROM notes`), [{ body: "a" }]);
   }
+});
+
+Deno.test("SQLite refuses a query without a statement", async () => {
+  await using db = memory();
+  for (const text of ["", " ;", "-- a note", "/* a note */ ;\n", "/* unclosed", "\uFEFF"]) {
+    await assertRejects(() => db.run(raw(text)), DatabaseError, "no statement");
+    await assertRejects(() => db.query(raw(text)), DatabaseError, "no statement");
+  }
+  assertEquals(await db.query(raw("; /* a */ -- b\n SELECT 1 AS n")), [{ n: 1 }]);
 });
