@@ -26,6 +26,8 @@ export interface RunOptions {
   /** Of a slow file, runs only the tests that are marked as quick, or only the others. */
   share?: "quick" | "slow" | undefined;
   order?: Order;
+  /** The file for the generators' progress, in place of a temporary one. */
+  progressPath?: string;
 }
 
 export interface Results {
@@ -90,22 +92,28 @@ function readJsonLines<Value>(path: string): Value[] {
   return Deno.readTextFileSync(path).split("\n").slice(0, -1).map((text) => JSON.parse(text));
 }
 
+/** Reads how far each generator has come, by its name. */
+export function readProgress(path: string): Map<string, Progress> {
+  return new Map(readJsonLines<[string, Progress]>(path));
+}
+
 export async function runBatch(
   batch: Batch,
-  { kind, flags, standIn, root, isVerbose, share, order }: RunOptions,
+  { kind, flags, standIn, root, isVerbose, share, order, ...paths }: RunOptions,
 ): Promise<BatchResults> {
   using scratch = temporaryFolder();
   using home = temporaryFolder();
   const reportPath = join(scratch.path, "junit.xml");
   const timingsPath = join(scratch.path, "timings.jsonl");
-  const progressPath = join(scratch.path, "progress.jsonl");
+  const progressPath = paths.progressPath ?? join(scratch.path, "progress.jsonl");
   for (const path of [reportPath, timingsPath, progressPath]) Deno.writeTextFileSync(path, "");
   Deno.writeTextFileSync(join(scratch.path, "order.json"), JSON.stringify(order ?? null));
 
   const child = new Deno.Command(Deno.execPath(), {
     args: [
       ...["test", "-A", `--junit-path=${reportPath}`, ...new Set([...flags, "--no-check"])],
-      ...[join(ROOT, ".ci", "test", "test_batch.ts"), "--", kind, scratch.path, ...batch.files],
+      ...[join(ROOT, ".ci", "test", "test_batch.ts"), "--", kind, scratch.path, progressPath],
+      ...batch.files,
     ],
     cwd: ROOT,
     stdin: "null",
@@ -137,7 +145,7 @@ export async function runBatch(
     const name = `${ENDED_EARLY}, after "${lastLine(output)}"`;
     cases.push({ file: batch.files.join(" "), name, outcome: "failed" });
   }
-  const progress = new Map(readJsonLines<[string, Progress]>(progressPath));
+  const progress = readProgress(progressPath);
   return { cases, timings: readJsonLines(timingsPath), progress, output };
 }
 

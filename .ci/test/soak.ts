@@ -6,6 +6,7 @@
  * `docs/contributing/soak.md` describes the parts and the flags.
  */
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { deno, EXPORTED } from "../_project.ts";
 import { LOWEST_VERSIONS, MAJOR_VERSIONS } from "./_node_versions.ts";
 import { FULL_PARTS, joinValues, PARTS, readSoakOptions } from "./soak/options.ts";
@@ -50,6 +51,9 @@ if (runs.size === 0 && fullParts.length === 0) {
   Deno.exit(2);
 }
 
+if (resumes && !existsSync(recordFolder)) {
+  console.log(`There is no record in ${recordFolder}, so the run starts from the beginning.`);
+}
 const record = new SoakRecord(recordFolder);
 const commit = currentCommit();
 

@@ -26,10 +26,10 @@ import { deadlineMsOf, watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";
 import { isOrdered, type Order } from "./soak/order.ts";
 
-const [kind, scratch, ...files] = Deno.args as [Kind, string, ...string[]];
+const [kind, scratch, progressPath, ...files] = Deno.args as [Kind, string, string, ...string[]];
 const register = Deno.test;
 const stopwatch = new Stopwatch(join(scratch, "timings.jsonl"));
-const progressLog = new ProgressLog(join(scratch, "progress.jsonl"));
+const progressLog = new ProgressLog(progressPath);
 const order: Order | null = JSON.parse(Deno.readTextFileSync(join(scratch, "order.json")));
 const realDeno = Deno.execPath();
 const standIn = Deno.env.get("GROUNDWORK_STAND_IN");

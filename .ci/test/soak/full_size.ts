@@ -122,13 +122,33 @@ export class FullSizeRun {
       statSync(join(ROOT, job.file)).mtimeMs >= this.#record.writtenAtMs(...this.#keyOf(job));
   }
 
+  /** Records the generators of an interrupted file as failed, since any of them may have been. */
+  #recordInterruption(job: Job): void {
+    const interrupted = this.#record.readInterrupted(...this.#keyOf(job));
+    if (interrupted.size === 0) return;
+
+    const results = this.#record.read(...this.#keyOf(job)) ?? [];
+    for (const [name, progress] of interrupted) {
+      const earlier = results.find((result) => result.name === name);
+      // An interrupted repetition may not have reached the case that had failed.
+      if (earlier?.progress && progress.state === "running") continue;
+
+      const failure = { outcome: "failed", commit: this.#commit, seconds: 0, progress } as const;
+      if (earlier) Object.assign(earlier, failure);
+      else results.push({ file: job.file, name, ...failure });
+    }
+    this.#record.write(...this.#keyOf(job), results);
+  }
+
   async #runJob(job: Job): Promise<Result[]> {
+    this.#recordInterruption(job);
     const earlier = this.#record.read(...this.#keyOf(job));
     const kept = settledAmong(earlier ?? []);
     if (earlier?.length === kept.length && !this.#mayHaveNewTests(job, kept)) return kept;
 
     const order = this.#orderFor(job, earlier ?? []);
-    const options = { ...this.#runOptions, order };
+    const progressPath = this.#record.progressPathOf(...this.#keyOf(job));
+    const options = { ...this.#runOptions, order, progressPath };
     const batch = await runBatch({ files: [job.file], isExamples: false }, options);
     const results = [...kept, ...this.#resultsOf(job, order, batch)];
     // A failure before the loop must not erase the seed that has yet to pass.

@@ -1,5 +1,6 @@
 /** The flags of `deno task soak`. */
 import { join, resolve } from "@std/path";
+import { existsSync, statSync } from "node:fs";
 import { ROOT } from "../../_project.ts";
 
 /** The parts that run tests at their full size on Deno. `full` stands for all three. */
@@ -62,12 +63,20 @@ export function readSoakOptions(args: readonly string[]): SoakOptions {
     refuse(`Name some of the parts ${PARTS.join(", ")}, as in --only=node,plain.`);
   }
 
+  const jobs = number("jobs") ?? 1;
+  if (!Number.isInteger(jobs)) refuse("--jobs takes a whole number.");
+
+  const record = text("record") ?? join(ROOT, ".soak");
+  if (record === "" || (existsSync(record) && !statSync(record).isDirectory())) {
+    refuse("--record takes a folder.");
+  }
+
   return {
     parts,
     minutes: number("minutes"),
     deadlineMinutes: number("deadline"),
-    jobs: Math.ceil(number("jobs") ?? 1),
+    jobs,
     resumes: args.includes("--resume"),
-    recordFolder: resolve(text("record") || join(ROOT, ".soak")),
+    recordFolder: resolve(record),
   };
 }

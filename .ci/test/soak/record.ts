@@ -1,10 +1,11 @@
 /** The results of a soak on disk, from which it can be resumed. */
 import { dirname, join } from "@std/path";
-import { existsSync, statSync } from "node:fs";
+import { existsSync, rmSync, statSync } from "node:fs";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
 import type { Progress } from "../../../_internal/testing/seeds.ts";
 import { ROOT } from "../../_project.ts";
 import type { Case } from "../_report.ts";
+import { readProgress } from "../_run_batches.ts";
 
 export interface Result extends Case {
   commit: string;
@@ -50,11 +51,23 @@ export class SoakRecord {
     const path = this.#pathOf(part, `${file}.json`);
     Deno.writeTextFileSync(`${path}.new`, JSON.stringify(results, null, 2));
     Deno.renameSync(`${path}.new`, path);
+    rmSync(this.progressPathOf(part, file), { force: true });
+  }
+
+  /** The file in which generators note their progress, until their results are written. */
+  progressPathOf(part: string, file: string): string {
+    return this.#pathOf(part, `${file}.progress`);
+  }
+
+  /** Returns how far each generator had come when the run of its file was interrupted. */
+  readInterrupted(part: string, file: string): Map<string, Progress> {
+    const path = this.progressPathOf(part, file);
+    return existsSync(path) ? readProgress(path) : new Map();
   }
 
   forget(part: string, file: string): void {
-    const path = this.#pathOf(part, `${file}.json`);
-    if (existsSync(path)) Deno.removeSync(path);
+    rmSync(this.#pathOf(part, `${file}.json`), { force: true });
+    rmSync(this.progressPathOf(part, file), { force: true });
   }
 
   appendLog(part: string, file: string, output: string): void {

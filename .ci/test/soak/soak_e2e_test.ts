@@ -114,6 +114,27 @@ Deno.test("`soak --resume` reaches the case in which a process died, however sho
   assertMatch(out, /FAILED +2 .*dies/);
 });
 
+Deno.test("`soak --resume` repeats a failure of a file that was interrupted, also twice", async () => {
+  using clone = project();
+  const interrupt = `Deno.kill(Deno.ppid, "SIGKILL"); Deno.exit(1);`;
+  const source = (before, after) => `
+    Deno.test("faulty (seeded)", () => {
+      ${before}
+      for (const seed of drawSeeds(1)) {
+        note("faulty", seed);
+        throw new Error("wrong");
+      }
+    });
+    Deno.test("later (seeded)", () => { for (const seed of drawSeeds(1)) { ${after} } });`;
+
+  await clone.soak(source("", interrupt), "--only=generators");
+  await clone.soak(source(interrupt, ""), "--only=generators", "--resume");
+  const { out } = await clone.soak(source("", ""), "--only=generators", "--resume");
+  const [seed, ...repeated] = clone.notes("faulty");
+  assertEquals(repeated, [seed]);
+  assertEquals(out.match(/^failed: .*/gm), ["failed: kv/a_test.ts: faulty (seeded)"]);
+});
+
 Deno.test("`soak --resume` hides no failure or skip behind a test that passed", async () => {
   using clone = project();
   const source = `
@@ -140,13 +161,13 @@ Deno.test("`soak` keeps its record after a wrong argument, and resumes with a te
   await clone.soak(source, "--only=rest");
 
   const codes = [];
-  for (const wrong of ["--resum", "--shard=4/3", "absent"]) {
+  for (const wrong of ["--resum", "--shard=4/3", "absent", "--jobs=1.5", "--record=deno.json"]) {
     codes.push((await clone.soak(source, "--only=rest", wrong)).code);
   }
   const added = `Deno.test("new", () => note("ran", "new"));`;
   await clone.soak(source + added, "--only=rest", "--resume");
 
-  assertEquals([codes, clone.notes("ran")], [[2, 2, 2], ["old", "new"]]);
+  assertEquals([codes, clone.notes("ran")], [[2, 2, 2, 2, 2], ["old", "new"]]);
 });
 
 Deno.test("`soak` names each generator that did not run its cases, and no other", async () => {
