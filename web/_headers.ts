@@ -74,6 +74,11 @@ export function quote(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&")}"`;
 }
 
+/** Whether the headers are those of server-sent events. */
+export function isEventStream(headers: Fields): boolean {
+  return /^text\/event-stream/i.test(headers.get("content-type") ?? "");
+}
+
 const BODIES_OF_STREAMS = new WeakSet<ReadableStream>();
 
 /** Marks a body that comes bit by bit, so that no middleware waits for its end. */

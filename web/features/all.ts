@@ -1,6 +1,6 @@
 /** The features of an `App`. */
 import { compilerFor } from "../_compiled_matcher.ts";
-import { isStreaming } from "../_headers.ts";
+import { isEventStream, isStreaming } from "../_headers.ts";
 import { isMounted } from "../_mount.ts";
 import { peekBody } from "../_peek_body.ts";
 import { markReplacement } from "../_request_origin.ts";
@@ -57,7 +57,8 @@ export const ALL_FEATURES: Features = {
 
   headOf(response) {
     const { body, headers } = response;
-    const isSettled = isStreaming(body!) || headers.has("content-length") ||
+    const isSettled = isStreaming(body!) || isEventStream(headers) ||
+      headers.has("content-length") ||
       headers.has("content-encoding");
     return isSettled ? undefined : measuredHead(response);
   },
@@ -66,9 +67,9 @@ export const ALL_FEATURES: Features = {
 /** Longest body that is made for `HEAD` only to tell its length. */
 const MAX_HEAD_BYTES = 1024 * 1024;
 
-/** The same headers without the body, and the body's length where it is there at once. */
+/** The same headers without the body, and the body's length if it ends soon. */
 async function measuredHead(response: Response): Promise<Response> {
-  const peeked = await peekBody(bodyOf(response)!, MAX_HEAD_BYTES, 0);
+  const peeked = await peekBody(bodyOf(response)!, MAX_HEAD_BYTES, { mayBeEndless: true });
   const head = new Response(null, response);
   if (peeked.isComplete) head.headers.set("content-length", String(peeked.bytes.byteLength));
   else if (peeked.body instanceof ReadableStream) peeked.body.cancel().catch(() => {});

@@ -85,7 +85,9 @@ const COMPRESSIBLE =
  * Compresses responses with the encoding that the client prefers (`Accept-Encoding` with its
  * weights, RFC 9110 section 12.5.3). It skips small bodies, types that are not known to be text,
  * bodies that are already compressed, partial responses (206), `no-transform` responses and event
- * streams. It makes a strong `ETag` weak, and sets `Vary`. A slow stream is flushed chunk by chunk.
+ * streams. It makes a strong `ETag` weak, and sets `Vary`. A slow stream is flushed chunk by chunk,
+ * once `thresholdBytes` of it are there or the grace period of {@linkcode etag} has passed. The body
+ * of `c.stream()` is never waited for.
  *
  * Do not compress responses that mix a secret with untrusted input (the BREACH attack).
  *
@@ -138,11 +140,12 @@ export function compress(options: CompressOptions = {}): Middleware {
       return head;
     }
 
-    // A stream without a length may stay silent for long, and its headers must not wait.
-    const awaitedChunks = length === null ? 0 : 1;
+    // zlib can flush, so only the threshold is worth a wait. The host needs to know the end.
+    const usesHost = zlib === undefined || isWorkerd();
+    const waiting = { mayBeEndless: true, awaitedBytes: usesHost ? Infinity : thresholdBytes };
     const peeked = isStreaming(source)
       ? { bytes: undefined, isComplete: false, body: response.body }
-      : await peekBody(source, Math.max(thresholdBytes, MAX_PEEKED_BYTES), awaitedChunks);
+      : await peekBody(source, Math.max(thresholdBytes, MAX_PEEKED_BYTES), waiting);
     if (peeked.isComplete && peeked.bytes!.byteLength < thresholdBytes) {
       if (source instanceof ReadableStream) return withBody(response, peeked.body);
 
@@ -152,7 +155,7 @@ export function compress(options: CompressOptions = {}): Middleware {
     }
 
     const isStream = isStreaming(source) || (length === null && isStreaming(peeked.body));
-    if (zlib === undefined || isWorkerd()) {
+    if (usesHost) {
       return compressByHost(withBody(response, peeked.body), encoding, isStream);
     }
 

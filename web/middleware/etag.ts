@@ -1,7 +1,14 @@
 import { builtIn } from "../../_internal/built_in.ts";
 import { toBase64Url } from "../../_internal/bytes/base64.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
-import { dropBody, isFiniteStream, isStreaming, trimBlanks, withBody } from "../_headers.ts";
+import {
+  dropBody,
+  isEventStream,
+  isFiniteStream,
+  isStreaming,
+  trimBlanks,
+  withBody,
+} from "../_headers.ts";
 import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { type Effects, withEffects } from "./effects.ts";
@@ -48,7 +55,8 @@ export interface EtagOptions {
  * Adds an `ETag`, a hash of the body, to 200 responses to `GET` and `HEAD`. Responds with 304 if
  * the client already has that version (`If-None-Match`, RFC 9110 section 13.1.2, compared weakly).
  * A tag that a handler set is used as it is. Bodies over `maxBytes` pass untagged, and so do
- * streams that neither end at once nor have a `Content-Length`.
+ * event streams and the bodies of `c.stream()`. Any other stream without a `Content-Length` is
+ * tagged if it ends within a grace period: 100 to 250 ms, and more on a busy machine.
  *
  * @example Usage
  * ```ts
@@ -77,15 +85,16 @@ export function etag(options: EtagOptions = {}): Middleware {
     let tag = fieldsOf(response).get("etag");
     if (tag === null) {
       const source = bodyOf(response);
-      if (source === null || isStreaming(source) || isEventStream(response)) return response;
+      if (source === null || isStreaming(source) || isEventStream(fieldsOf(response))) {
+        return response;
+      }
       const length = fieldsOf(response).get("content-length");
       if (length !== null && Number(length) > maxBytes) return response;
 
       let whole = source;
       if (whole instanceof ReadableStream) {
-        // A stream without a length may never end.
-        const awaitedChunks = length !== null || isFiniteStream(whole) ? Infinity : 0;
-        const { bytes, isComplete, body } = await peekBody(whole, maxBytes + 1, awaitedChunks);
+        const mayBeEndless = length === null && !isFiniteStream(whole);
+        const { bytes, isComplete, body } = await peekBody(whole, maxBytes + 1, { mayBeEndless });
         response = withBody(response, body);
         if (!isComplete) return response;
         whole = bytes;
@@ -122,10 +131,6 @@ function bytesOf(body: string | Uint8Array): Uint8Array<ArrayBuffer> {
 function exceeds(body: string | Uint8Array, maxBytes: number): boolean {
   if (body.length * MAX_BYTES_PER_UNIT <= maxBytes) return false;
   return body.length > maxBytes || bytesOf(body).length > maxBytes;
-}
-
-function isEventStream(response: Response): boolean {
-  return /^text\/event-stream/i.test(fieldsOf(response).get("content-type") ?? "");
 }
 
 /** Whether one tag of a list is the tag, strong or weak (RFC 9110 section 8.8.3.2). */

@@ -9,6 +9,105 @@ import { App, bodyLimit, compress, etag, HttpClient, readForm, serve } from "../
 const GZIP = { "accept-encoding": "gzip" };
 const STACKS = [[], [etag()], [compress()], [etag(), compress()], [compress(), etag()]];
 
+/** Like a file, it needs turns of the event loop for each chunk and for its end. */
+function fileLike(chunks, beforeRead = () => {}) {
+  const rest = [...chunks];
+  return new ReadableStream({
+    async pull(controller) {
+      beforeRead();
+      for (let turn = 0; turn < 3; turn++) await sleep(1);
+
+      if (rest.length === 0) controller.close();
+      else controller.enqueue(new TextEncoder().encode(rest.shift()));
+    },
+  }, { highWaterMark: 0 });
+}
+
+function textResponse(body) {
+  return new Response(body, { headers: { "content-type": "text/plain" } });
+}
+
+/** The headers that depend on the body. */
+async function bodyHeadersOf(stack, makeBody, method) {
+  const app = new App().use(...stack).get("/", () => textResponse(makeBody()));
+  const response = await app.request("/", { method, headers: GZIP });
+  await response.arrayBuffer();
+  return ["etag", "content-encoding", "content-length"].map((name) => response.headers.get(name));
+}
+
+Deno.test("a small stream that waits for I/O gets the headers of a whole body", async () => {
+  for (const stack of STACKS) {
+    for (const method of ["GET", "HEAD"]) {
+      assertEquals(
+        await bodyHeadersOf(stack, () => fileLike(["a", "b"]), method),
+        await bodyHeadersOf(stack, () => "ab", method),
+      );
+    }
+  }
+});
+
+Deno.test("`etag()` tags a compressed stream that waits for I/O", async () => {
+  for (const stack of STACKS.slice(-2)) {
+    const [tag, encoding] = await bodyHeadersOf(stack, () => fileLike(["x".repeat(2_000)]), "GET");
+    assertEquals([typeof tag, encoding], ["string", "gzip"]);
+  }
+});
+
+ifAllowed.test("a file's stream gets the same headers each time", async () => {
+  const open = () => Deno.openSync(new URL(import.meta.url)).readable;
+  for (const stack of [[etag()], [etag(), compress({ thresholdBytes: 100 })]]) {
+    const first = await bodyHeadersOf(stack, open, "GET");
+    assertEquals(typeof first[0], "string");
+    for (let round = 0; round < 20; round++) {
+      assertEquals(await bodyHeadersOf(stack, open, "GET"), first);
+    }
+  }
+});
+
+Deno.test("`etag()` tags a stream although the process stalls while it is read", async () => {
+  const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  assertEquals(
+    await bodyHeadersOf([etag()], () => fileLike(["a"], stall), "GET"),
+    await bodyHeadersOf([etag()], () => "a", "GET"),
+  );
+});
+
+Deno.test("no middleware waits for the end of a stream that never pauses for long", async () => {
+  for (const stack of STACKS) {
+    const app = new App().use(...stack).get("/", () => {
+      const endless = new ReadableStream({
+        pull: (controller) => sleep(1).then(() => controller.enqueue(new Uint8Array(1))),
+      });
+      return textResponse(endless);
+    });
+
+    const response = await app.request("/", { headers: GZIP });
+    assertEquals(response.headers.has("etag"), false);
+    await response.body.cancel();
+    await sleep(1); // the last pull
+  }
+});
+
+Deno.test("`compress()` holds back no stream that has reached the threshold", async () => {
+  const events = [];
+  const app = new App().use(compress()).get("/", () => {
+    const page = new ReadableStream({
+      async start(controller) {
+        controller.enqueue(new Uint8Array(2_000));
+        for (let turn = 0; turn < 3; turn++) await sleep(1);
+        events.push("end");
+        controller.close();
+      },
+    });
+    return textResponse(page);
+  });
+
+  const response = await app.request("/", { headers: GZIP });
+  events.push("headers");
+  await response.arrayBuffer();
+  assertEquals(events, ["headers", "end"]);
+});
+
 Deno.test("no middleware waits for another library's stream", async () => {
   for (const stack of STACKS) {
     for (const type of ["text/event-stream", "text/plain"]) {
