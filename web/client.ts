@@ -11,6 +11,7 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { JsonResponse } from "./context.ts";
 import type { RequestValidators, ValidationProblem } from "./middleware/validate.ts";
 import type { PathParams } from "./path_params.ts";
+import { sendFromClient } from "./request/connection_of.ts";
 
 const REQUEST_RULES: OptionRules<AnyRequest> = {
   params: "object",
@@ -260,7 +261,8 @@ export interface ClientOptions {
   /** Whether a browser sends its cookies; `"include"` for another origin. @default {"same-origin"} */
   credentials?: "omit" | "same-origin" | "include";
   /**
-   * Sends the requests: `app.request` in tests, which needs no server.
+   * Sends the requests: `app.request` in tests, which needs no server. With it or with
+   * `app.fetch`, the client's address is 127.0.0.1.
    *
    * @default {fetch}
    */
@@ -403,7 +405,7 @@ export function client<Application, Shared extends object = never>(
     headersOf(typeof shared === "function" ? await shared() : shared).forEach((value, key) => {
       if (!own.has(key)) request.headers.set(key, value);
     });
-    return await send(request);
+    return await sendFromClient(send, request);
   };
   const method = (name: string) => (pattern: string, request: AnyRequest = {}) => {
     request = checkOptions("a request", request, REQUEST_RULES);

@@ -1,5 +1,6 @@
 import { checkValue } from "../_internal/options.ts";
 import { type Client, client as untraced, type ClientOptions, type RoutesOf } from "./client.ts";
+import { sendFromClient } from "./request/connection_of.ts";
 import { fetchInTrace, traceRequest } from "./telemetry/trace.ts";
 
 /**
@@ -29,6 +30,7 @@ export function client<Application, Shared extends object = never>(
 ): Client<RoutesOf<Application>, Shared> {
   checkValue("client()", "options", options, "object");
   const send = checkValue("client()", "fetch", options.fetch ?? fetchInTrace, "function");
-  const traced = (request: Request) => traceRequest(request, async () => await send(request));
+  const traced = (request: Request) =>
+    traceRequest(request, async () => await sendFromClient(send, request));
   return untraced<Application, Shared>(url, { ...options, fetch: traced });
 }

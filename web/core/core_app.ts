@@ -140,6 +140,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       if ("localAddr" in connection) return this.#handle(request, connection);
       return captureContext().run(() => this.#handle(request, connection));
     });
+    this.request = this.request.bind(this);
   }
 
   /** The routes in the order of registration. */
@@ -210,7 +211,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
 
   /**
    * Makes a request of the application without a server: for tests. `env` becomes `c.env`. Without
-   * it, the client's address is 127.0.0.1.
+   * it, the client's address is 127.0.0.1. Bound to the application, like `fetch`.
    *
    * @throws {TypeError} If the path and the options make no valid request.
    *

@@ -1,4 +1,5 @@
 /** The connection of a request, from whatever its host passes to a fetch handler. */
+import { isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
 import { servedConnectionOf } from "../_request_link.ts";
 
@@ -31,6 +32,16 @@ export function testConnection(
     return new HostConnection(input, undefined, executionCtx);
   }
   return executionCtx ? { ...IN_PROCESS, executionCtx } : IN_PROCESS;
+}
+
+/** Calls a client's `fetch`. A handler of ours, such as `app.fetch`, also gets a local address. */
+export function sendFromClient(
+  send: (request: Request) => Promise<Response>,
+  request: Request,
+): Promise<Response> {
+  if (!isOwnHandler(send)) return send(request);
+  const handler: (request: Request, info: ConnectionInfo) => Promise<Response> = send;
+  return handler(request, IN_PROCESS);
 }
 
 class HostConnection implements ConnectionInfo {

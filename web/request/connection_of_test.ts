@@ -1,7 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
-import { App, ipRules, methodOverride } from "../mod.ts";
+import { client as browserClient } from "../client.ts";
+import { App, client, CoreApp, ipRules, methodOverride } from "../mod.ts";
 
 const STRANGER = { remoteAddr: { transport: "tcp", hostname: "192.0.2.9", port: 1 } };
 const request = (headers) => new Request("http://localhost/", { headers });
@@ -40,4 +41,32 @@ Deno.test("rules that only deny remote addresses warn that they cannot judge an 
   using warnings = collectWarnings();
   const response = await createApp({ deny: ["192.0.2.9"] }).fetch(request());
   assertEquals([response.status, warnings.messages.length], [200, 1]);
+});
+
+Deno.test("a client that is given `app.fetch` has a local address", async () => {
+  const app = createApp({ allow: ["127.0.0.1"] });
+  for (const connect of [client, browserClient]) {
+    for (const fetch of [app.fetch, methodOverride(app.fetch)]) {
+      assertEquals((await connect("http://localhost", { fetch }).get("/")).status, 200);
+    }
+  }
+});
+
+Deno.test("a client gives any other `fetch` only the request, without an address", async () => {
+  const app = createApp({ allow: ["127.0.0.1"] });
+  for (const connect of [client, browserClient]) {
+    const fetch = (given, ...rest) => {
+      assertEquals(rest, []);
+      return app.fetch(given);
+    };
+    assertEquals((await connect("http://localhost", { fetch }).get("/")).status, 403);
+  }
+});
+
+Deno.test("`app.request` works apart from its application", async () => {
+  for (const app of [new App(), new CoreApp()]) {
+    app.get("/", (c) => c.text(c.info.remoteAddr.hostname));
+    const response = await client("http://localhost", { fetch: app.request }).get("/");
+    assertEquals(await response.text(), "127.0.0.1");
+  }
 });
