@@ -2,11 +2,22 @@
  * A handler may return the same response to many users, from a constant or a cache. So a request's
  * headers go on a copy, and never on the object that a handler gave.
  */
-import { isDecoded, ownResponse } from "../_decoded_response.ts";
+import { isDecoded, isOfCodedBody, ownResponse } from "../_decoded_response.ts";
 import { bodyOf, readResponse, withCheckedFields } from "../server/http1_response.ts";
 import { bindUnlessNative } from "./bound_stream.ts";
 import { TextResponse } from "./text_response.ts";
 import { withBody } from "../_headers.ts";
+
+const BODY_MEMBERS = [
+  "body",
+  "bodyUsed",
+  "arrayBuffer",
+  "blob",
+  "bytes",
+  "formData",
+  "json",
+  "text",
+] as const;
 
 const upgrades = new WeakSet<Response>();
 
@@ -51,13 +62,13 @@ function onlyExtendsResponse(prototype: object): boolean {
 }
 
 function copyPlatformResponse(response: Response): Response {
-  if (isDecoded(response)) return ownResponse(response);
+  if (isDecoded(response)) return shareStream(response, ownResponse(response));
 
   // Bun fills in the type of a file only while its body is untouched.
   if ("Bun" in globalThis) void response.headers;
   const body = bodyOf(response);
   if (body instanceof ReadableStream) {
-    return new Response(bindUnlessNative(body), response);
+    return shareStream(response, new Response(bindUnlessNative(body), response));
   }
   if (body === null) return new Response(null, response);
 
@@ -70,4 +81,35 @@ function copyPlatformResponse(response: Response): Response {
   const copy = new Response(body as BodyInit, { status, statusText });
   copy.headers.delete("content-type");
   return withCheckedFields(copy, fields);
+}
+
+/**
+ * Lets an original still be cloned after a copy has taken its stream, and returns the copy. The
+ * platform's `clone()` would lock that stream, and to split it in advance would buffer every body.
+ */
+function shareStream(original: Response, copy: Response): Response {
+  const value = () => cloneThrough(original, copy);
+  Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });
+  return copy;
+}
+
+function cloneThrough(original: Response, copy: Response): Response {
+  const clone = copy.clone();
+
+  // The copy's headers belong to one request, and may hold its cookies.
+  const wasDecoded = isDecoded(original);
+  for (const name of [...clone.headers.keys()]) clone.headers.delete(name);
+  for (const [name, value] of original.headers) {
+    if (!wasDecoded || !isOfCodedBody(name)) clone.headers.append(name, value);
+  }
+
+  // The copy has a new stream now, and the original's is locked.
+  for (const name of BODY_MEMBERS) {
+    const get = () => {
+      const member = copy[name];
+      return typeof member === "function" ? member.bind(copy) : member;
+    };
+    Reflect.defineProperty(original, name, { get, configurable: true });
+  }
+  return clone;
 }

@@ -130,3 +130,56 @@ ifAllowed.test("a handler's clone of its response keeps the content type", async
     }
   }
 });
+
+/** A handler keeps its response, and `middleware` gets that and the result of `next()`. */
+function appThatKeeps(makeBody, middleware) {
+  return new App()
+    .use(async (c, next) => {
+      c.header("set-cookie", "user=ada");
+      const response = await next();
+      return await middleware(c.get("kept"), response);
+    })
+    .get("/", (c) => {
+      c.set("kept", new Response(makeBody(), { status: 201, headers: { "x-own": "1" } }));
+      return c.get("kept");
+    });
+}
+
+for (
+  const [name, makeBody] of [
+    ["a text", () => "a"],
+    ["a blob", () => new Blob(["a"])],
+    ["a stream", () => new Blob(["a"]).stream().pipeThrough(new TransformStream())],
+  ]
+) {
+  ifAllowed.test(`middleware may clone the response with ${name} that a handler kept`, async () => {
+    const middlewares = [
+      async (kept, response) => {
+        const clone = kept.clone();
+        const { status, headers } = clone;
+        assertEquals([status, headers.get("x-own"), headers.getSetCookie()], [201, "1", []]);
+        assertEquals([await clone.text(), await kept.clone().text()], ["a", "a"]);
+        return response;
+      },
+      async (kept, response) => {
+        assertEquals([await response.clone().text(), await kept.clone().text()], ["a", "a"]);
+        return kept;
+      },
+      async (kept) => {
+        const clone = kept.clone();
+        assertEquals([await kept.text(), kept.bodyUsed], ["a", true]);
+        return clone;
+      },
+    ];
+
+    for (const middleware of middlewares) {
+      const app = appThatKeeps(makeBody, middleware);
+      await using server = serve({ port: 0 }, app);
+
+      for (const response of [await app.request("/"), await fetch(server.url)]) {
+        const seen = [response.status, response.headers.get("set-cookie"), await response.text()];
+        assertEquals(seen, [201, "user=ada", "a"]);
+      }
+    }
+  });
+}
