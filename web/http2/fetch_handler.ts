@@ -3,7 +3,8 @@ import { bindContext } from "../../_internal/async_context.ts";
 import type { ConnectionInfo, Handler, ProtocolHost, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { LazyRequest } from "../server/http1_request.ts";
-import { type Outgoing, readResponse } from "../server/http1_response.ts";
+import { utf8Length } from "../server/http1_output.ts";
+import { type Outgoing, readResponse, statedLength } from "../server/http1_response.ts";
 import { currentDate, fieldsOf } from "./fetch_fields.ts";
 import { FetchRequest } from "./fetch_request.ts";
 import type { Addresses, ExchangeLimits, ExchangeStream } from "./exchange_stream.ts";
@@ -114,8 +115,15 @@ export class FetchExchange implements ConnectionInfo {
         checkResponse(response);
       }
 
-      const outgoing = readResponse(response);
+      let outgoing = readResponse(response);
       if (mayHideWholeBody(outgoing.body)) outgoing.body = await recoverWholeBody(outgoing.body);
+      const lengthError = this.#lengthErrorOf(outgoing);
+      if (lengthError !== undefined) {
+        response = await host.onError(lengthError, request);
+        checkResponse(response);
+        outgoing = readResponse(response);
+      }
+
       const sending = this.#send(outgoing);
       if (sending !== undefined) await sending;
       this.#stream.discard();
@@ -165,15 +173,34 @@ export class FetchExchange implements ConnectionInfo {
     }
   }
 
+  #isBodiless(status: number): boolean {
+    return this.#stream.request.method === "HEAD" || status === 204 || status === 304;
+  }
+
+  /** The error of a whole body that does not have its stated length, which clients would refuse. */
+  #lengthErrorOf(outgoing: Outgoing): TypeError | undefined {
+    const { status, body } = outgoing;
+    if (body instanceof ReadableStream || this.#isBodiless(status)) return undefined;
+    const stated = statedLength(outgoing);
+    if (!(stated >= 0)) return undefined;
+
+    const length = typeof body === "string" ? utf8Length(body) : body?.length ?? 0;
+    if (length === stated) return undefined;
+    return new TypeError(
+      `A response's body of ${length} bytes does not fit its Content-Length of ${stated}`,
+    );
+  }
+
   /** Sends a response; without a promise where nothing has to be waited for. */
-  #send({ status, fields: given, body }: Outgoing): Promise<void> | undefined {
+  #send(outgoing: Outgoing): Promise<void> | undefined {
+    const { status, fields: given, body } = outgoing;
     const stream = this.#stream;
     const fields = fieldsOf(given, status, this.#host.clock);
     this.#hasResponded = true;
-    const isBodiless = stream.request.method === "HEAD" || status === 204 || status === 304;
+    const isBodiless = this.#isBodiless(status);
     if (body instanceof ReadableStream) {
       stream.respondChecked(status, fields, isBodiless);
-      return isBodiless ? body.cancel() : this.#sendStream(body);
+      return isBodiless ? body.cancel() : this.#sendStream(body, statedLength(outgoing));
     }
     const bytes = typeof body === "string" ? encoder.encode(body) : body ?? EMPTY;
     const { length } = bytes;
@@ -190,21 +217,26 @@ export class FetchExchange implements ConnectionInfo {
     return hasTrailers ? this.#end() : written;
   }
 
-  async #sendStream(body: ReadableStream<Uint8Array>): Promise<void> {
+  /** Sends a body that must have `length` bytes, unless that is -1. */
+  async #sendStream(body: ReadableStream<Uint8Array>, length: number): Promise<void> {
     const stream = this.#stream;
     const reader = body.getReader();
     const onAbort = bindContext(() => void reader.cancel(stream.error).catch(() => {}));
     stream.signal.addEventListener("abort", onAbort, { once: true });
     try {
+      let sent = 0;
       while (true) {
         const { done, value } = await reader.read();
         if (done) break;
         if (!(value instanceof Uint8Array)) {
           throw new TypeError("A response's body must be a stream of Uint8Array");
         }
+        sent += value.length;
+        if (length >= 0 && sent > length) throw streamLengthError(sent, length);
         await stream.write(value);
       }
       if (stream.error !== undefined) throw stream.error;
+      if (sent < length) throw streamLengthError(sent, length);
       await this.#end();
     } catch (error) {
       reader.cancel(error).catch(() => {});
@@ -230,6 +262,10 @@ export function handlerFor(request: Http2Request, host: ProtocolHost): Handler {
 
 function notImplemented({ method }: Request): Response {
   return new Response(`Method ${method} is not supported\n`, { status: 501 });
+}
+
+function streamLengthError(sent: number, length: number): TypeError {
+  return new TypeError(`Cannot send ${sent} bytes with a content-length of ${length}`);
 }
 
 function hasLength(fields: readonly (readonly [string, string])[]): boolean {

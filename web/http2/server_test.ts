@@ -364,3 +364,35 @@ ifAllowed.test("Http2Client.fetch() keeps a response that came before the server
   await ended.promise;
   assertEquals([response.status, await response.text()], [409, "Too early"]);
 });
+
+ifAllowed.test("http2() answers 500 for a whole body that does not fit its length", async () => {
+  for (const length of ["2", "4"]) {
+    const headers = { "content-length": length };
+    await using server = startTestServer(() => new Response("abc", { headers }));
+    await using client = await connect(server.port);
+
+    const response = await client.fetch("/");
+    assertEquals([response.status, await response.text()], [500, "Internal Server Error"]);
+    assertEquals(server.errors.map(String), [
+      `TypeError: A response's body of 3 bytes does not fit its Content-Length of ${length}`,
+    ]);
+
+    const head = await client.fetch("/", { method: "HEAD" });
+    assertEquals([head.status, head.headers.get("content-length")], [200, length]);
+  }
+});
+
+ifAllowed.test("http2() resets and reports a stream that does not fit its length", async () => {
+  for (const length of ["2", "4"]) {
+    await using server = startTestServer(() => {
+      const body = new Blob(["abc"]).stream().pipeThrough(new TransformStream());
+      return new Response(body, { headers: { "content-length": length } });
+    });
+    await using client = await connect(server.port);
+
+    await assertRejects(async () => await (await client.fetch("/")).text());
+    assertEquals(server.errors.map(String), [
+      `TypeError: Cannot send 3 bytes with a content-length of ${length}`,
+    ]);
+  }
+});

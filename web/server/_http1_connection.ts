@@ -9,19 +9,12 @@ import { HttpError } from "../http_error.ts";
 import { dropBody, listOf } from "../_headers.ts";
 import { borrowFrom } from "./body_source.ts";
 import { Exchange, ExchangeInfo, fieldLines, type Wire } from "./_http1_exchange.ts";
-import {
-  Framing,
-  makeHead,
-  MAX_LENGTH_BYTES,
-  rememberedHead,
-  statedLength,
-  statusLine,
-} from "./_http1_head.ts";
+import { Framing, makeHead, MAX_LENGTH_BYTES, rememberedHead, statusLine } from "./_http1_head.ts";
 import { Input } from "./http1_input.ts";
 import { Output, utf8Length } from "./http1_output.ts";
 import { type ByteBuffer, HeadParser, isValidHost, type RequestHead } from "./http1_parser.ts";
 import { LazyRequest } from "./http1_request.ts";
-import { type Outgoing, readResponse } from "./http1_response.ts";
+import { type Outgoing, readResponse, statedLength } from "./http1_response.ts";
 import { batchIo } from "./io_batch.ts";
 import { isReported } from "../_logged_errors.ts";
 import { type CoarseClock, TICK_MS } from "./_server_clock.ts";

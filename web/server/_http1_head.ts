@@ -143,9 +143,3 @@ export function rememberedHead(
   memo.dateLine = dateLine;
   return memo.bytes = Uint8Array.from(Buffer.from(text, "latin1"));
 }
-
-/** The length that a response states, -1 where it states none. */
-export function statedLength({ fields }: Outgoing): number {
-  const field = fields.find(([name]) => name.toLowerCase() === "content-length");
-  return field === undefined ? -1 : Number(field[1]);
-}

@@ -242,6 +242,16 @@ export function bodyOf(response: Response): Outgoing["body"] {
   return hidesWholeBodies() ? response.body : readResponse(response).body;
 }
 
+/** The length that a response states, -1 where it states none. */
+export function statedLength({ fields }: Outgoing): number {
+  // Most names differ in length, and need no string in lower case.
+  const wanted = "content-length";
+  const field = fields.find(([name]) =>
+    name.length === wanted.length && name.toLowerCase() === wanted
+  );
+  return field === undefined ? -1 : Number(field[1]);
+}
+
 function putFields(response: Response, fields: Outgoing["fields"], { inner }: Symbols): Response {
   void response.headers; // ends the use of the fast slots
   const { headerList } = (response as unknown as Slots)[inner] as InnerResponse;
