@@ -21,6 +21,19 @@ export function isNeverTrue(condition: Expr): boolean {
   return condition.kind === "const" && condition.value !== true;
 }
 
+/** Whether it is NULL, or a strict call with such an operand. */
+export function isAlwaysNull(expr: Expr): boolean {
+  if (expr.kind === "const") return expr.value === null;
+  return expr.kind === "call" && expr.strict && expr.args.some(isAlwaysNull);
+}
+
+/** Whether a NULL keeps a condition from being true for any row, as in `id IN (NULL)`. */
+export function isRuledOutByNull(condition: Expr): boolean {
+  if (condition.kind === "and") return condition.args.some(isRuledOutByNull);
+  if (condition.kind === "or") return condition.args.every(isRuledOutByNull);
+  return isAlwaysNull(condition);
+}
+
 export function readsAny(expr: Expr, slots: readonly number[]): boolean {
   return freeSlots(expr).some((slot) => slots.includes(slot));
 }

@@ -26,6 +26,7 @@ import {
   isCostly,
   isNeverTrue,
   isPolicyWithValue,
+  isRuledOutByNull,
   partition,
   readsAny,
   readsOnly,
@@ -50,6 +51,8 @@ import { withLateColumns } from "./late_columns.ts";
 import { checkFullJoins, isKeylessFullJoin } from "./full_joins.ts";
 import { inCallOrder, pairsFunctions } from "./function_pairs.ts";
 import {
+  hasPolicy,
+  parameterGuards,
   partitionGuards,
   skippedIfDenied,
   startingOperand,
@@ -59,6 +62,7 @@ import {
 type Join = Of<Plan, "join">;
 
 const ZERO = constant(t.int8, 0);
+const UNKNOWN = constant(t.bool, null);
 
 /** The switches that have been looked up, for each value of `Names.settings`. */
 const switchesUnder = memoize((_settings: string) => new Map<PlannerSwitch, boolean>());
@@ -246,7 +250,10 @@ export class Optimizer implements Planner {
     const skipped = skippedIfDenied(plan);
     if (skipped) return skipped;
     if (plan.kind !== "filter" || plan.isGate) return plan;
-    return withFixedLists(plan, (rest) => this.#joinLists(rest));
+
+    const guards = parameterGuards(plan);
+    const conditions = plan.conditions.filter((test) => !guards.includes(test));
+    return gate(withFixedLists({ ...plan, conditions }, (rest) => this.#joinLists(rest)), guards);
   }
 
   #joinLists(plan: Of<Plan, "filter">): Plan {
@@ -271,7 +278,10 @@ export class Optimizer implements Planner {
       .filter((condition) => !isAlwaysTrue(condition));
 
     if (!simplified.some(isNeverTrue)) this.unfolded.push(...unfoldedParts(simplified, plan));
-    return simplified;
+    if (!simplified.some(isRuledOutByNull) || !hasPolicy(plan)) return simplified;
+
+    // No row may be read, since the policy may fail for it.
+    return simplified.map((test) => isRuledOutByNull(test) ? partOf(test, UNKNOWN) : test);
   }
 
   /** A plan for the rows of `plan` that meet the conditions. */

@@ -16,6 +16,7 @@ import type { Of } from "../syntax/ast.ts";
 import { bool, int8 } from "../types/mod.ts";
 import { withMatchesOnly } from "./calls/mod.ts";
 import { hashKeys, isNeverTrue, isPolicyWithValue, readsAny } from "./conditions.ts";
+import { isFoldable } from "./folding.ts";
 import { bestPath, findsOneRow } from "./indexes.ts";
 import type { Planner } from "./planner.ts";
 import { partitionKeys } from "./pruning.ts";
@@ -50,6 +51,22 @@ export function skippedIfDenied(plan: Plan): Plan | undefined {
 
   const isJoin = plan.kind === "join" || (plan.kind === "filter" && plan.conditions.some(isList));
   return isJoin && isDenied(plan) ? gate(plan, [FALSE]) : undefined;
+}
+
+/** Whether a plan tests a policy. */
+export function hasPolicy(plan: Plan): boolean {
+  const tests = plan.kind === "filter" ? plan.conditions : [];
+  return tests.some(({ policyLevel }) => policyLevel !== undefined) || plan.inputs.some(hasPolicy);
+}
+
+/** The conditions on parameters alone, which PostgreSQL decides before it tests any policy. */
+export function parameterGuards(plan: Of<Plan, "filter">): Expr[] {
+  const { conditions } = plan;
+  const guards = conditions.filter((test) =>
+    test.policyLevel === undefined && test.kind !== "const" && isFoldable(test, "param") &&
+    freeSlots(test).length === 0
+  );
+  return guards.length > 0 && !conditions.some(isNeverTrue) && hasPolicy(plan) ? guards : [];
 }
 
 /** The policies that read no column, which PostgreSQL tests before it scans a partition. */

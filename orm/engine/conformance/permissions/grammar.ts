@@ -79,7 +79,15 @@ export const GRAMMAR: Readonly<Record<string, readonly string[]>> = {
     "ALTER ROLE {role} CREATEROLE {|CREATEDB|BYPASSRLS|REPLICATION}",
   ],
   output: ["1", "t.*", "t.{column}", "t.{column}", "t", "t.{ctid|tableoid|xmin} IS NULL"],
-  where: ["", "", "WHERE t.id = {key}", "WHERE t.org < 3", "WHERE t.who = current_user"],
+  never: ["false", "1 {= 0|!= 1}", "t.{column} {IN (NULL)|= NULL}", "t.org < 3 AND 1 = 0"],
+  where: [
+    "",
+    "",
+    "WHERE t.id = {key}",
+    "WHERE t.org < 3",
+    "WHERE t.who = current_user",
+    "WHERE {never}",
+  ],
   returning: ["", "", "RETURNING {output}"],
   assignment: ["org = {1|2|t.org + 1}", "who = {current_user|'bob'|DEFAULT}"],
   read: [
