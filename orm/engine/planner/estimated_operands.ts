@@ -4,6 +4,7 @@ import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import {
   comparisons,
   conjuncts,
+  constant,
   contains,
   type Expr,
   hasSubquery,
@@ -15,17 +16,28 @@ import {
   expressionsOf,
   freeSlots,
   isCorrelated,
+  isPartitionScan,
+  isSecurityBarrier,
   isVolatile,
+  outerSlots,
   outputsOf,
   type Plan,
 } from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
 import { inlined, isJoined } from "./calls/mod.ts";
-import { factor, isNeverTrue, readsAny } from "./conditions.ts";
+import { factor, isAlwaysNull, isNeverTrue, readsAny, readsOnly } from "./conditions.ts";
 import { equatedBy } from "./equivalence_classes.ts";
 import { isFoldable, listNodesOf, plannedExprs } from "./folding.ts";
 import type { Planner } from "./planner.ts";
-import { constantSlots, neededInputs, subqueriesOf } from "./removable.ts";
+import { keepsPartition } from "./pruning.ts";
+import {
+  constantSlots,
+  hasPartitionScan,
+  isJoinedByKey,
+  mayExcludePartitions,
+  neededInputs,
+  subqueriesOf,
+} from "./removable.ts";
 import {
   fateIfUnused,
   isFlattened,
@@ -92,6 +104,31 @@ function fixesValue(test: Expr): boolean {
   );
 }
 
+/** Whether the column of an equality is also equated with a value from the `outer` rows. */
+function hasOuterRival(test: Expr, tests: readonly Expr[], outer: readonly number[]): boolean {
+  const column = equatedBy(test).find(({ kind }) => kind === "slot");
+  return column !== undefined &&
+    tests.flatMap(comparisons).some(({ left, operator, right }) =>
+      operator === "=" && sameExpr(left, column) && readsAny(right, outer) &&
+      readsOnly(right, outer)
+    );
+}
+
+/** The columns that the lateral subqueries of a query read from the rows before them. */
+function lateralSlots(plan: Plan): number[] {
+  const ofJoin = plan.kind === "join" ? outerSlots(plan.inputs[1]!) : [];
+  return ofJoin.concat(plan.inputs.flatMap(lateralSlots));
+}
+
+/** The operands, each of which is computed only if a condition holds. */
+function onlyIf(condition: Expr, operands: Expr[]): Expr[] {
+  if (condition.kind === "const") return condition.value ? operands : [];
+  return operands.map((operand) => {
+    const { type } = operand;
+    return { kind: "case", type, args: [condition, operand, constant(type, null)] };
+  });
+}
+
 /** Whether the tests on a filter's columns may rule out each other, or a NOT NULL constraint. */
 function mayContradict({ backend }: Planner, plan: Plan, tests: readonly Expr[]): boolean {
   const source = plan.inputs[0]!;
@@ -105,17 +142,12 @@ function mayContradict({ backend }: Planner, plan: Plan, tests: readonly Expr[])
   return fixed.some((test) => hasRival(test, fixed)) || local.some(isImpossible);
 }
 
-function hasNullOperand(test: Expr): boolean {
-  return test.kind === "call" && test.strict &&
-    test.args.some((arg) => arg.kind === "const" && arg.value === null);
-}
-
 /** Whether a condition, or a part of it, may be decided before PostgreSQL estimates anything. */
 function mayBeDecided(test: Expr, constants: readonly number[]): boolean {
   if (test.kind === "const") return test.value !== true;
   if (test.kind === "subquery" || isStableValue(test)) return false;
 
-  if (hasNullOperand(test)) return true;
+  if (isAlwaysNull(test)) return true;
   if (!hasSubquery(test) && slotsOf(test).every(({ slot }) => constants.includes(slot))) {
     return true;
   }
@@ -169,6 +201,17 @@ function isOneQuery(plan: Plan): boolean {
     (isFlattened(plan) && plan.inputs.every(isOneQuery));
 }
 
+function hasFixedValue(plan: Plan): boolean {
+  const tests = "conditions" in plan ? plan.conditions.flatMap(conjuncts) : [];
+  return tests.some((test) => test.policyLevel === undefined && fixesValue(test)) ||
+    plan.inputs.some(hasFixedValue);
+}
+
+/** The source of a filter's rows, without the policies in between. */
+function underBarriers(plan: Plan): Plan {
+  return plan.kind === "filter" || isSecurityBarrier(plan) ? underBarriers(plan.inputs[0]!) : plan;
+}
+
 function hasTable(plan: Plan): boolean {
   return scannedTable(plan) !== undefined || (plan.inputs.length > 0 && hasTable(plan.inputs[0]!));
 }
@@ -179,8 +222,12 @@ class OperandSearch {
   readonly #constants: number[];
   /** The query's own select list and aggregates. Those of a subquery in FROM may be left out. */
   readonly #lists: Plan[];
-  /** The slots of the common tables that planned nodes read. */
-  readonly #commonTables: Set<number>;
+  /** The slots of the common tables that planned nodes read, and whether those filter the rows. */
+  readonly #commonTables: Map<number, boolean>;
+  /** Whether a column of the query, or of one around it, may have a value that prunes partitions. */
+  readonly #fixesValues: boolean;
+  /** The columns that are parameters in PostgreSQL's plan for the query or for a part of it. */
+  readonly #outerSlots: number[];
   readonly #mayNeverRun: boolean;
   readonly #emptiness = new Map<Plan, boolean>();
 
@@ -188,7 +235,10 @@ class OperandSearch {
     this.#planner = planner;
     this.#constants = constantSlots(root).concat(outer ? outer.#constants : []);
     this.#lists = listNodesOf(root.kind === "modify" ? root.inputs[0]! : root);
-    this.#commonTables = outer ? outer.#commonTables : new Set();
+    this.#commonTables = outer ? outer.#commonTables : new Map();
+    this.#fixesValues = this.#constants.length > 0 || hasFixedValue(root) ||
+      (outer !== undefined && outer.#fixesValues);
+    this.#outerSlots = outerSlots(root).concat(lateralSlots(root));
     this.#mayNeverRun = outer !== undefined || this.#hasEmptyPart(root) ||
       hasZeroLimit(planner, root);
   }
@@ -207,7 +257,7 @@ class OperandSearch {
     };
     const operands = this.#inTests(plan, tests, testsAbove)
       .concat(this.#keptExpressions(plan, computed).flatMap(inSubqueries));
-    if (plan.kind === "cteScan") this.#commonTables.add(plan.source.slot);
+    if (plan.kind === "cteScan") this.#commonTables.set(plan.source.slot, testsAbove.length > 0);
 
     const readers = this.#mayBeEmpty(plan) ? above : [...above, ...computed];
     const filters = plan.kind === "project"
@@ -228,8 +278,19 @@ class OperandSearch {
     // A rival above only puts the error off until the query starts to run.
     const rivals = this.#mayNeverRun ? [...tests, ...testsAbove.filter(fixesValue)] : tests;
     const isEstimated = (test: Expr) => !isComparedFirst(test, testsAbove);
-    return tests.filter((test) => isEstimated(test) && !hasRival(test, rivals.filter(isEstimated)))
+    const operands = tests
+      .filter((test) => isEstimated(test) && !hasRival(test, rivals.filter(isEstimated)))
+      .filter((test) => !hasOuterRival(test, testsAbove, this.#outerSlots))
       .flatMap((test) => operandsIn(test, outputsOf(plan)));
+
+    const source = underBarriers(plan);
+    if (operands.length === 0 || !scannedTable(source)?.partitionKey) return operands;
+
+    // A partitioned table has no estimates but those of the partitions that remain. ONLY has none.
+    const conditions = [...tests, ...testsAbove];
+    if (!isPartitionScan(source) || mayExcludePartitions(source, conditions)) return [];
+    if (this.#fixesValues && isJoinedByKey(this.#planner, source, conditions)) return [];
+    return onlyIf(keepsPartition(this.#planner, source, conditions), operands);
   }
 
   #inSubqueries(expr: Expr, testsAbove: Expr[] = []): Expr[] {
@@ -283,7 +344,9 @@ class OperandSearch {
     const isFirst = input === plan.inputs[0];
     if (plan.kind === "limit" || (plan.kind === "with" && plan.writes)) return true;
     if (plan.kind === "with" && plan.mayInline) {
-      return isFirst || this.#commonTables.has(plan.slots[0]!);
+      const [slot] = plan.slots as [number];
+      const mayBePruned = this.#commonTables.get(slot) && hasPartitionScan(input);
+      return isFirst || (this.#commonTables.has(slot) && !mayBePruned);
     }
 
     const isLeftJoin = plan.kind === "join" && plan.type === "left";
@@ -294,7 +357,7 @@ class OperandSearch {
 
   /** Whether FALSE counts only after the estimates, as in a join, and in version 15 on a table. */
   #isEmptiedLate(plan: Plan): boolean {
-    const isFalse = (test: Expr) => isNeverTrue(test) || hasNullOperand(test);
+    const isFalse = (test: Expr) => isNeverTrue(test) || isAlwaysNull(test);
     if (!expressionsOf(plan).some((test) => isFalse(this.#planner.foldStored(test)))) return false;
     if (plan.kind === "fullJoin" || (plan.kind === "join" && plan.type === "left")) return true;
     if (this.#planner.backend.version < 16 && isOneQuery(plan)) return true;

@@ -12,6 +12,7 @@ import {
   isSecurityBarrier,
   isVolatile,
   outputsOf,
+  type PartitionScan,
   type Plan,
 } from "../plan/plan.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -30,6 +31,7 @@ import {
 import { isFoldable } from "./folding.ts";
 import type { Planner } from "./planner.ts";
 import { hasLazyValue, isDenied } from "./policy_joins.ts";
+import { keepsPartition } from "./pruning.ts";
 import { isFlattened, joinsTables, remainingInputs, scannedTable } from "./unused_joins.ts";
 
 function isPolicy({ policyLevel }: Expr): boolean {
@@ -71,6 +73,7 @@ class InnerJoins {
   readonly #tests: Expr[] = [];
   /** The select lists of the merged subqueries, from the outside in. */
   readonly #lists: Of<Plan, "project">[] = [];
+  readonly #partitionScans: PartitionScan[] = [];
   readonly #hasDemands: boolean;
   readonly #carriesValues: boolean;
   #classes: EquivalenceClass[] = [];
@@ -103,6 +106,7 @@ class InnerJoins {
   }
 
   #collect(plan: Plan): void {
+    if (isPartitionScan(plan)) this.#partitionScans.push(plan);
     if (!isInnerNode(plan)) return;
     if (plan.kind === "project") this.#lists.push(plan);
     this.#hasJoin ||= plan.kind === "join";
@@ -135,7 +139,11 @@ class InnerJoins {
         .map((value) => equalsPivot(equals, value))
     );
     if (compared.length === 0) return [];
-    if (tests.some(isNeverTrue) || isDenied(this.#root)) {
+
+    const pruning = this.#partitionScans.map((scan) => keepsPartition(this.#planner, scan, tests));
+    const isEmpty = [...tests, ...pruning].some(isNeverTrue) || isDenied(this.#root) ||
+      tests.some((test) => this.#refutesPartitions(test));
+    if (isEmpty) {
       return [constant(bool, false), ...compared];
     }
 
@@ -146,7 +154,14 @@ class InnerJoins {
       freeSlots(test).length === 0 && !isVolatile(test)
     );
     const [known, computed] = partition(compared, (test) => isFoldable(test, "param"));
-    return [...known, ...guards, ...computed];
+    return [...pruning.filter(({ kind }) => kind !== "const"), ...known, ...guards, ...computed];
+  }
+
+  /** Whether it asks for NULL in a column of partitions that must also equal a value. */
+  #refutesPartitions(test: Expr): boolean {
+    return test.kind === "call" && test.id === "IS NULL" &&
+      this.#classOf(test.args[0]!) !== undefined &&
+      this.#partitionScans.some(({ slots }) => readsAny(test, slots));
   }
 
   #restricted(plan: Plan): Plan {

@@ -6,6 +6,7 @@ import { withoutDefaultOrder } from "../analyzer/collations.ts";
 import type { Table } from "../catalog/objects.ts";
 import {
   baseType,
+  call,
   comparisons,
   conjuncts,
   constant,
@@ -28,6 +29,7 @@ import { hasOwnOrder, inputCollation, isLenient } from "../types/collation.ts";
 import type { Order } from "../types/locale.ts";
 import { bool, type SqlArray, type Value } from "../types/mod.ts";
 import { readsAny, rejectsNulls } from "./conditions.ts";
+import { isFoldable } from "./folding.ts";
 import type { Planner } from "./planner.ts";
 import type { KeyFilter, Limit, PartitionBounds } from "./partition_bounds.ts";
 import { pushThrough } from "./pushdown.ts";
@@ -231,7 +233,11 @@ class Pruner {
   /** The first search fills this while planning. Later ones know more values, and visit no others. */
   readonly #levels = new Map<Table, Level>();
 
-  constructor(readonly planner: Planner, readonly union: PartitionScan, conditions: Expr[]) {
+  constructor(
+    readonly planner: Planner,
+    readonly union: PartitionScan,
+    conditions: readonly Expr[],
+  ) {
     const isEnabled = planner.backend.setting("enable_partition_pruning") === "on";
     this.#test = testOf(isEnabled ? conditions : [], union.slots);
   }
@@ -299,18 +305,48 @@ export function withSelection(
   conditions: Expr[],
 ): PartitionScan {
   const { partitions } = union;
-  if (union.inputs.length < 2) return union;
+  // A single partition is worth skipping only for its policies, which may fail for its rows.
+  if (union.inputs.length < (partitions.table.rowSecurity ? 1 : 2)) return union;
 
   const pruner = new Pruner(planner, union, conditions);
   const unknown = new Set<Expr>();
   pruner.leaves((expr) => expr.kind === "const" ? expr.value : void unknown.add(expr));
-  if (unknown.size === 0) return union;
+  const args = [...unknown].filter((expr) => union.inputs.length > 1 || isFoldable(expr, "param"));
+  if (args.length === 0) return union;
 
-  const args = [...unknown];
   const select = (values: readonly (Value | undefined)[]) =>
     pruner.leaves((expr) => expr.kind === "const" ? expr.value : values[args.indexOf(expr)]);
   planner.estimates.noteSkippable(partitions.members);
   return { ...union, partitions: { ...partitions, selection: { args, select } } };
+}
+
+/**
+ * The condition that PostgreSQL's plan keeps a partition. It prunes with parameters too, so this is
+ * a constant only if none of them restricts a key.
+ */
+export function keepsPartition(
+  planner: Planner,
+  union: PartitionScan,
+  conditions: readonly Expr[],
+): Expr {
+  const pruner = new Pruner(planner, union, conditions);
+  const hasLeaf = (values: Values) => pruner.leaves(values, union.partitions.isAttached).length > 0;
+
+  const parameters = new Set<Expr>();
+  const mayKeep = hasLeaf((expr) => {
+    if (expr.kind !== "const" && isFoldable(expr, "param")) parameters.add(expr);
+    return constantValue(expr);
+  });
+  if (!mayKeep || parameters.size === 0) return constant(bool, mayKeep);
+
+  const args = [...parameters];
+  return call(bool, args, {
+    id: `keeps partition ${union.slots[0]}`,
+    strict: false,
+    run: (...values: Value[]) =>
+      hasLeaf((expr) => expr.kind === "const" ? expr.value : values[args.indexOf(expr)]),
+    print: (texts) => `keeps_partition(${texts.join(", ")})`,
+  });
 }
 
 /** The keys of a partitioned table, over the slots of its scan. */

@@ -1,11 +1,22 @@
 // The parts of a statement that PostgreSQL may leave out of its plan. An error that comes from such a
 // part is not certain there, and so is not raised here.
 import type { Table } from "../catalog/objects.ts";
-import { contains, type Expr, hasSubquery } from "../plan/expr.ts";
-import { expressionsOf, pathConditions, type Plan, slotsWithin, SlotUsage } from "../plan/plan.ts";
+import { comparisons, contains, type Expr, hasSubquery } from "../plan/expr.ts";
+import {
+  expressionsOf,
+  freeSlots,
+  isPartitionScan,
+  type PartitionScan,
+  pathConditions,
+  type Plan,
+  slotsWithin,
+  SlotUsage,
+} from "../plan/plan.ts";
 import { bool } from "../types/mod.ts";
-import { readsAny } from "./conditions.ts";
+import { readsAny, readsOnly } from "./conditions.ts";
 import { isFoldable } from "./folding.ts";
+import type { Planner } from "./planner.ts";
+import { partitionKeys } from "./pruning.ts";
 
 /** Whether PostgreSQL may know a value while it plans that is not known here. */
 function isKnownThere(part: Expr, hasClientParameters: boolean): boolean {
@@ -49,6 +60,35 @@ export function mayLoseNodes(root: Plan, hasClientParameters: boolean): boolean 
     expressionsOf(plan).some((expr) => contains(expr, mayLoseBranch)) ||
     plan.inputs.some(visit);
   return visit(root);
+}
+
+export function hasPartitionScan(plan: Plan): boolean {
+  return isPartitionScan(plan) || plan.inputs.some(hasPartitionScan);
+}
+
+/**
+ * Whether a query's conditions may contradict each other or a NOT NULL constraint, for which
+ * PostgreSQL leaves out a partition. Single comparisons of different columns cannot.
+ */
+export function mayExcludePartitions({ slots }: PartitionScan, conditions: Expr[]): boolean {
+  const local = conditions.filter((test) =>
+    test.policyLevel === undefined && readsAny(test, slots) && readsOnly(test, slots) &&
+    !contains(
+      test,
+      (part) => part.kind === "subquery" || (part.kind === "call" && !!part.volatility),
+    )
+  );
+  const columns = local.flatMap(freeSlots);
+  return new Set(columns).size < columns.length ||
+    local.some((test) => comparisons(test).length === 0);
+}
+
+/** Whether a partition key equals a column of another table, and so any value that this one has. */
+export function isJoinedByKey(planner: Planner, scan: PartitionScan, conditions: Expr[]): boolean {
+  const keys = partitionKeys(planner, scan).flatMap(freeSlots);
+  return conditions.flatMap(comparisons).some(({ left, operator, right }) =>
+    operator === "=" && readsAny(left, keys) && !readsOnly(right, scan.slots)
+  );
 }
 
 export function subqueriesOf(expr: Expr): Plan[] {
