@@ -1,6 +1,14 @@
 import { systemKeyOf } from "../catalog/system_keys.ts";
-import { call, type Expr, rewrite, sameExpr, type Slot, unchanged } from "../plan/expr.ts";
-import { freeReferences, type Plan, SINGLE_ROW } from "../plan/plan.ts";
+import {
+  call,
+  type Expr,
+  hasSubquery,
+  rewrite,
+  sameExpr,
+  type Slot,
+  unchanged,
+} from "../plan/expr.ts";
+import { freeReferences, outputsOf, type Plan, SINGLE_ROW } from "../plan/plan.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 import type { Scope } from "./scope.ts";
@@ -34,6 +42,27 @@ export function columnKey(expr: Expr, column: number): Expr {
     ...call(expr.type, [expr], { id, strict: true, run: unchanged, print: String }),
     typmod: expr.typmod,
   };
+}
+
+/** Numbers the columns of each subquery by position, since each analysis gives them new slots. */
+function withColumnPositions(expr: Expr): Expr {
+  return rewrite(expr, (part) => {
+    if (part.kind !== "subquery") return undefined;
+
+    const columns = outputsOf(part.plan);
+    const byPosition = (operand: Expr) =>
+      operand.kind === "slot" && columns.includes(operand.slot)
+        ? { ...operand, slot: -1 - columns.indexOf(operand.slot) }
+        : undefined;
+    return { ...part, args: part.args.map((arg) => withColumnPositions(rewrite(arg, byPosition))) };
+  });
+}
+
+/** Whether an expression repeats a key, which may be a comparison such as `a IN (SELECT …)`. */
+export function sameKey(key: Expr, expr: Expr): boolean {
+  if (sameExpr(key, expr)) return true;
+  return key.kind === expr.kind && hasSubquery(key) &&
+    sameExpr(withColumnPositions(key), withColumnPositions(expr));
 }
 
 function isColumnKeyOf(key: Expr, expr: Expr): boolean {
@@ -87,7 +116,7 @@ export class Grouping {
   }
 
   #indexOf(expr: Expr): number {
-    return this.#keys.findIndex((key) => sameExpr(key, expr));
+    return this.#keys.findIndex((key) => sameKey(key, expr));
   }
 
   #add(key: Expr): number {

@@ -451,7 +451,11 @@ export function inList(
   if (list.length === 1) return binary(scope, operator, left, list[0]!, position);
   const hasColumn = (item: Expr) =>
     freeReferences(item).some(({ level }) => scope.trace || (level ?? scope.level) === scope.level);
-  const columns = scope.trace || isObservable(left) || list.some(isObservable)
+  // An array would compute an item even if an earlier one matches. Only an index makes up for that.
+  const mayFail = (item: Expr) =>
+    withoutRelabeling(item).args.length > 0 && !isRowConstructor(item) && hasColumn(item) &&
+    !mayBeIndexed(left, item);
+  const columns = scope.trace || isObservable(left) || list.some(isObservable) || list.some(mayFail)
     ? list.filter(hasColumn)
     : [];
   if (columns.length > 0) {

@@ -1,7 +1,15 @@
 // The clauses of one SELECT, in the order in which they are evaluated.
 import { inOrderOf } from "./collations.ts";
 import { refuseForeign } from "../catalog/foreign.ts";
-import { conjuncts, constant, contains, type Expr, sameExpr } from "../plan/expr.ts";
+import {
+  conjuncts,
+  constant,
+  contains,
+  type Expr,
+  hasSubquery,
+  rewrite,
+  sameExpr,
+} from "../plan/expr.ts";
 import {
   filter,
   freeReferences,
@@ -21,7 +29,7 @@ import { localColumn } from "./columns.ts";
 import { rowIdOf } from "./current_of.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { functionsPlan, type Source } from "./from.ts";
-import { columnKey, Grouping } from "./grouping.ts";
+import { columnKey, Grouping, sameKey } from "./grouping.ts";
 import { requirePrivilege } from "./privileges.ts";
 import { project, type Relation } from "./relations.ts";
 import type { LockedTuple, NamedExpr, RangeEntry, Scope } from "./scope.ts";
@@ -76,7 +84,7 @@ class TargetList {
 
   add(expr: Expr): number {
     const { level } = this.scope;
-    const index = this.items.findIndex((item) => sameExpr(level.asKey(item.expr), expr));
+    const index = this.items.findIndex((item) => sameKey(level.asKey(item.expr), expr));
     // A parameter that repeats a column gets its type there.
     if (index >= 0 && expr.kind === "param") this.scope.analysis.untypedUses?.delete(expr.pos!);
     return index >= 0
@@ -319,6 +327,18 @@ function isCostlyOver(rows: Plan, expr: Expr): boolean {
   return columns.some((column) => isCostlyOver(rows.inputs[0]!, column));
 }
 
+/** After a sort, PostgreSQL reads a volatile expression that a key has computed from that key. */
+function withSortedValues(expr: Expr, computed: NamedExpr[], read: (key: Expr) => Expr): Expr {
+  const keys = computed.map((item) => item.expr)
+    .filter((key) => callsVolatile(key) && !hasSubquery(key));
+  if (keys.length === 0) return expr;
+
+  return rewrite(expr, (part) => {
+    const key = keys.find((key) => sameExpr(key, part));
+    return key && read(key);
+  });
+}
+
 function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
   return filter(input, conjuncts(node && condition(scope.in("WHERE"), node)));
 }
@@ -406,7 +426,10 @@ export function analyzeSelect(
       sortsSets ? plan : rows,
       first.map(({ expr }) => expr),
     );
-    const items = targets.items.map(({ name, expr }) => ({ name, expr: read(expr) }));
+    const items = targets.items.map((item) => ({
+      name: item.name,
+      expr: first.includes(item) ? read(item.expr) : withSortedValues(item.expr, first, read),
+    }));
     const early = keys.map((key, i) => ({
       ...key,
       expr: inOrderOf(scope, node.order?.[i], items[sorted[i]!]!.expr),
