@@ -22,11 +22,11 @@ import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
-import { forgetOperations, writeStateFiles } from "../verbs/merging/merge_state.ts";
+import { forgetOperations, undoRecord, writeStateFiles } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
 import { recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { type Context, die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
 import { FORCE, WorktreeGate } from "../worktree_gate.ts";
 import type { Cli } from "./cli.ts";
@@ -313,6 +313,19 @@ function withoutDeletedBases(merge: MergeTreesResult): MergeTreesResult {
   return { ...merge, conflicts };
 }
 
+/** Merges the change between the two trees of a patch with `HEAD`, in memory. */
+export function mergeOfPatch(
+  context: Context,
+  { before, after }: { before: ObjectId; after: ObjectId },
+  title: ByteString,
+): MergeTreesResult {
+  const labels = { ours: "HEAD", base: "constructed merge base", theirs: title };
+  // The two trees have only the files of the patch, so they tell nothing of whole directories.
+  const settings = { ...mergeSettings(context), ...labels, directoryRenames: false };
+  const ours = context.treeOf(context.repo.head());
+  return withoutDeletedBases(mergeTrees(context.repo.objects, before, ours, after, settings));
+}
+
 /** Stages the change between two trees as a cherry-pick would. */
 function stageMerge(
   job: Job,
@@ -321,10 +334,8 @@ function stageMerge(
 ): Outcome | void {
   const { cli, cli: { repo }, o, queue } = job;
   const ours = cli.treeOf(repo.head());
-  const labels = { ours: "HEAD", base: "constructed merge base", theirs: titleOf(queue) };
-  // The two trees have only the files of the patch, so they tell nothing of whole directories.
-  const settings = { ...mergeSettings(cli), ...labels, directoryRenames: false };
-  const merge = withoutDeletedBases(mergeTrees(repo.objects, before, ours, after, settings));
+  const labels = { ours: "HEAD", theirs: titleOf(queue) };
+  const merge = mergeOfPatch(cli, { before, after }, labels.theirs);
   const diverged = diffTrees(repo.objects, ours, before).filter(({ status }) => status !== "D");
 
   const trees = { before, after, ours, merged: merge.tree };
@@ -418,7 +429,22 @@ const commit = route(
   commitStaged,
   ({ cli }) => void cli.runHook("post-applypatch"),
 );
-const WITH_PATCH = route(approveMessage, announcement("Applying"), stagePatch, commit);
+
+/** Commits a patch that has just been staged. If that fails, `Git.abort()` needs to know its tree. */
+function commitPatch(job: Job): Outcome | void {
+  const { cli, cli: { repo }, queue } = job;
+  try {
+    return commit(job);
+  } catch (error) {
+    const index = repo.readIndex();
+    if (!index.unmerged) {
+      queue.write({ staged: undoRecord(cli.treeOf(repo.head()), writeIndexTree(repo, index)) });
+    }
+    throw error;
+  }
+}
+
+const WITH_PATCH = route(approveMessage, announcement("Applying"), stagePatch, commitPatch);
 
 /** The routes of a mail without a patch, by the value of `--empty`. */
 const WITHOUT_PATCH: Readonly<Record<string, Step>> = {

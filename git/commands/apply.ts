@@ -27,7 +27,7 @@ import { intendedEntry } from "../verbs/add_path.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import { ruleForPath } from "../verbs/whitespace.ts";
 import { mergeVersions } from "../verbs/merging/merge_settings.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { type Context, die, Exit } from "../verbs/context.ts";
 import { matchesGlob } from "../glob.ts";
 import { switchTree } from "../worktree.ts";
 import { Cli } from "./cli.ts";
@@ -210,7 +210,7 @@ export function applyText(
   }
 }
 
-function whitespaceAction(cli: Cli, o: Options): string {
+function whitespaceAction(cli: Context, o: Options): string {
   const action = o.text("whitespace") ?? cli.config.get("apply.whitespace") ?? "warn";
   if (/^(error|error-all|fix|nowarn|strip|warn)$/.test(action)) {
     return action.replace("strip", "fix");
@@ -221,7 +221,7 @@ function whitespaceAction(cli: Cli, o: Options): string {
   );
 }
 
-function planOptions(cli: Cli, o: Options): PlanOptions {
+function planOptions(cli: Context, o: Options): PlanOptions {
   return {
     objects: cli.findRepository()?.objects ?? new MemoryObjectStore(),
     matching: {
@@ -341,7 +341,7 @@ function refuseGarbage(patch: FilePatch): void {
 }
 
 /** The rule of white space for the lines that a patch adds. */
-function ruleOfPatch(cli: Cli, patch: FilePatch): WhitespaceRule {
+function ruleOfPatch(cli: Context, patch: FilePatch): WhitespaceRule {
   const rule = ruleForPath(cli, patch.newName ?? patch.oldName!);
   // A file that already has CRLF keeps it in its new lines.
   rule.crAtEol ||= patch.hunks.some(({ lines }) =>
@@ -351,7 +351,7 @@ function ruleOfPatch(cli: Cli, patch: FilePatch): WhitespaceRule {
 }
 
 /** `--whitespace=fix` */
-function fixAddedLines(cli: Cli, o: Options, patches: readonly FilePatch[]): void {
+function fixAddedLines(cli: Context, o: Options, patches: readonly FilePatch[]): void {
   for (const patch of patches) {
     const rule = ruleOfPatch(cli, patch);
     patch.hunks = patch.hunks.map((hunk) => ({
@@ -459,7 +459,7 @@ function carryOut(
  * are not known. A file without an `index` line is taken from the tree `fallback`.
  */
 export function treesOfPatch(
-  cli: Cli,
+  cli: Context,
   text: ByteString,
   args: readonly ByteString[],
   fallback: ObjectId,

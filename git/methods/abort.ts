@@ -18,7 +18,7 @@ export async function keepingStagedWork(
 ): Promise<number> {
   const { repo } = context;
   const before = repo.readIndex();
-  const paths = pathsStagedByUser(context, before);
+  const paths = await pathsStagedByUser(context, before);
   if (paths.size === 0) return await abort();
 
   const entries = before.entries.filter(({ path }) => paths.has(path));

@@ -13,23 +13,13 @@ import { flattenTree, writeIndexTree } from "../status.ts";
 import type { Context } from "../verbs/context.ts";
 import { finishAutostash } from "../verbs/merging/autostash.ts";
 import {
+  type Change,
   forgetOperations,
+  readChange,
   removeSequence,
-  UNDO_VERSION,
   writeStateFiles,
 } from "../verbs/merging/merge_state.ts";
 import { switchTree } from "../worktree.ts";
-
-/** The trees between which an operation has moved the index. */
-interface Change {
-  before: ObjectId;
-  after: ObjectId;
-}
-
-function readChange(context: Context, file: string): Change | undefined {
-  const [version, before, after] = readTextIfAny(context.gitPath(file))?.split("\n") ?? [];
-  return version === UNDO_VERSION && before && after ? { before, after } : undefined;
-}
 
 /** The change that is still in progress. Git leaves our records behind, so they may be stale. */
 function lastChange(context: Context): Change | undefined {

@@ -210,3 +210,148 @@ testWithGit("`Git.continue()` commits a squash after a refused merge", async ({ 
   await git.continue();
   assertEquals(await sh("git -C up log -1 --format=%s"), "Squash");
 });
+
+// `topic` conflicts with `main` in `both`, unless an option settles that. It also edits `clean`.
+const TOPIC = `cd up; seq 9 | tee both > clean; git add .; git commit -qm files
+  git checkout -qb topic; (seq 8; echo topic) > both; seq 10 > clean; echo new > new
+  git add .; git commit -qm topic; git format-patch -1 --stdout > ../patch
+  git checkout -q main; (seq 0 8; echo main) > both; git commit -qam main`;
+
+/** Defines a test of a command line, which runs once for Git and once for us. */
+function testAfter(line, name, run) {
+  for (const program of ["Git's", "our"]) {
+    testWithGit(`\`Git.abort()\` ${name}: ${program} \`${line}\``, async ({ root, sh }) => {
+      const git = await Git.open(`${root}/up`, { env });
+      const begin = () =>
+        program === "our"
+          ? git.run(line.split(" ")).catch(() => {})
+          : sh(`git -C up ${line} || true`);
+      await run({ git, sh, begin });
+    });
+  }
+}
+
+for (const work of ["echo mine >> clean", "echo mine > new", "echo new > new"]) {
+  testAfter("am ../patch", `keeps \`${work}\``, async ({ git, sh, begin }) => {
+    await sh(`${TOPIC}; git reset -q --hard HEAD~; ${work}`);
+    await begin();
+    const before = await sh("cd up; git add .; git diff --cached");
+
+    await git.abort();
+    assertEquals(await sh("cd up; git diff; git diff --cached"), before);
+  });
+}
+
+for (const patch of ["patch", "malformed"]) {
+  testAfter(`am -3 ../${patch}`, "ignores an earlier conflict", async ({ git, sh, begin }) => {
+    await sh(`${TOPIC}; git checkout -qb other HEAD~; save both other; git checkout -q main
+      git merge other || (git add both; git commit -qm merged); echo mine > both
+      sed 's/^+topic/?topic/' ../patch > ../malformed`);
+    await begin();
+    await git.stage(["both"]);
+
+    await git.abort();
+    assertEquals(await sh(`${STATUS}; cat up/both`), "M  both\nmine");
+  });
+}
+
+for (const resolution of [":", "echo resolved > both; git add both"]) {
+  const name = `keeps a merged file's edit and a popped stash after \`${resolution}\``;
+  testAfter("am -3 ../patch", name, async ({ git, sh, begin }) => {
+    await sh(`${TOPIC}; echo stashed > a; git stash -q; git stash pop`);
+    await begin();
+    await sh(`cd up; echo mine > clean; git add a clean; ${resolution}`);
+
+    await git.abort();
+    assertEquals(await sh(`${STATUS}; cat up/a up/clean`), "M  a\nM  clean\nstashed\nmine");
+  });
+}
+
+testWithGit("`Git.abort()` undoes a patch that `am` could not commit", async ({ root, sh }) => {
+  await sh(`${TOPIC}; git reset -q --hard HEAD~; git config gpg.program false`);
+  const git = await Git.open(`${root}/up`, { env });
+  await assertRejects(() => git.run(["am", "-S", "../patch"]));
+  assertEquals(await sh(STATUS), "M  both\nM  clean\nA  new");
+  await sh("cd up; echo mine > clean; git add clean");
+
+  await git.abort();
+  assertEquals(await sh(`${STATUS}; cat up/clean`), "M  clean\nmine");
+});
+
+for (const option of ["-X theirs", "-X ours", "-s ours"]) {
+  const line = `merge --no-commit ${option} topic`;
+  testAfter(line, "keeps the edit of a settled file", async ({ git, sh, begin }) => {
+    await sh(TOPIC);
+    await begin();
+    await sh("cd up; echo mine > both; git add both");
+
+    await git.abort();
+    assertEquals(await sh(`${STATUS}; cat up/both`), "M  both\nmine");
+  });
+}
+
+for (const command of ["merge", "cherry-pick"]) {
+  const line = `${command} -X theirs topic`;
+  testAfter(line, "tells a settled file from a conflict", async ({ git, sh, begin }) => {
+    // The message still lists the conflict of some earlier pick.
+    await sh(`${TOPIC}; git rm -q clean; git commit -qm removed; git checkout -q topic
+      printf 'topic\\n\\n# Conflicts:\\n#\\tboth\\n' | git commit -q --amend -F -
+      git checkout -q main`);
+    await begin();
+    await sh("cd up; git add .");
+    await git.abort();
+    assertEquals(await sh(STATUS), "");
+
+    await begin();
+    await sh("cd up; echo mine > both; git add .");
+    await git.abort();
+    assertEquals(await sh(`${STATUS}; cat up/both`), "M  both\nmine");
+  });
+}
+
+testAfter("rebase topic", "keeps work that follows a resolution", async ({ git, sh, begin }) => {
+  await sh(TOPIC);
+  await begin();
+  await sh("cd up; save both resolved; echo mine > both; git add both");
+
+  await assertRejects(() => git.abort(), Error, "both");
+  assertEquals(await sh("cat up/both"), "mine");
+});
+
+testAfter("rebase -i --autosquash HEAD~3", "undoes a fixup", async ({ git, sh, begin }) => {
+  await sh(`cd up; git config sequence.editor :; save a three; save a four
+    echo five > a; git commit -qa --fixup HEAD~`);
+  await begin();
+  assertEquals(await sh(STATUS), "UU a");
+  await sh("cd up; echo resolved > a; git add a");
+
+  await git.abort();
+  assertEquals(await sh(`${STATUS}; cat up/a`), "five");
+});
+
+for (const line of ["merge topic", "cherry-pick topic", "rebase topic", "am -3 ../patch"]) {
+  testAfter(line, "undoes a conflict of a file and a folder", async ({ git, sh, begin }) => {
+    await sh(`cd up; git checkout -qb topic; mkdir n; save n/x folder
+      git format-patch -1 --stdout > ../patch; git checkout -q main; save n file`);
+    await begin();
+    await git.stage(["."]);
+
+    await git.abort();
+    assertEquals(await sh(`${STATUS}; cat up/n`), "file");
+  });
+}
+
+for (const [renamer, editor] of [["main", "topic"], ["topic", "main"]]) {
+  const name = `undoes a conflict with a rename in ${renamer}`;
+  // The default strategy of Git 2.39 ignores this option.
+  testAfter("merge -s recursive -X no-renames topic", name, async ({ git, sh, begin }) => {
+    await sh(`cd up; seq 9 > old; git add old; git commit -qm old; git branch topic
+      git checkout -q ${renamer}; git mv old new; git commit -qm renamed
+      git checkout -q ${editor}; seq 10 > old; git commit -qam edited; git checkout -q main`);
+    await begin();
+    await git.stage(["."]);
+
+    await git.abort();
+    assertEquals(await sh(STATUS), "");
+  });
+}

@@ -8,6 +8,7 @@
  * | `author-script`, `final-commit`, `msg`, `patch` | The parts of the current mail             |
  * | `abort-safety`                                  | `HEAD` when the current mail was reached  |
  * | `dirtyindex`                                    | Present if the user's changes are staged  |
+ * | `staged` (ours alone)                           | An `undoRecord()`, if the commit failed   |
  * | The others                                      | One option each, with `t` or `f` for a flag |
  *
  * @module
@@ -106,6 +107,7 @@ export class MailQueue {
       "dirtyindex": undefined,
       "final-commit": undefined,
       "next": `${number}\n`,
+      "staged": undefined,
     };
   }
 

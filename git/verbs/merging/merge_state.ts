@@ -6,6 +6,7 @@
 import { exists, readTextIfAny, removeFile, removeTree, writeFile } from "../../_files.ts";
 import type { Context } from "../context.ts";
 import type { ByteString } from "../../_bytes.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
 
 /** The wanted contents of files, by name. `undefined` means that the file is not to exist. */
 export type StateFiles = Readonly<Record<string, ByteString | undefined>>;
@@ -86,10 +87,22 @@ export function originOf(context: Context): CommitOrigin {
   })?.origin ?? "commit";
 }
 
-/** The first line of `AUTO_MERGE_PICK`, `AUTO_MERGE_SQUASH` and `AUTO_MERGE_STASH`. */
-export const UNDO_VERSION = "version 1";
+/** The first line of the files `AUTO_MERGE_*` and `rebase-apply/staged`. */
+const UNDO_VERSION = "version 1";
 
 /** The content of those files: their version, and the trees before and after the operation. */
 export function undoRecord(before: string, after: string): string {
   return `${UNDO_VERSION}\n${before}\n${after}\n`;
+}
+
+/** The trees between which an operation has moved the index. */
+export interface Change {
+  before: ObjectId;
+  after: ObjectId;
+}
+
+/** Reads a file that holds an {@linkcode undoRecord}. One of another version counts as absent. */
+export function readChange(context: Context, file: string): Change | undefined {
+  const [version, before, after] = readTextIfAny(context.gitPath(file))?.split("\n") ?? [];
+  return version === UNDO_VERSION && before && after ? { before, after } : undefined;
 }
