@@ -47,6 +47,7 @@ import { Bisect } from "./verbs/bisect.ts";
 import { deleteBranches } from "./verbs/branch.ts";
 import {
   commitsOf,
+  committedSequence,
   type PickAction,
   type PickOptions,
   resumePick,
@@ -164,6 +165,9 @@ function resume(context: Context, step: "continue" | "abort"): number | Promise<
     return makeCommit(context, { message: [squashMessage], quiet: true });
   }
   if (step === "abort" && undoMerge(context)) return 0;
+
+  const action = committedSequence(context);
+  if (action !== undefined) return resumePick(context, action, step);
   throw new GitError("usage", "no merge, rebase, cherry-pick or revert is in progress");
 }
 

@@ -355,3 +355,15 @@ for (const [renamer, editor] of [["main", "topic"], ["topic", "main"]]) {
     assertEquals(await sh(STATUS), "");
   });
 }
+
+for (const [step, subject] of [["abort", "resolved"], ["continue", "last"]]) {
+  const name = `\`Git.${step}()\` ends a sequence of picks after a commit`;
+  testWithGit(name, async ({ root, sh }) => {
+    await sh(`${TOPIC}; git checkout -q topic; save z last; git checkout -q main
+      git cherry-pick main..topic || save both resolved; cd ..; ${step === "abort" ? WORK : ""}`);
+
+    await (await Git.open(`${root}/up`, { env }))[step]();
+    assertEquals(await sh("test ! -e up/.git/sequencer; git -C up log -1 --format=%s"), subject);
+    assertEquals(await sh(STATUS), step === "abort" ? "A  k" : "");
+  });
+}

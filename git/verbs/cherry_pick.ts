@@ -201,6 +201,11 @@ class Picker {
     return isMarked ? "strayed" : "committed";
   }
 
+  /** The action of a sequence whose stopped step the user has committed. */
+  get committedAction(): PickAction | undefined {
+    return this.#phase === "committed" ? this.#lastAction() : undefined;
+  }
+
   /** Starts with the commits given, in that order. */
   start(commits: readonly ObjectId[], single: boolean): number {
     const { repo } = this.context;
@@ -669,6 +674,12 @@ export function resumePick(
   forgetOperations(context);
   finishAutostash(context, false);
   return 0;
+}
+
+/** Returns the action of a sequence that waits after the user has committed its stopped step. */
+export function committedSequence(context: Context): PickAction | undefined {
+  if (stat(context.gitPath("sequencer")) === undefined) return undefined;
+  return new Picker(context, "cherry-pick", {}).committedAction;
 }
 
 /** Applies or undoes commits; returns the exit code. */
