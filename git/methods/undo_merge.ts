@@ -58,8 +58,12 @@ function treeOfEntries(repo: Repository, entries: IndexEntry[]): ObjectId {
 /** Undoes a squash merge or a stash, and nothing else. Returns false if there is neither. */
 export function undoMerge(context: Context): boolean {
   const change = lastChange(context);
-  if (change !== undefined) undo(context, change);
-  return change !== undefined;
+  if (change === undefined) return false;
+
+  const isSquash = change.after === readChange(context, "AUTO_MERGE_SQUASH")?.after;
+  undo(context, change);
+  finishAutostash(context, isSquash);
+  return true;
 }
 
 /** The files of the operations that are aborted as a whole, with any pick inside them. */
@@ -73,6 +77,7 @@ export function undoPick(context: Context): boolean {
   if (!isCurrent || OUTER_OPERATIONS.some((file) => exists(context.gitPath(file)))) return false;
 
   undo(context, change);
+  finishAutostash(context, false);
   removeSequence(context);
   return true;
 }
@@ -106,5 +111,4 @@ function undo(context: Context, change: Change): void {
   });
 
   forgetOperations(context);
-  finishAutostash(context, false);
 }

@@ -367,3 +367,12 @@ for (const [step, subject] of [["abort", "resolved"], ["continue", "last"]]) {
     assertEquals(await sh(STATUS), step === "abort" ? "A  k" : "");
   });
 }
+
+testWithGit("`Git.abort()` restores the autostash of a squash", async ({ root, sh }) => {
+  await sh(`${TOPIC}; echo mine > a`);
+  const git = await Git.open(`${root}/up`, { env });
+  await assertRejects(() => git.run(["merge", "--squash", "--autostash", "topic"]));
+
+  await git.abort();
+  assertEquals(await sh(`${STATUS}; git -C up stash list; cat up/a`), " M a\nmine");
+});
