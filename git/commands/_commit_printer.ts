@@ -80,7 +80,7 @@ export interface CommitPrinterOptions extends ChangeOptions {
   formatMark?: (id: ObjectId) => string;
   children?: ReadonlyMap<ObjectId, readonly ObjectId[]>;
   mail?: MailSettings | undefined;
-  /** The ref through which a commit was found (`--source`). */
+  /** The ref through which a commit was found (`--source` and `%S`). */
   source?: (id: ObjectId) => ByteString | undefined;
 }
 
@@ -303,7 +303,7 @@ export class CommitPrinter {
 
   /** Returns what `--source` and `--decorate` add. */
   #refs(id: ObjectId): ByteString {
-    const source = this.#options.source?.(id);
+    const source = this.#settings.source ? this.#options.source?.(id) : undefined;
     const decorations = this.#decorate ? this.#decorations.text(id, this.#colors) : "";
     return source === undefined ? decorations : `\t${source}${decorations}`;
   }

@@ -78,7 +78,7 @@ export interface HistoryWalk {
   commits: Iterable<WalkedCommit>;
   /** Commits whose patch is on the other side too, with `--cherry-mark`. */
   picked: ReadonlySet<ObjectId>;
-  /** The ref or name through which a commit was found, with `--source`. */
+  /** The ref or name through which a commit was found, with `--source` or `%S`. */
   source: ((id: ObjectId) => string | undefined) | undefined;
 }
 
@@ -112,7 +112,8 @@ export function walkHistory(
       authorTime: (id) => parseSignature(readCommit(store, id).author).time,
     });
   const picked = new Set<ObjectId>();
-  const source = settings.source ? sources(cli, revs) : undefined;
+  const needsSource = settings.source || /%[-+ ]?S/.test(settings.format ?? "");
+  const source = needsSource ? sources(cli, revs) : undefined;
   const sided = settings.cherryPick || settings.cherryMark || settings.leftOnly ||
     settings.rightOnly;
   if (!simplifies && !sided) {

@@ -14,3 +14,17 @@ testWithGit("`%m` shows a commit's side without `--left-right`", async ({ root, 
     }
   }
 });
+
+for (
+  const line of [
+    "log --all --format=%s,%S",
+    "log --format=%s%+S main...side",
+  ]
+) {
+  testWithGit(`\`${line}\` tells where a commit was found`, async ({ root, sh }) => {
+    await sh("cd up; git branch side; save b left; git checkout -q side; save d right");
+
+    const args = [`${root}/up`, ...line.split(" ")];
+    assertEquals((await ourGitHere(...args)).out, (await realGit(...args)).out);
+  });
+}
