@@ -19,6 +19,7 @@ for (
   const line of [
     "log --all --format=%s,%S",
     "log --format=%s%+S main...side",
+    "shortlog --format=%m%s main...side",
   ]
 ) {
   testWithGit(`\`${line}\` tells where a commit was found`, async ({ root, sh }) => {

@@ -14,7 +14,7 @@ import { expandFormat, subjectOf } from "../pretty.ts";
 import { type RevListOptions, walkCommits } from "../rev_list.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { optionTable } from "./_option_table.ts";
-import { excludedCommits, startingCommits } from "./_walk.ts";
+import { excludedCommits, leftSide, startingCommits } from "./_walk.ts";
 import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
 import { namesNothing, timeArgument } from "./_revision_arguments.ts";
@@ -171,12 +171,14 @@ function entryOfCommit(
   id: ObjectId,
   { groups, format }: Settings,
   person: PersonFormat,
+  left: ReadonlySet<ObjectId> | undefined,
 ): Entry {
   const commit = readCommit(cli.repo.objects, id);
   const expand = (text: ByteString) =>
     expandFormat(text.replace(/^t?format:/, ""), id, commit, {
       style: "format",
       abbrev: (id) => cli.abbrev(id),
+      mark: left?.has(id) ? "<" : ">",
     });
 
   const headings = groups.flatMap((group) => {
@@ -225,9 +227,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const person = personFormat(cli, settings);
   const readsLog = namesNothing(revs) && revs.paths.length === 0 &&
     !currentProcess().isTerminal("stdin");
+  const left = revs.symmetric === undefined ? undefined : leftSide(cli, revs);
   const entries = readsLog
     ? entriesOfLog(joinLines(cli.stdinLines()), settings, person)
-    : selectCommits(cli, revs, settings).map((id) => entryOfCommit(cli, id, settings, person));
+    : selectCommits(cli, revs, settings).map((id) =>
+      entryOfCommit(cli, id, settings, person, left)
+    );
   cli.out(joinLines(report(entries, settings)));
   return 0;
 }
