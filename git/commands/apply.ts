@@ -329,14 +329,18 @@ function readPatches(o: Options, text: ByteString, prefix: ByteString): FilePatc
     .filter((patch) => pathOf(patch).startsWith(prefix) && isChosen(pathOf(patch)));
 }
 
-/** Fails for a header that says something about a file, and is followed by no change. */
-function refuseGarbage(patch: FilePatch): void {
+/** Whether a header says something about a file, and is followed by no change. */
+function isGarbage(patch: FilePatch): boolean {
   const { oldMode, newMode } = patch;
   const changesMode = oldMode !== undefined && newMode !== undefined && oldMode !== newMode;
   const changesName = patch.isNew || patch.isDelete || patch.isRename || patch.isCopy;
   const changesContent = patch.hunks.length > 0 || patch.binary !== undefined;
   const isBare = oldMode === undefined && newMode === undefined && patch.oldId === "";
-  if (changesMode || changesName || changesContent || isBare) return;
+  return !(changesMode || changesName || changesContent || isBare);
+}
+
+function refuseGarbage(patch: FilePatch): void {
+  if (!isGarbage(patch)) return;
   throw new Exit(128, `error: The patch at line ${patch.line} has a header but no changes\n`);
 }
 
@@ -468,6 +472,8 @@ export function treesOfPatch(
   const o = parseOptions(cli, args, OPTIONS, USAGE);
   const patches = readPatches(o, text, "");
   patches.forEach(refuseUnsafePaths);
+  const garbage = patches.find(isGarbage);
+  if (garbage) return `Cannot merge ${pathOf(garbage)}: its patch is damaged`;
   if (whitespaceAction(cli, o) === "fix") fixAddedLines(cli, o, patches);
 
   const before: Changes = new Map(

@@ -47,3 +47,19 @@ testWithGit("Git's `rebase --apply` counts as a rebase, not as `am`", async ({ r
   assertStringIncludes((await ourGitHere(`${root}/up`, "status")).out, heading);
   assertStringIncludes((await ourGitHere(`${root}/up`, "rebase", "--abort")).err, "apply backend");
 });
+
+testWithGit(
+  "`am -3` commits no part of a patch with a damaged hunk header",
+  async ({ root, sh }) => {
+    await sh(
+      `${diverge("echo ours > b", "echo theirs > a")}; sed 's/^@@ -/@@ ?/' ../mail > ../damaged`,
+    );
+    const head = await sh("git -C up rev-parse HEAD");
+
+    for (const git of [realGit, ourGitHere]) {
+      assertEquals((await git(`${root}/up`, "am", "-3", "../damaged")).code, 128);
+      assertEquals(await sh("git -C up rev-parse HEAD"), head);
+      assertEquals((await git(`${root}/up`, "am", "--abort")).code, 0);
+    }
+  },
+);
