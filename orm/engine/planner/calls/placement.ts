@@ -64,7 +64,9 @@ function entersSelectList(input: Plan, condition: Expr): boolean {
 /** Whether PostgreSQL knows that `x IN (SELECT …)` is never true if `slots` are NULL. */
 function searchRejectsNulls(condition: Expr, slots: number[], version: number): boolean {
   if (condition.kind !== "subquery" || condition.mode !== "any") return false;
-  if (callsVolatile(condition)) return version >= 16 && rejectsNulls(condition.args[0]!, slots);
+  if (callsVolatile(condition)) {
+    return version >= 16 && conjuncts(condition.args[0]).some((test) => rejectsNulls(test, slots));
+  }
   if (!isVolatile(condition) || (version < 17 && isCorrelated(condition.plan))) return false;
 
   // As the condition of a join, a comparison may have FALSE in place of NULL.
