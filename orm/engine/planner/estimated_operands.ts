@@ -129,11 +129,19 @@ function onlyIf(condition: Expr, operands: Expr[]): Expr[] {
   });
 }
 
-/** Whether the tests on a filter's columns may rule out each other, or a NOT NULL constraint. */
-function mayContradict({ backend }: Planner, plan: Plan, tests: readonly Expr[]): boolean {
+/**
+ * Whether the tests on a filter's columns may rule out each other, or a NOT NULL constraint. In an
+ * inner join, two values for one column count only after the tables have been estimated.
+ */
+function mayContradict(
+  { backend }: Planner,
+  plan: Plan,
+  tests: readonly Expr[],
+  isInJoin: boolean,
+): boolean {
   const source = plan.inputs[0]!;
   const local = tests.filter((test) => readsAny(test, outputsOf(plan)));
-  const fixed = local.filter(fixesValue);
+  const fixed = isInJoin ? [] : local.filter(fixesValue);
   const isImpossible = (test: Expr) =>
     test.kind === "call" && test.id === "IS NULL" && backend.version >= 17 &&
     slotsOf(test).some(({ slot }) =>
@@ -212,6 +220,12 @@ function underBarriers(plan: Plan): Plan {
   return plan.kind === "filter" || isSecurityBarrier(plan) ? underBarriers(plan.inputs[0]!) : plan;
 }
 
+/** The scan of a query's first table, unless an outer join may replace its rows by NULLs. */
+function preservedScans(plan: Plan): Plan[] {
+  if (plan.kind === "scan") return [plan];
+  return isFlattened(plan) && plan.kind !== "fullJoin" ? preservedScans(plan.inputs[0]!) : [];
+}
+
 function hasTable(plan: Plan): boolean {
   return scannedTable(plan) !== undefined || (plan.inputs.length > 0 && hasTable(plan.inputs[0]!));
 }
@@ -229,6 +243,8 @@ class OperandSearch {
   /** The columns that are parameters in PostgreSQL's plan for the query or for a part of it. */
   readonly #outerSlots: number[];
   readonly #mayNeverRun: boolean;
+  /** The scans that the nodes searched so far have put in an inner join with another table. */
+  readonly #joinedScans = new Set<Plan>();
   readonly #emptiness = new Map<Plan, boolean>();
 
   constructor(planner: Planner, root: Plan, outer?: OperandSearch) {
@@ -257,6 +273,9 @@ class OperandSearch {
     };
     const operands = this.#inTests(plan, tests, testsAbove)
       .concat(this.#keptExpressions(plan, computed).flatMap(inSubqueries));
+    if (plan.kind === "join" && plan.type === "inner" && plan.inputs.every(hasTable)) {
+      for (const scan of plan.inputs.flatMap(preservedScans)) this.#joinedScans.add(scan);
+    }
     if (plan.kind === "cteScan") this.#commonTables.set(plan.source.slot, testsAbove.length > 0);
 
     const readers = this.#mayBeEmpty(plan) ? above : [...above, ...computed];
@@ -273,7 +292,10 @@ class OperandSearch {
 
   #inTests(plan: Plan, tests: readonly Expr[], testsAbove: readonly Expr[]): Expr[] {
     if (plan.kind !== "filter" || !tests.some(hasStableCall) || this.#hasEmptyPart(plan)) return [];
-    if (mayContradict(this.#planner, plan, [...tests, ...testsAbove])) return [];
+
+    const source = underBarriers(plan);
+    const conditions = [...tests, ...testsAbove];
+    if (mayContradict(this.#planner, plan, conditions, this.#joinedScans.has(source))) return [];
 
     // A rival above only puts the error off until the query starts to run.
     const rivals = this.#mayNeverRun ? [...tests, ...testsAbove.filter(fixesValue)] : tests;
@@ -283,11 +305,9 @@ class OperandSearch {
       .filter((test) => !hasOuterRival(test, testsAbove, this.#outerSlots))
       .flatMap((test) => operandsIn(test, outputsOf(plan)));
 
-    const source = underBarriers(plan);
     if (operands.length === 0 || !scannedTable(source)?.partitionKey) return operands;
 
     // A partitioned table has no estimates but those of the partitions that remain. ONLY has none.
-    const conditions = [...tests, ...testsAbove];
     if (!isPartitionScan(source) || mayExcludePartitions(source, conditions)) return [];
     if (this.#fixesValues && isJoinedByKey(this.#planner, source, conditions)) return [];
     return onlyIf(keepsPartition(this.#planner, source, conditions), operands);
