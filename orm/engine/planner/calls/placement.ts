@@ -52,6 +52,18 @@ function subqueryReads(condition: Expr, slots: number[]): boolean {
   );
 }
 
+function hasCallingColumn(plan: Plan): boolean {
+  if (plan.kind !== "project" || !isMerged(plan)) return false;
+  return plan.exprs.some((expr) => isObservable(expr) && !hasSubquery(expr)) ||
+    hasCallingColumn(plan.inputs[0]!);
+}
+
+/** Whether a cross join has a subquery whose columns call a routine, which waits for the join. */
+function crossesCalls(plan: Join): boolean {
+  return plan.kind === "join" && plan.type === "inner" && plan.conditions.length === 0 &&
+    plan.inputs.some(hasCallingColumn);
+}
+
 /** Whether an outer query's condition is tested before the volatile select list over `input`. */
 function entersSelectList(input: Plan, condition: Expr): boolean {
   const hasSubplan = contains(
@@ -187,7 +199,7 @@ export class Placement {
   #join(given: Join, above: Expr[]): Plan {
     const hasLateralCalls = isCorrelated(given.inputs[1]!) && isObservable(given.inputs[1]!);
     const hasCalls = above.length > 0 || isVolatile(given) || hasLateralCalls ||
-      given.conditions.some(isObservable) || hasEarlyColumn(given);
+      given.conditions.some(isObservable) || hasEarlyColumn(given) || crossesCalls(given);
     if (given.kind === "fullJoin" || !hasCalls) {
       return filter(
         { ...given, inputs: given.inputs.map((input) => this.place(input, [])) },
