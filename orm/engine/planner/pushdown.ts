@@ -73,11 +73,17 @@ function isSafeOperand(expr: Expr): boolean {
   return !isObservable(expr) && !hasSubquery(expr) && freeSlots(expr).length === 0;
 }
 
+/** Whether it is the greatest or least of plain values whose comparison cannot fail. */
+function isPlainExtreme(expr: Expr): boolean {
+  return expr.kind === "call" && (expr.id === "GREATEST" || expr.id === "LEAST") &&
+    expr.args.every((arg) => isPlainValue(arg) && !arg.type.base && isNativelyOrdered(arg.type));
+}
+
 /** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
 export function isLeakproof(condition: Expr): boolean {
   if (condition.kind !== "call") return false;
   if (condition.id === "IS NULL" || condition.id === "IS NOT NULL") {
-    return condition.args[0]!.kind === "slot";
+    return condition.args[0]!.kind === "slot" || isPlainExtreme(condition.args[0]!);
   }
   if (condition.id === "IS DISTINCT") {
     return condition.args.every((arg) =>
