@@ -414,8 +414,14 @@ export class Model implements JoinContext {
     if (!inputs) return undefined;
 
     const sorted = (input: Plan): Plan => ({ ...plan, sorted: true, inputs: [input] });
+    // Since version 16, a constant column is not hashed, which changes the order of the rows.
+    const varying = plan.keys.filter((key) =>
+      key.kind !== "slot" || source.exprs[source.slots.indexOf(key.slot)]?.kind !== "const"
+    );
+    const keys = this.planner.backend.version >= 16 && varying.length > 0 ? varying : plan.keys;
     const hashed = (input: Plan, expectedGroups: number): Plan => ({
       ...plan,
+      keys,
       inputs: [input],
       expectedGroups,
     });
