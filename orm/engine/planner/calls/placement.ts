@@ -45,6 +45,11 @@ function isEmpty(plan: Plan): boolean {
   return passesRows && isEmpty(plan.inputs[0]!);
 }
 
+/** Whether a plan reads a common table, whose calls run only then. */
+function scansCommonTable(plan: Plan): boolean {
+  return plan.kind === "cteScan" || plan.inputs.some(scansCommonTable);
+}
+
 function subqueryReads(condition: Expr, slots: number[]): boolean {
   return contains(
     condition,
@@ -116,7 +121,7 @@ export class Placement {
     if (given.length === 0) return this.#push(plan, []);
 
     const outputs = outputsOf(plan);
-    const hasCalls = isObservable(plan) || given.some(isObservable);
+    const hasCalls = scansCommonTable(plan) || isObservable(plan) || given.some(isObservable);
     const hasEffects = isVolatile(plan) || hasEarlyColumn(plan) ||
       given.some((test) =>
         isVolatile(test) || (test.kind === "subquery" && test.args.some(isObservable))
