@@ -9,6 +9,9 @@ type Effects = Map<string, number>;
 const TABLE_GROUPS = [["plain"], ["keyed"], ["vacant"], ["mixed"], Object.values(TARGETS)];
 
 const LASTING = /^(?:write|nextval|lock|NOTIFY|ERROR)/;
+const LOCKING_CURSOR = /^DECLARE c [^;]* FOR UPDATE;/;
+/** In a block, MOVE adds no tag with a count of rows. */
+const READ_REST = "DO $$ BEGIN EXECUTE 'MOVE ALL IN c'; END $$";
 const RESET = "CLOSE ALL; DEALLOCATE ALL; DELETE FROM log; " +
   "SELECT setval('counter', 1), pg_advisory_unlock_all()";
 const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
@@ -23,8 +26,17 @@ const READ_LOG = "DELETE FROM log RETURNING 'write ' || site; " +
  *   write, lock or error beyond those of the default plan.
  * - `fewer stable calls`: in range, but for the calls of a stable function, which may be optimized
  *   away ("Function Volatility Categories" in the manual).
+ * - `read to its end`: a cursor FOR UPDATE has exactly the effects of PostgreSQL's after all its
+ *   rows have been read, but for fewer stable calls. The engine computes and locks the rows when the
+ *   cursor is declared, as its manual says.
  */
-export type Verdict = "same" | "another plan" | "in range" | "fewer stable calls" | "different";
+export type Verdict =
+  | "same"
+  | "another plan"
+  | "in range"
+  | "fewer stable calls"
+  | "read to its end"
+  | "different";
 
 async function run(client: Client, sql: string): Promise<string[]> {
   const lines = await client.query(sql);
@@ -82,6 +94,10 @@ function isSame(ours: Effects, theirs: Effects): boolean {
   return outOfRange(ours, [theirs]).length === 0;
 }
 
+function isSavedStableCall(effect: { name: string; count: number; min: number }): boolean {
+  return effect.name.startsWith("stable") && effect.count < effect.min;
+}
+
 function asSuperuser(statements: string): string {
   return `RESET ROLE; ${statements} SET ROLE effects_user;`;
 }
@@ -93,6 +109,13 @@ async function isOfOtherStatistics(postgres: Client, sql: string, ours: Effects)
     if (isSame(ours, theirs)) return true;
   }
   return false;
+}
+
+async function isOfWholeCursor(postgres: Client, sql: string, ours: Effects): Promise<boolean> {
+  if (!LOCKING_CURSOR.test(sql)) return false;
+
+  const theirs = await observe(postgres, `${sql}; ${READ_REST}`);
+  return outOfRange(ours, [theirs]).every(isSavedStableCall);
 }
 
 /** Runs a statement on both servers. PostgreSQL tries other plans only if its default differs. */
@@ -110,11 +133,10 @@ export async function compareEffects(
   }
   if (unexplained(ours, plans).length === 0) return { verdict: "in range" };
 
-  const rest = unexplained(ours, plans).filter(({ name, count, min }) =>
-    !(name.startsWith("stable") && count < min)
-  );
+  const rest = unexplained(ours, plans).filter((effect) => !isSavedStableCall(effect));
   if (rest.length === 0) return { verdict: "fewer stable calls" };
   if (await isOfOtherStatistics(postgres, sql, ours)) return { verdict: "another plan" };
+  if (await isOfWholeCursor(postgres, sql, ours)) return { verdict: "read to its end" };
 
   const details = rest
     .map(({ name, count, min, max }) => `${name}: ${count}, not ${min} to ${max}`)
