@@ -3,7 +3,7 @@ import type { Of } from "../syntax/ast.ts";
 import { hasOwnOrder } from "../types/collation.ts";
 import { indexCost, ROW_BYTES, sortCost } from "./costs.ts";
 import { constant, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
-import { callsVolatile } from "../plan/observable.ts";
+import { callsVolatile, isObservable } from "../plan/observable.ts";
 import { runsSubquery } from "./conditions.ts";
 import { isRoutine } from "../catalog/objects.ts";
 import { int8 } from "../types/mod.ts";
@@ -125,17 +125,26 @@ function extremeRow(
   return { kind: "limit", inputs: [values], slots: [], count, offset, ties: undefined };
 }
 
+/** PostgreSQL hashes no groups for an aggregate with DISTINCT or ORDER BY. */
+function needsSorting({ calls }: Of<Plan, "aggregate">): boolean {
+  return calls.some((call) => call.distinct || call.order.length > 0);
+}
+
+function hasVolatileInput({ calls }: Of<Plan, "aggregate">): boolean {
+  return calls.some(({ args, order }) => args.concat(keyExprs(order)).some(isVolatile));
+}
+
 /**
  * Whether it is a ROLLUP that PostgreSQL cannot hash, and a reader that stops early could tell: by
  * the calls of later groups, or by the order of a few rows.
  */
 function isStepwiseRollup(planner: Planner, plan: Of<Plan, "aggregate">): boolean {
-  const { sets, keys, calls } = plan;
+  const { sets, keys } = plan;
   const isRollup = sets.length > 1 &&
     sets.every((set, i) => set.length === keys.length - i && set.every((key, at) => key === at));
   return isRollup && !keys.some((key) => callsVolatile(key) || runsSubquery(key)) &&
-    calls.some((call) => call.distinct || call.order.length > 0) &&
-    (calls.some(({ args, order }) => args.concat(keyExprs(order)).some(isVolatile)) ||
+    needsSorting(plan) &&
+    (hasVolatileInput(plan) ||
       planner.estimates.rows(plan.inputs[0]!) <= MAX_SMALL_ROWS);
 }
 
@@ -145,7 +154,9 @@ export function grouped(planner: Planner, plan: Of<Plan, "aggregate">): Plan {
   const { sets, inputs } = plan, keys = groupingKeys(plan);
   const isSortable = sets.length === 1 && keys.length > 0 &&
     !keys.some(isVolatile);
-  const isSorted = (isSortable && !prefersHashing(planner, plan)) ||
+  // A reader that stops early must not cause the calls of later groups. A sort computes keys twice.
+  const isStepwise = needsSorting(plan) && hasVolatileInput(plan) && !keys.some(isObservable);
+  const isSorted = (isSortable && (isStepwise || !prefersHashing(planner, plan))) ||
     isStepwiseRollup(planner, plan);
   if (!isSorted) return plan;
 
