@@ -90,6 +90,8 @@ const POSTGRES: readonly KnownDifference[] = [OWN_PORT, {
     server_version: ["15.0", /^15\./],
     server_version_num: ["150000", /^15/],
     ssl_library: ["", "OpenSSL"],
+    // PostgreSQL has it from 15.20 on.
+    composite_type_mismatch: ["error", MISSING],
     shared_memory_size_in_huge_pages: ["-1", NUMBER],
     ...each(["tcp_keepalives_count", "tcp_keepalives_idle", "tcp_keepalives_interval"], [
       "0",

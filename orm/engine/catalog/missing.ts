@@ -16,6 +16,7 @@ export const MISSING_NAMES = {
     ident_file
     krb_server_keyfile
     listen_addresses lo_compat_privileges local_preload_libraries log_filename log_line_prefix
+    output_plugin_libraries
     recovery_end_command recovery_init_sync_method
     recovery_min_apply_delay recovery_prefetch recovery_target recovery_target_action
     recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time

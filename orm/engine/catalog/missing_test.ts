@@ -38,6 +38,8 @@ Deno.test("a missing built-in fails with 0A000, and an unknown name as in Postgr
       "select pg_nothing()": "42883",
       "table pg_stat_statements": "42P01",
       "set xmlbinary = hex": "0A000",
+      "set composite_type_mismatch = warn": "0A000",
+      "set output_plugin_libraries = pgoutput": "0A000",
       "set nothing = on": "42704",
       "select 'a'::gtsvector": "0A000",
     })

@@ -129,6 +129,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   check_function_bodies: ["on", flag],
   client_encoding: ["UTF8", encodingName],
   client_min_messages: ["notice", oneOf(...MESSAGE_LEVELS)],
+  composite_type_mismatch: ["error", fixed],
   datestyle: ["ISO, MDY", calendar],
   deadlock_timeout: ["1s", duration],
   default_table_access_method: ["heap", fixed],
@@ -307,7 +308,7 @@ export function displayName(name: string): string {
 
 const PRELOAD_SETTINGS = ["shared_preload_libraries", "session_preload_libraries"];
 const SUPERUSER_SETTINGS =
-  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|event_triggers|plpgsql\.variable_conflict)$/;
+  /^(?:composite_type_mismatch|session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|event_triggers|plpgsql\.variable_conflict)$/;
 
 /** Who can change a setting and when, as `pg_settings` says it. */
 function contextOf(name: string): string {
