@@ -7,6 +7,12 @@ import type { Correction } from "./_correct.ts";
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    file: "git/testdata/cases/log_formats.cases",
+    line: 53,
+    step: "git log --all --format='%e %m %S %G? %GS%GK%GG'",
+    reason: "`log` printed the placeholder %S, and not the name of the ref.",
+  },
+  {
     file: "parser/json/cli_test.ts",
     line: 128,
     was: '"b":2,"a":[1e2]',
