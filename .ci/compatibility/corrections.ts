@@ -1,7 +1,7 @@
 /**
  * The steps and assertions of the previous release's tests that expect a wrong result, each with the
- * result that has replaced it. Any other change of behaviour does not belong here: restore the old
- * one, and make the new one an option.
+ * result that has replaced it, and those that ask an incumbent whose answer has since changed. Any other
+ * change of behaviour does not belong here: restore the old one, and make the new one an option.
  */
 import type { Correction } from "./_correct.ts";
 
@@ -11,6 +11,14 @@ export const CORRECTIONS: readonly Correction[] = [
     line: 53,
     step: "git log --all --format='%e %m %S %G? %GS%GK%GG'",
     reason: "`log` printed the placeholder %S, and not the name of the ref.",
+  },
+  {
+    file: "orm/engine/parity_e2e_test.ts",
+    line: 40,
+    was: "script), expected)",
+    now: 'script), expected.replace("(t.doc IS DOCUMENT) AS g,", "t.doc IS DOCUMENT AS g,  "))',
+    reason:
+      "Our text is unchanged. The test asks the installed PostgreSQL, whose 15.20 has another.",
   },
   {
     file: "parser/json/cli_test.ts",
