@@ -11,7 +11,7 @@ import {
   type Table,
 } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
-import { sortWithPauses } from "../executor/paused_sort.ts";
+import { sortWithPauses } from "../executor/sorters/paused_sort.ts";
 import { type Row, rowComparator } from "../plan/rows.ts";
 import { enforce, type Refusal } from "../refusals.ts";
 import { SqlError, unsupported } from "../sql_error.ts";

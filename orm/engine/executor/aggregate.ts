@@ -14,7 +14,7 @@ import type { Compiler, Operator } from "./compiler.ts";
 import { GroupTable, type Reducer, Rollup, sortedGroups } from "./grouping.ts";
 import { inGroupOrder } from "./hash_order.ts";
 import { findKey, KEY_BYTES } from "./key_table.ts";
-import { sortWithPauses } from "./paused_sort.ts";
+import { sortWithPauses } from "./sorters/paused_sort.ts";
 import {
   ascendingOrder,
   isRow,

@@ -31,9 +31,9 @@ import type { ExecutorContext } from "./context.ts";
 import { derivedKeyName } from "./derived_keys.ts";
 import type { Effects } from "./effects.ts";
 import { describeValues, type IndexAccess, indexAccess } from "./indexes.ts";
-import { KeySorter } from "./key_sorter.ts";
+import { KeySorter } from "./sorters/key_sorter.ts";
 import { convertRow, leafOf, refuseMovedRow } from "./partitions.ts";
-import { sortWithPauses } from "./paused_sort.ts";
+import { sortWithPauses } from "./sorters/paused_sort.ts";
 import type { TableWriter } from "./table_writer.ts";
 import { keyColumn } from "../catalog/index_columns.ts";
 

@@ -4,7 +4,7 @@ import { rowBytes } from "../storage/sizes.ts";
 import type { Type, Value } from "../types/mod.ts";
 import { KEY_BYTES, KeyTable } from "./key_table.ts";
 import { ascendingOrder, isRow, type Row, type RowStream } from "../plan/rows.ts";
-import { Sorter } from "./sorter.ts";
+import { Sorter } from "./sorters/sorter.ts";
 import type { Workspace } from "./workspace.ts";
 
 type Keys = readonly { type: Type }[];

@@ -30,8 +30,8 @@ import { compiledOnce } from "./basis.ts";
 import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
 import { entryBytes, isMeasured, MAX_BTREE_ENTRY_BYTES, MAX_ENTRY_BYTES } from "./entry_size.ts";
-import { type EntryOrder, EntrySorter } from "./entry_sorter.ts";
-import { sortWithPauses } from "./paused_sort.ts";
+import { type EntryOrder, EntrySorter } from "./sorters/entry_sorter.ts";
+import { sortWithPauses } from "./sorters/paused_sort.ts";
 import { classesOfIndex, refuseDefaultClass } from "../catalog/default_classes.ts";
 import { lacksOrder } from "../types/collation.ts";
 

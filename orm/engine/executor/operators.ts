@@ -25,7 +25,7 @@ import {
   union,
   withTable,
 } from "./set_operations.ts";
-import { Sorter, sortStream } from "./sorter.ts";
+import { Sorter, sortStream } from "./sorters/sorter.ts";
 import { windowAggregate } from "./window.ts";
 
 function isInterpretable(expr: Expr): boolean {

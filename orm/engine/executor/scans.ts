@@ -27,7 +27,7 @@ import type { Compiler, Operator } from "./compiler.ts";
 import type { Execution } from "./execution.ts";
 import { foreignStream, NO_TUPLE } from "./foreign_scan.ts";
 import { type IndexAccess, indexAccess } from "./indexes.ts";
-import { sortWithPauses } from "./paused_sort.ts";
+import { sortWithPauses } from "./sorters/paused_sort.ts";
 import { Spool } from "./workspace.ts";
 
 type Scan = Of<Plan, "scan">;

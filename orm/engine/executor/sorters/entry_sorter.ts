@@ -1,14 +1,14 @@
 // Sorts the entries of an index that need not fit into memory: sorted runs go to a scratch file, and are merged.
-import type { Scheduler } from "../state/scheduler.ts";
-import type { Task } from "../state/wait.ts";
-import type { Tree } from "../storage/btree.ts";
-import type { IndexEntry } from "../storage/items.ts";
-import type { PageFile } from "../storage/page_file.ts";
-import type { Draft } from "../storage/draft.ts";
-import type { Pager } from "../storage/pager.ts";
-import { RunMerge } from "../storage/run_merge.ts";
-import { rowBytes } from "../storage/sizes.ts";
-import { leavesOf, TreeBuilder } from "../storage/tree_pages.ts";
+import type { Scheduler } from "../../state/scheduler.ts";
+import type { Task } from "../../state/wait.ts";
+import type { Tree } from "../../storage/btree.ts";
+import type { IndexEntry } from "../../storage/items.ts";
+import type { PageFile } from "../../storage/page_file.ts";
+import type { Draft } from "../../storage/draft.ts";
+import type { Pager } from "../../storage/pager.ts";
+import { RunMerge } from "../../storage/run_merge.ts";
+import { rowBytes } from "../../storage/sizes.ts";
+import { leavesOf, TreeBuilder } from "../../storage/tree_pages.ts";
 import { sortWithPauses } from "./paused_sort.ts";
 
 const ENTRY_BYTES = 64;

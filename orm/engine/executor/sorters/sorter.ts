@@ -1,8 +1,8 @@
-import type { Task } from "../state/wait.ts";
-import { rowBytes } from "../storage/sizes.ts";
-import { isRow, type Row, type RowStream } from "../plan/rows.ts";
-import { leastRows, sortRows } from "./sorting.ts";
-import type { Workspace } from "./workspace.ts";
+import type { Task } from "../../state/wait.ts";
+import { rowBytes } from "../../storage/sizes.ts";
+import { isRow, type Row, type RowStream } from "../../plan/rows.ts";
+import { leastRows, sortRows } from "../sorting.ts";
+import type { Workspace } from "../workspace.ts";
 
 /** The most rows that are sorted in one step, between two chances to pause. */
 const RUN_ROWS = 8192;

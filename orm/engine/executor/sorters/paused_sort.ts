@@ -1,5 +1,5 @@
-import type { Scheduler } from "../state/scheduler.ts";
-import type { Task } from "../state/wait.ts";
+import type { Scheduler } from "../../state/scheduler.ts";
+import type { Task } from "../../state/wait.ts";
 
 /** The runtime sorts this many items within a few milliseconds. */
 const RUN_LENGTH = 4096;
