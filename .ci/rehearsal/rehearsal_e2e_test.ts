@@ -46,7 +46,12 @@ async function install(folder) {
   const manifest = { type: "module", dependencies: { "@groundwork/std": "*" } };
   Deno.writeTextFileSync(join(folder, "package.json"), JSON.stringify(manifest));
   const installed = join(folder, "node_modules/@groundwork/std");
-  cpSync(resolve(ROOT, build), installed, { recursive: true });
+  // Other tests run this build meanwhile, and the files of its code cache come and go.
+  const codeCache = resolve(ROOT, build, "node_modules/.cache");
+  cpSync(resolve(ROOT, build), installed, {
+    recursive: true,
+    filter: (path) => path !== codeCache,
+  });
   writeManifest(installed);
 
   const example = join(ROOT, ".ci/rehearsal/service");
