@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { runWithHeap } from "../_internal/testing/deno.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { setting } from "../_internal/testing/settings.ts";
 import { temporaryDirectory } from "./_files.ts";
@@ -314,4 +315,24 @@ ifAllowed.test("`Git.open()` does not inherit the `config` of another instance's
   const env = { GIT_CONFIG_PARAMETERS: "'http.extraheader'='A: b'" };
   const git = await withProcess({ cwd: root.path, env }, () => Git.open(root.path));
   assertEquals(await git.getConfig("http.extraHeader"), undefined);
+});
+
+ifAllowed.test("a command leaves its caller's async context to no later request (e2e) (Deno)", async () => {
+  using folder = temporaryDirectory();
+  await started(folder.path);
+  const program = `import { AsyncLocalStorage } from "node:async_hooks";
+    import { Git } from "${import.meta.resolve("./git.ts")}";
+    const users = new AsyncLocalStorage();
+    const git = await Git.open(${JSON.stringify(folder.path)});
+    const listen = { hostname: "127.0.0.1", port: 0, onListen() {} };
+    await using server = Deno.serve(listen, async ({ url }) => {
+      const user = users.getStore() ?? "nobody";
+      await users.run("ada", () => git.run(url.split("/").slice(3)));
+      return new Response(user);
+    });
+    for (const command of ["describe/--always", "name-rev/HEAD", "status"]) {
+      const response = await fetch("http://127.0.0.1:" + server.addr.port + "/" + command);
+      console.log(await response.text());
+    }`;
+  assertEquals(await runWithHeap(512, program), "nobody\nnobody\nnobody");
 });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
 import { Bisect } from "../verbs/bisect.ts";
@@ -38,7 +39,7 @@ function showTerms(cli: Cli, [question = ""]: ByteString[]): void {
 }
 
 async function showSuspects(cli: Cli, args: ByteString[]): Promise<void> {
-  const { run: log } = await import("./log.ts");
+  const { run: log } = await importOutsideContext(() => import("./log.ts"));
   const { bad = "HEAD", good } = verdictsOf(readLedger(cli.repo));
   const code = await log(cli, [bad, ...good.map((id) => `^${id}`), ...args]);
   if (code !== 0) throw new Exit(code);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { DENIAL, watchDenials } from "../../_internal/cli/denials.ts";
 import { closestName } from "../../_internal/did_you_mean.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -188,13 +189,14 @@ async function dispatch(
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   // Git opens the manual here. `serve` is not one of its commands, and has a help of its own.
   if (found !== undefined && args[0] === "--help" && name !== "serve") {
-    cli.out(encodeText(await (await import("./help.ts")).helpOf(name, runCommand)));
+    const { helpOf } = await importOutsideContext(() => import("./help.ts"));
+    cli.out(encodeText(await helpOf(name, runCommand)));
     return 0;
   }
   if (found !== undefined) {
     cli.worksAnywhere = found.needsRepository === false;
     if (found.checksSettings !== false) checkSettings(cli, name);
-    const { run } = await found.load();
+    const { run } = await importOutsideContext(found.load);
     const command = pagerCommand(cli, name, args);
     const pager = command === undefined ? undefined : Pager.start(command);
 
@@ -205,7 +207,8 @@ async function dispatch(
     } finally {
       await pager?.finish();
       if (cli.missingLfsBlobs.length > 0) {
-        await (await import("../verbs/lfs.ts")).completeCheckout(cli);
+        const { completeCheckout } = await importOutsideContext(() => import("../verbs/lfs.ts"));
+        await completeCheckout(cli);
       }
     }
   }

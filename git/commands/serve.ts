@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import type { Command, Given } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
@@ -98,7 +99,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
 
   // Loaded here, so that the library, which can run every command, does not download an HTTP
   // server.
-  const { serve } = await import("../../web/server/mod.ts");
+  const { serve } = await importOutsideContext(() => import("../../web/server/mod.ts"));
   const server = await startOnFreePort(
     port ?? DEFAULT_PORT,
     (port) =>

@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
 import { splitWords } from "../_program.ts";
@@ -176,8 +177,8 @@ async function guessesOfPatch(context: Context, index: GitIndex): Promise<Guess[
   const mayHaveResolved = index.resolveUndo.size > 0 && read("threeway").trim() === "t";
   if (!index.unmerged && !mayHaveResolved) return [];
 
-  const { treesOfPatch } = await import("../commands/apply.ts");
-  const { mergeOfPatch } = await import("../commands/am.ts");
+  const { treesOfPatch } = await importOutsideContext(() => import("../commands/apply.ts"));
+  const { mergeOfPatch } = await importOutsideContext(() => import("../commands/am.ts"));
   let trees: ReturnType<typeof treesOfPatch>;
   try {
     trees = treesOfPatch(context, read("patch"), splitWords(read("apply-opt")), ours);

@@ -1,4 +1,5 @@
 /** Maintenance after a push: packs loose objects and removes what killed pushes left. */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { listDirectory, nativePath, stat } from "../_files.ts";
@@ -133,7 +134,7 @@ async function pack(request: PackRequest, signal: AbortSignal | undefined): Prom
   signal?.throwIfAborted();
   // A bundle has no file to start a worker from.
   const code = isBundled()
-    ? (await import("./_pack_repository.ts")).packRepository(request)
+    ? (await importOutsideContext(() => import("./_pack_repository.ts"))).packRepository(request)
     : await packInThread(request, signal);
   if (code !== 0) {
     throw new Error(`Cannot pack ${decodeText(request.gitDirectory)}: exit code ${code}`);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { isDirectory, listDirectory, nativePath } from "../_files.ts";
 import { Config, expandHome, parseBool } from "../config.ts";
@@ -21,7 +22,9 @@ async function fetchUnverified(
   init: RequestInit,
   identity: { cert?: string; key?: string },
 ): Promise<Response> {
-  const [https, { Readable }] = await Promise.all([import("node:https"), import("node:stream")]);
+  const [https, { Readable }] = await importOutsideContext(() =>
+    Promise.all([import("node:https"), import("node:stream")])
+  );
   const { method, headers, body, signal } = new Request(url, init);
   return await new Promise((resolve, reject) => {
     const options = {

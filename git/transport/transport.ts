@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { Connection } from "../../_internal/net/byte_stream.ts";
 import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, stat } from "../_files.ts";
@@ -346,7 +347,7 @@ export class DaemonTransport extends StreamTransport {
   protected override async connect(service: GitService, version: number): Promise<Duplex> {
     let connection: Connection;
     // Loaded here, so that other commands start without `node:tls`.
-    const { dial } = await import("../../_internal/net/dial.ts");
+    const { dial } = await importOutsideContext(() => import("../../_internal/net/dial.ts"));
     try {
       connection = await dial({ hostname: decodeText(this.#host), port: this.#port });
     } catch (error) {
