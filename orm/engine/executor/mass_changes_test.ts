@@ -134,9 +134,11 @@ for (const type of ["bigint", "numeric", "text", "jsonb", "uuid"]) {
     const { code } = await assertRejects(() => db.query(insertChildren(withOrphan)), SqlError);
     assertEquals(code, "23503");
 
-    await db.session().query(`begin; ${insertChildren(keyOf("g * 7919 % 1000"))}`);
+    // The first and the last run each have a key that no other run has.
+    const keys = keyOf("case g when 10001 then 1000 when 14000 then 1001 else g * 7919 % 1000 end");
+    await db.session().query(`begin; ${insertChildren(keys)}`);
     const { rows } = await db.query("select from p for update skip locked");
-    assertEquals(rows.length, 10);
+    assertEquals(rows.length, 8);
   });
 }
 
