@@ -1,5 +1,6 @@
 import { activityOf } from "../../_internal/activity.ts";
 import { setMaxListeners } from "node:events";
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { authorityOf, isAnyAddress, urlOf } from "../../_internal/net/address.ts";
 import { borrowedListener } from "../../_internal/net/borrowed_listener.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
@@ -298,7 +299,7 @@ export class Broker implements AsyncDisposable {
       listeners,
       startedAt: this.#startedAt,
     };
-    return this.#management ??= import(MANAGEMENT.href)
+    return this.#management ??= importOutsideContext(() => import(MANAGEMENT.href))
       .then((module: typeof import("./management/api.ts")) => new module.ManagementApi(managed));
   }
 

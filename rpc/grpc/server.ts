@@ -1,4 +1,4 @@
-import { captureContext } from "../../_internal/async_context.ts";
+import { captureContext, importOutsideContext } from "../../_internal/async_context.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { passwordRefusal, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -342,7 +342,7 @@ export class GrpcServer implements AsyncDisposable {
     const calls = new App();
     if (corsOptions !== undefined) {
       // Most servers need no middleware, and need not load it.
-      const { cors } = await import("../../web/middleware/mod.ts");
+      const { cors } = await importOutsideContext(() => import("../../web/middleware/mod.ts"));
       calls.use(cors(corsOptions));
     }
     calls.all("/*", async (c) => {

@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { Log } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
 import type { Handler, HttpServer, ServeOptions } from "../server/mod.ts";
@@ -102,7 +103,7 @@ export class ApiServer {
   /** @throws {ListenError} If the port cannot be bound. */
   async listen(settings: ListenSettings, handler: Handler): Promise<void> {
     // A program that only opens a store does not load the HTTP server.
-    const { serve } = await import("../server/mod.ts");
+    const { serve } = await importOutsideContext(() => import("../server/mod.ts"));
     const { port = settings.defaultPort, hostname = "127.0.0.1", tls } = this.#options;
     const { log, clock, limits, http2, isPatient } = settings;
     const http = serve({

@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import { join } from "@std/path";
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { loadSettings } from "../../../_internal/yaml/settings.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
@@ -169,7 +170,9 @@ export class LogAgent implements AsyncDisposable {
     const isPromtails = ["scrape_configs", "clients"].some((key) =>
       Object.hasOwn(Object(tree), key)
     );
-    const read = isPromtails ? (await import("./_promtail.ts")).readPromtail : readConfig;
+    const read = isPromtails
+      ? (await importOutsideContext(() => import("./_promtail.ts"))).readPromtail
+      : readConfig;
     const agent = new LogAgent(loadSettings(() => read(tree, origin), LogsError), signal);
     try {
       await agent.#start(stdin, repair, safeLog(log), clock);
@@ -264,7 +267,7 @@ export class LogAgent implements AsyncDisposable {
     for (const source of config.sources) {
       if (source.kind !== "syslog") continue;
       // Loaded on demand, to keep the memory of an agent without syslog small.
-      const { SyslogListener } = await import("../syslog/listener.ts");
+      const { SyslogListener } = await importOutsideContext(() => import("../syslog/listener.ts"));
       const warn = (message: string, details: object) =>
         log(logEntry("warn", message, details, clock));
       const receive = syslogReceiver(source, context);
@@ -280,7 +283,8 @@ export class LogAgent implements AsyncDisposable {
     }
     for (const source of config.sources) {
       if ("name" in source) {
-        this.#following.push((await import("./_followers.ts")).follow(source, context).catch(fail));
+        const { follow } = await importOutsideContext(() => import("./_followers.ts"));
+        this.#following.push(follow(source, context).catch(fail));
       }
     }
     const source = config.sources.find((source) => source.kind === "stdin");

@@ -1,3 +1,4 @@
+import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { type Log, safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions, either, pickOptions } from "../../../_internal/options.ts";
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
@@ -123,7 +124,7 @@ async function assemble(
   );
   let monitor: Monitor | undefined;
   if (configFile !== undefined || config !== undefined) {
-    const { Monitor } = await import("../monitor.ts");
+    const { Monitor } = await importOutsideContext(() => import("../monitor.ts"));
     const externalUrl = options.externalUrl ?? server.http.url;
     monitor = await Monitor.start(db, { configFile, config, alertmanager, externalUrl, log });
     server.closeFirst(() => monitor?.close());

@@ -1,0 +1,17 @@
+import { assertEquals } from "@std/assert";
+import { userAfterFirstUse } from "../../_internal/testing/first_use.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+
+ifAllowed.test("`Broker.fetch()` leaves its caller's async context to no later request (Deno)", async () => {
+  const setUp = `import { Broker } from "${import.meta.resolve("../broker/mod.ts")}";
+    await using broker = await Broker.start({ port: 0 });`;
+  const use = `await broker.fetch(new Request("http://127.0.0.1/api/overview"));`;
+  assertEquals(await userAfterFirstUse(setUp, use), "nobody");
+});
+
+ifAllowed.test("`GrpcServer.start()` leaves its caller's async context to no later request (Deno)", async () => {
+  const setUp = `import { GrpcServer } from "${import.meta.resolve("../grpc/mod.ts")}";`;
+  const use = `await using server = new GrpcServer();
+    await server.start({ port: 0, cors: { origin: "https://example.test" } });`;
+  assertEquals(await userAfterFirstUse(setUp, use), "nobody");
+});
