@@ -1,7 +1,7 @@
 /**
  * Private versions of the built-ins that Node.js 20 lacks. The source uses the standard ones, and the
  * build of the npm package (`.ci/build/rewrite.ts`) redirects each use to this file, so that an import
- * changes no built-in. The runtime's own version is used where there is one.
+ * changes no built-in. The runtime's own version is used where there is one that works.
  *
  * It imports nothing, since browsers load it too. The calls are marked as pure, so that a bundler
  * leaves out what a program does not use.
@@ -44,14 +44,15 @@ export const urlParse = /* @__PURE__ */ orElse(
   (url: string, base?: string) => URL.canParse(url, base) ? new URL(url, base) : null,
 );
 
-export const arrayFromAsync = /* @__PURE__ */ orElse(Array, "fromAsync", async <T>(
+/** Never the built-in: that of Node.js 22 calls `map` and the iterator without the caller's async context. */
+export async function arrayFromAsync<T>(
   items: AsyncIterable<T> | Iterable<T>,
   map: Step<T, unknown> = (item) => item,
-) => {
+): Promise<unknown[]> {
   const all: unknown[] = [];
   for await (const item of items) all.push(await map(item, all.length));
   return all;
-});
+}
 
 export const objectGroupBy = /* @__PURE__ */ orElse(
   Object,

@@ -1,5 +1,6 @@
 // On Deno this pins the standard's results. On Node.js the build redirects each call to `features.ts`.
 import { assertEquals, assertThrows } from "@std/assert";
+import { AsyncLocalStorage } from "node:async_hooks";
 
 Deno.test("bytes become Base64 and hexadecimal digits, and come back", () => {
   const bytes = Uint8Array.of(0, 251, 255, 254, 1).subarray(1);
@@ -31,4 +32,14 @@ Deno.test("the methods of iterators are lazy, and close their source", () => {
   }
   assertEquals(count().drop(1).map((n, index) => n * 10 + index).take(2).toArray(), [10, 21]);
   assertEquals(events, [0, 1, 2, "closed"]);
+});
+
+Deno.test("`Array.fromAsync()` keeps its caller's async context", async () => {
+  const users = new AsyncLocalStorage();
+  async function* readTwice() {
+    yield users.getStore();
+    yield users.getStore();
+  }
+  const collect = () => Array.fromAsync(readTwice(), (user) => [user, users.getStore()]);
+  assertEquals(await users.run("ada", collect), [["ada", "ada"], ["ada", "ada"]]);
 });
