@@ -128,7 +128,7 @@ Deno.test(
       "GROUNDWORK_REFTABLE_GIT",
       "GROUNDWORK_LIBC",
       "GROUNDWORK_KERNEL",
-      "GROUNDWORK_POSTGRES_BIN",
+      "GROUNDWORK_POSTGRES_17_BIN",
     ]);
     for (const name of Object.keys(installers)) assertEquals((await install(name)).code, 1, name);
   },

@@ -1,6 +1,7 @@
 import { assert, assertGreater } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { findPrograms } from "../../postgres/_test_cluster.ts";
 import { run } from "../../testdata/run.ts";
 import { DATABASE } from "../_test_cases.ts";
@@ -10,10 +11,10 @@ import { Engine } from "../mod.ts";
 import { compareEffects, prepare, type Verdict } from "./effects/compare.ts";
 import { generateStatement } from "./effects/generator.ts";
 
-const programs = findPrograms();
+const programs = setting("GROUNDWORK_POSTGRES_17_BIN") || findPrograms();
 const banner = programs && await run(`${programs}/postgres`, ["--version"]);
 const version = Number(banner?.match(/\d+/)?.[0]);
-const needs = programs ? "PostgreSQL 17 in GROUNDWORK_POSTGRES_BIN" : "PostgreSQL";
+const needs = programs ? "PostgreSQL 17 in GROUNDWORK_POSTGRES_17_BIN" : "PostgreSQL";
 /** Only the short form's statements are known to have the same effects in every version. */
 const isPossible = IS_SHORT_FORM ? Boolean(programs) : version === 17;
 
