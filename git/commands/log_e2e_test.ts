@@ -20,6 +20,8 @@ for (
     "log --all --format=%s,%S",
     "log --format=%s%+S main...side",
     "shortlog --format=%m%s main...side",
+    "show -s --format=%s,%S side main side",
+    "show -s --source --oneline",
   ]
 ) {
   testWithGit(`\`${line}\` tells where a commit was found`, async ({ root, sh }) => {

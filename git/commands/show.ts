@@ -130,6 +130,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   warnOfIgnored(cli, "show", settings);
   const items = revs.names.flatMap(({ name, id }) => itemsOf(cli, name, id));
   const printer = new CommitPrinter(cli, settings, diff, {
+    source: (id) => items.find((item) => item.id === id)?.name,
     pathspec: revs.paths.length > 0 && !settings.fullDiff
       ? makePathspec(cli, revs.paths)
       : undefined,
