@@ -48,6 +48,12 @@ function needsParentheses(child: Expr, outer: Form, index: number): boolean {
   return inner !== outer || inner === "operator" || index > 0;
 }
 
+/** `IS DOCUMENT` has no parentheses of its own, and would be read as a test of the whole operation. */
+function isBareTest(child: Expr, outer: Form): boolean {
+  return child.kind === "call" && child.id === "function xmlisdocument" &&
+    ["sum", "product", "operator", "quantified", "cast"].includes(outer);
+}
+
 export function withoutImplicitCasts(expr: Expr): Expr {
   return expr.kind === "call" && expr.cast === "implicit"
     ? withoutImplicitCasts(expr.args[0]!)
@@ -107,9 +113,9 @@ export class ExprPrinter {
   }
 
   operand(expr: Expr, outer: Form, index = 0): string {
-    return this.pretty && needsParentheses(expr, outer, index)
-      ? `(${this.expr(expr)})`
-      : this.expr(expr);
+    const isEnclosed = isBareTest(expr, outer) ||
+      this.pretty && needsParentheses(expr, outer, index);
+    return isEnclosed ? `(${this.expr(expr)})` : this.expr(expr);
   }
 
   /** Adds parentheses that only the plain form has. */
