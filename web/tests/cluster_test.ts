@@ -11,7 +11,8 @@ import { serve } from "../mod.ts";
 const WORKER = new URL("../testdata/cluster_worker.ts", import.meta.url);
 
 function testOnNode(name, fn) {
-  Deno.test({ name: isDeno() ? `${name} (needs Node.js)` : name, ignore: isDeno(), fn });
+  const reason = isDeno() ? " (left out: only Node.js has a cluster, and test-node runs this)" : "";
+  Deno.test({ name: name + reason, ignore: isDeno(), fn });
 }
 
 function fork(options) {
