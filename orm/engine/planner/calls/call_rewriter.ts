@@ -1,6 +1,14 @@
 // A function that writes or draws from a sequence must run as often as in PostgreSQL. These rules
 // rewrite a naive plan to that end; `conformance/effects` compares the result with a real server.
-import { type Expr, hasSubquery, junction, partOf, rewrite, sameExpr } from "../../plan/expr.ts";
+import {
+  constant,
+  type Expr,
+  hasSubquery,
+  junction,
+  partOf,
+  rewrite,
+  sameExpr,
+} from "../../plan/expr.ts";
 import { mapExpressions } from "../../plan/map_expressions.ts";
 import { isObservable } from "../../plan/observable.ts";
 import {
@@ -12,6 +20,7 @@ import {
   sort,
 } from "../../plan/plan.ts";
 import type { Of } from "../../syntax/ast.ts";
+import { int8 } from "../../types/mod.ts";
 import { inlineCommonTables } from "../inlining.ts";
 import type { Planner } from "../planner.ts";
 import { withEarlyColumns } from "./early_columns.ts";
@@ -98,6 +107,7 @@ export class CallRewriter {
         plan.keys.filter(({ expr }) => !isFixed(expr, inputs[0]!)),
       );
     }
+    if (plan.kind === "distinct") return this.#distinct(plan);
     if ("conditions" in plan) {
       return {
         ...plan,
@@ -112,6 +122,16 @@ export class CallRewriter {
       return { ...plan, actions };
     }
     return plan;
+  }
+
+  /** Since version 16, DISTINCT reads only one row if none of its keys can vary. */
+  #distinct(plan: Of<Plan, "distinct">): Plan {
+    const { inputs, keys } = plan;
+    const hasOneGroup = keys.every((key) => isFixed(key, inputs[0]!));
+    if (this.#planner.backend.version < 16 || !hasOneGroup) return plan;
+
+    const [count, offset] = [constant(int8, 1), constant(int8, 0)];
+    return { kind: "limit", inputs, slots: [], count, offset, ties: undefined };
   }
 
   #withJoinedLists(plan: Plan): Plan {

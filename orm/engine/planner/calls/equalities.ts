@@ -60,16 +60,22 @@ export function withKnownValues(given: Expr[]): Expr[] {
   return conditions;
 }
 
-/** Whether an expression has one value for all rows of a plan, so that sorting by it does nothing. */
-export function isFixed(expr: Expr, rows: Plan): boolean {
+/**
+ * Whether an expression has one value for all rows of a plan, so that sorting by it does nothing.
+ *
+ * @param isSource Whether the rows come from FROM, where a subquery with a volatile column hides its constants.
+ */
+export function isFixed(expr: Expr, rows: Plan, isSource = false): boolean {
   if (callsVolatile(expr)) return false;
   if (!readsAny(expr, slotsWithin(rows))) return true;
   if (rows.kind === "project") {
+    if (isSource && rows.exprs.some(callsVolatile)) return false;
+
     const below = inlined(expr, rows);
-    return !readsAny(below, rows.slots) && isFixed(below, rows.inputs[0]!);
+    return !readsAny(below, rows.slots) && isFixed(below, rows.inputs[0]!, true);
   }
   return rows.kind === "filter" &&
-    (knownValue(expr, rows.conditions) !== undefined || isFixed(expr, rows.inputs[0]!));
+    (knownValue(expr, rows.conditions) !== undefined || isFixed(expr, rows.inputs[0]!, true));
 }
 
 /** Two columns among `slots` that equal the same column of another table equal each other. */
