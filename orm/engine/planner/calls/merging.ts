@@ -87,9 +87,17 @@ function isNullWithout(rows: Plan, expr: Expr): boolean {
   return expr.kind === "const" ? expr.value === null : rejectsNulls(expr, outputsOf(rows));
 }
 
+/** Lifted conditions go before those of the join, so the left ones, which are tested first, come last. */
+function liftsRightFirst({ type, inputs }: Of<Plan, "join">): boolean {
+  const [left, right] = inputs as [Plan, Plan];
+  return type === "inner" && left.kind === "filter" && left.inputs[0]!.kind !== "project" &&
+    right.kind !== "join";
+}
+
 /** Merges the subqueries in a tree of joins. A view that the statement changes keeps its filter. */
 export function merged(plan: Plan, isTarget: (scan: Plan) => boolean): Plan {
   if (plan.kind !== "join") return plan;
   const joined = { ...plan, inputs: plan.inputs.map((input) => merged(input, isTarget)) };
-  return lifted(joined, 0, isTarget) ?? lifted(joined, 1, isTarget) ?? joined;
+  const [first, second] = liftsRightFirst(joined) ? [1, 0] : [0, 1];
+  return lifted(joined, first, isTarget) ?? lifted(joined, second, isTarget) ?? joined;
 }
