@@ -78,6 +78,7 @@ function fromMemory(scripts: ReadonlyMap<string, string>, entries: Iterable<stri
 function chunkName(moduleIds: string[], scripts: ReadonlyMap<string, string>): string {
   const paths = moduleIds.map((id) => id.slice(1)).filter((path) => scripts.has(path));
   const marked = paths.filter((path) => OWN_FOLDER.test(path));
+  // deno-lint-ignore groundwork/paths -- the chunk of the bundler's own helpers has no source
   const [largest = "_internal/bundler.js"] = (marked.length > 0 ? marked : paths)
     .sort((one, other) => scripts.get(other)!.length - scripts.get(one)!.length);
   // For each import of a `.js` file, Node.js 24 parses all `exports` of `package.json` again.

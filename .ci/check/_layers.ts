@@ -5,7 +5,7 @@ import { EXPORTED, TEST_CODE } from "../_project.ts";
 /** The shared floor: it has no exports, and every module may import any of its files. */
 const FLOOR = "_internal";
 /** A module may import the modules before it. */
-const ORDER = [
+export const MODULE_ORDER: readonly string[] = [
   FLOOR,
   "parser",
   "web",
@@ -17,6 +17,9 @@ const ORDER = [
   "git",
   "cloud",
 ];
+
+/** The top-level folders with code that is not published. They may import any module, and npm. */
+const TOOL_FOLDERS = [".ci", "bench"];
 
 /** A folder of `cloud/` may import the folders before it. The files in `cloud/` itself may import all. */
 const CLOUD_ORDER = [
@@ -95,6 +98,13 @@ function problemOfCloudOrder(path: string, target: string): string | undefined {
   return `cloud/${from} may not import ${target} (order: ${CLOUD_ORDER.join(", ")})`;
 }
 
+/** Returns what is wrong with the place of a file, if anything. */
+export function problemOfPlace(path: string): string | undefined {
+  const folder = folderOf(path);
+  if (folder === "" || MODULE_ORDER.includes(folder) || TOOL_FOLDERS.includes(folder)) return;
+  return `${folder} needs a place in .ci/check/_layers.ts`;
+}
+
 /** Returns what is wrong with a `new URL("….ts")`, by which a module is loaded late or on a thread. */
 export function problemOfModuleUrl(path: string, specifier: string): string | undefined {
   if (!/^\..*\.ts$/.test(specifier)) return undefined;
@@ -108,7 +118,7 @@ export function problemOfImport(path: string, specifier: string): string | undef
   if (folder === "") {
     return specifier.startsWith("./") ? undefined : `the root imports ${specifier}`;
   }
-  const layer = ORDER.indexOf(folder);
+  const layer = MODULE_ORDER.indexOf(folder);
   if (layer < 0) return undefined;
 
   if (!specifier.startsWith(".")) {
@@ -123,9 +133,9 @@ export function problemOfImport(path: string, specifier: string): string | undef
   const cloudProblem = problemOfCloudOrder(path, target);
   if (cloudProblem !== undefined || unitOf(target) === unitOf(path)) return cloudProblem;
 
-  const targetLayer = ORDER.indexOf(folderOf(target));
+  const targetLayer = MODULE_ORDER.indexOf(folderOf(target));
   if (targetLayer < 0 || (targetLayer > layer && !APPLICATION.test(path))) {
-    return `${folder} may not import ${target} (order: ${ORDER.join(", ")})`;
+    return `${folder} may not import ${target} (order: ${MODULE_ORDER.join(", ")})`;
   }
   if (isOffered(path, target)) return undefined;
   return `${target} is private to ${unitOf(target)}; use its mod.ts or internal.ts`;

@@ -7,8 +7,9 @@
 import { EXPORTED, isPublished, pathFromRoot } from "../_project.ts";
 import { findDeletions } from "./_deletions.ts";
 import { findCopies } from "./_floor.ts";
-import { ENTRANCE, problemOfImport, problemOfModuleUrl } from "./_layers.ts";
+import { ENTRANCE, problemOfImport, problemOfModuleUrl, problemOfPlace } from "./_layers.ts";
 import { findOverwrites } from "./_overwrites.ts";
+import { isStalePath, stalePathsOf } from "./_stale_paths.ts";
 import { type Finding, findPhrases } from "./_words.ts";
 
 const WITH_SOURCE: ReadonlySet<string> = new Set([
@@ -20,6 +21,9 @@ const WITH_SOURCE: ReadonlySet<string> = new Set([
 const layers: Deno.lint.Rule = {
   create(context) {
     const path = pathFromRoot(context.filename);
+    const misplaced = problemOfPlace(path);
+    if (misplaced !== undefined) context.report({ range: [0, 0], message: misplaced });
+
     const check = (node: Deno.lint.Node | null | undefined, problemOf = problemOfImport): void => {
       if (node?.type !== "Literal" || typeof node.value !== "string") return;
       const message = problemOf(path, node.value);
@@ -62,6 +66,31 @@ const entrances: Deno.lint.Rule = {
   },
 };
 
+/** The project's tools list its paths, and their tests make some up. */
+const LISTS_PATHS = /^(?:\.ci|bench)\/.*(?<!_test\.ts)$/;
+/** Only tools and tests have patterns for the project's paths. */
+const PATH_PATTERN = /\^[(?:]*[\w|]+\)?\\\//;
+
+const paths: Deno.lint.Rule = {
+  create(context) {
+    const path = pathFromRoot(context.filename);
+    const listsPaths = LISTS_PATHS.test(path);
+    if (!listsPaths && (isPublished(path) || !PATH_PATTERN.test(context.sourceCode.text))) {
+      return {};
+    }
+
+    return {
+      Literal(node) {
+        const stale = "regex" in node && node.regex ? stalePathsOf(node.regex.pattern) : [];
+        if (listsPaths && typeof node.value === "string" && isStalePath(node.value)) {
+          stale.push(node.value);
+        }
+        for (const text of stale) context.report({ node, message: `${text} matches no file` });
+      },
+    };
+  },
+};
+
 function ruleOnText(find: (path: string, text: string) => Finding[]): Deno.lint.Rule {
   return {
     create(context) {
@@ -78,6 +107,7 @@ const plugin: Deno.lint.Plugin = {
   rules: {
     layers,
     entrances,
+    paths,
     floor: ruleOnText(findCopies),
     deletions: ruleOnText(findDeletions),
     overwrites: ruleOnText(findOverwrites),

@@ -122,3 +122,30 @@ Deno.test("the linter reports private copies of the floor, and phrases", () => {
     'kv/a.ts: write "is not a" instead of "is no"',
   ]);
 });
+
+Deno.test("the linter asks for the place of a new top-level folder", () => {
+  assertEquals(check({ "new/a.ts": `import pad from "npm:left-pad@1";` }), [
+    "new/a.ts: new needs a place in .ci/check/_layers.ts",
+  ]);
+});
+
+Deno.test("the linter refuses a listed path that matches no file", () => {
+  const list = `["kv/mod.ts", "kv/mod.js", "kv/tests/", "kv/snappy", "text/plain", "kv/gone/"];`;
+  assertEquals(check({ ".ci/a.ts": list }), [".ci/a.ts: kv/gone/ matches no file"]);
+  assertEquals(check({ ".ci/a_test.ts": list }), []);
+});
+
+Deno.test("the linter refuses each alternative of a pattern that matches no file", () => {
+  const patterns = {
+    "/^kv\\/gone\\//": ["kv/gone/"],
+    "/_test\\.ts$|^(?:kv\\/(?:tests|gone)|web\\/lost)\\//": ["kv/gone/", "web/lost/"],
+    "/^kv\\/(?!tests\\/|gone\\/)mod/": ["kv/gone/"],
+    "/^kv\\/\\w+\\/gone|^kv\\/mods?\\.ts/": [],
+  };
+  for (const [pattern, stale] of Object.entries(patterns)) {
+    for (const path of [".ci/a.ts", "cloud/a_test.ts"]) {
+      const expected = stale.map((text) => `${path}: ${text} matches no file`);
+      assertEquals(check({ [path]: `${pattern};` }).sort(), expected);
+    }
+  }
+});

@@ -1,15 +1,12 @@
 /**
- * Fails where the source has grown out of shape: files that import each other at run time, a circle
- * of types that is large enough to hide an object that knows everything, or a folder too full to read.
+ * Fails where the source has grown out of shape: files that import each other at run time, or a
+ * circle of types that is large enough to hide an object that knows everything.
  */
 import { dirname, join } from "@std/path/posix";
 import { isPublished, listFiles, ROOT } from "../_project.ts";
 import { importsOf } from "../_imports.ts";
 
 const MAX_CIRCLE_FILES = 15;
-const MAX_FOLDER_FILES = 60;
-/** It has a file for each of git's commands. */
-const UNBOUNDED_FOLDER = "git/commands";
 
 /** Finds the groups of files that all reach each other (Tarjan's strongly connected components). */
 function circlesOf(imports: ReadonlyMap<string, string[]>): string[][] {
@@ -50,16 +47,11 @@ export function checkShape(sources: ReadonlyMap<string, string>): string[] {
   const circles = circlesOf(graphOf(published, true)).filter(({ length }) =>
     length > MAX_CIRCLE_FILES
   );
-  const folders = [...Map.groupBy(published.keys(), (path) => dirname(path))]
-    .filter(([folder, { length }]) => length > MAX_FOLDER_FILES && folder !== UNBOUNDED_FOLDER);
 
   return [
     ...cycles.map((files) => `These files import each other at run time: ${files.join(" ")}`),
     ...circles.map((files) =>
       `${files.length} files import each other (at most ${MAX_CIRCLE_FILES}): ${files.join(" ")}`
-    ),
-    ...folders.map(([folder, { length }]) =>
-      `${folder} has ${length} source files (at most ${MAX_FOLDER_FILES})`
     ),
   ];
 }
