@@ -8,7 +8,7 @@ import config from "../deno.json" with { type: "json" };
 export const ROOT: string = fileURLToPath(new URL("..", import.meta.url));
 
 /** Matches the paths of tests, and of the helpers and data that only tests use. */
-export const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|^orm\/engine\/conformance\//;
+export const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|^servers\/postgres\/conformance\//;
 
 /** The console's code for browsers. It has the DOM's types in place of Deno's, and a `deno.json` that says so. */
 export const BROWSER_FOLDER = "cloud/console/browser/";
@@ -29,6 +29,14 @@ export function readConfig(): Config {
 export const EXPORTED: ReadonlySet<string> = new Set(
   Object.values(config.exports).map((path) => path.replace("./", "")),
 );
+
+/** The folders into which a library's entry points have moved. */
+const NEW_HOMES = ["./servers/", "./cloud/ml/"];
+
+/** Whether an entry point is named after the library that its file has left, as `./orm/engine` is. */
+export function isOlderName(entry: string, path: string): boolean {
+  return NEW_HOMES.some((home) => path.startsWith(home) && !`${entry}/`.startsWith(home));
+}
 
 /** Turns an absolute path into one from the root, with forward slashes. */
 export function pathFromRoot(path: string): string {

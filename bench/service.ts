@@ -9,7 +9,7 @@ import { assert, assertEquals } from "@std/assert";
 import { formatTable } from "../_internal/cli/table.ts";
 import { PostgresPool } from "../orm/postgres/mod.ts";
 import { inRounds, install, Program, readArguments, userHeaders } from "./service/_harness.ts";
-import { startPostgres } from "./sql/servers.ts";
+import { startPostgres } from "./servers/postgres/servers.ts";
 
 const PROGRAMS = ["groundwork", "fastify", "hono"];
 const WARM_UP_REQUESTS = 4_000;

@@ -10,7 +10,7 @@ import { NPM, run } from "../.ci/_programs.ts";
 import { formatTable } from "../_internal/cli/table.ts";
 import { PostgresPool } from "../orm/postgres/mod.ts";
 import { runWrk, spawnSubject, type Subject } from "./load/_load.ts";
-import { startPostgres } from "./sql/servers.ts";
+import { startPostgres } from "./servers/postgres/servers.ts";
 import { cpuMicroseconds, inRounds, readArguments } from "./service/_harness.ts";
 
 const PROGRAMS = ["groundwork", "hono", "fastify", "bare"];

@@ -1,2 +1,2 @@
 /** The private parts of `cache` that other units' tests use. */
-export { crc16 } from "./_key_slot.ts";
+export { crc16 } from "./redis_slots/key_slot.ts";

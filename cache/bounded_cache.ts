@@ -1,6 +1,6 @@
 import type { Cache, CacheOptions, CacheStats, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
-import { CacheEngine } from "./_cache_engine.ts";
+import { CacheEngine } from "./engine/cache_engine.ts";
 
 /**
  * A cache over any {@linkcode EvictionPolicy}. {@linkcode LruCache} and its siblings are this with a

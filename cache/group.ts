@@ -4,7 +4,7 @@ import { callerClock } from "../_internal/time.ts";
 import { LruCache } from "./lru.ts";
 import { PeerError } from "./peer_error.ts";
 import type { Flight } from "./singleflight.ts";
-import { Flights, PATIENCE_MS } from "./_flights.ts";
+import { Flights, PATIENCE_MS } from "./engine/flights.ts";
 import { CACHE_POLICY } from "./_options.ts";
 
 /**

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { Group, type GroupLoader, PeerError, PeerPool } from "./mod.ts";
-import { decodeGetResponse, encodeGetResponse } from "./_peer_message.ts";
+import { decodeGetResponse, encodeGetResponse } from "./peers/peer_message.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,7 +1,7 @@
 import { BoundedCache } from "./bounded_cache.ts";
 import type { CacheOptions } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
-import { Links, SlotList } from "./_slot_list.ts";
+import { Links, SlotList } from "./eviction/slot_list.ts";
 
 /** The slots that were used equally often, between the neighbours used less and more often. */
 interface Bucket {

@@ -1,6 +1,6 @@
 import { BoundedCache } from "./bounded_cache.ts";
 import type { CacheOptions, CacheStats, Loader, LoadOptions, SetOptions } from "./cache.ts";
-import { LruPolicy } from "./_lru_policy.ts";
+import { LruPolicy } from "./eviction/lru_policy.ts";
 
 /**
  * A cache that evicts the least recently used entry. Choose it when recent keys are likely to be

@@ -26,8 +26,8 @@ import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import type { Group, Peer, PeerDirectory, PeerValue } from "./group.ts";
 import { HashRing, type HashRingOptions } from "./hash_ring.ts";
 import { PeerError } from "./peer_error.ts";
-import { decodeGetResponse, encodeGetResponse } from "./_peer_message.ts";
-import { decodePeerPath, encodePeerPath } from "./_peer_path.ts";
+import { decodeGetResponse, encodeGetResponse } from "./peers/peer_message.ts";
+import { decodePeerPath, encodePeerPath } from "./peers/peer_path.ts";
 import { RING_RULES } from "./_options.ts";
 
 const BASE_PATH = "/_groundwork/";

@@ -1,8 +1,8 @@
 import { findJsonLoss, stringifyWhole } from "../_internal/json_loss.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
-import { sharedLeases } from "./_leases.ts";
-import { RedisLeases } from "./_redis_leases.ts";
+import { sharedLeases } from "./tiered/leases.ts";
+import { RedisLeases } from "./tiered/redis_leases.ts";
 import type { CacheStore } from "./tiered_cache.ts";
 
 /**
@@ -49,7 +49,7 @@ const NO_EXPIRY = -1;
  * ```ts
  * import { assertEquals } from "@std/assert";
  * import { LruCache, redisStore, TieredCache } from "@groundwork/std/cache";
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  *
  * await using server = await RedisServer.start({ port: 0 });

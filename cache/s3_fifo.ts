@@ -1,8 +1,8 @@
 import { BoundedCache } from "./bounded_cache.ts";
 import type { CacheOptions } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
-import { hashKey } from "./_hash_key.ts";
-import { Links, SlotList } from "./_slot_list.ts";
+import { hashKey } from "./eviction/hash_key.ts";
+import { Links, SlotList } from "./eviction/slot_list.ts";
 
 /** The share of the cache that newcomers get. */
 const SMALL_SHARE = 0.1;

@@ -1,4 +1,4 @@
-import { Flights } from "./_flights.ts";
+import { Flights } from "./engine/flights.ts";
 
 /**
  * The state of a load in progress.

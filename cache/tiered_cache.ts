@@ -3,18 +3,18 @@ import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import { redisStore, type RedisStoreClient } from "./redis_store.ts";
-import { type CacheDatabase, databaseStore } from "./_database_store.ts";
-import { Deadlines } from "./_deadlines.ts";
-import { Flights } from "./_flights.ts";
+import { type CacheDatabase, databaseStore } from "./tiered/database_store.ts";
+import { Deadlines } from "./tiered/deadlines.ts";
+import { Flights } from "./engine/flights.ts";
 import {
   type Lease,
   type LocalLeases,
   localLeasesOf,
   type SharedLease,
   sharedLeases,
-} from "./_leases.ts";
+} from "./tiered/leases.ts";
 import { ENTRY_RULES } from "./_options.ts";
-import { StoreGuard, UNAVAILABLE } from "./_store_guard.ts";
+import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 
 const CACHE_RULES = { prefix: "string", loadOnError: "function", timeoutMs: "positive" } as const;
 const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };

@@ -5,7 +5,7 @@ import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
 import { LruCache, redisStore, TieredCache } from "./mod.ts";
-import { RedisServer } from "./redis/mod.ts";
+import { RedisServer } from "../servers/redis/mod.ts";
 import { RedisClient } from "./redis_client/mod.ts";
 
 const over = (store: Map<string, number>, options?) =>

@@ -1,9 +1,9 @@
 import { BoundedCache } from "./bounded_cache.ts";
 import type { CacheOptions } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
-import { FrequencySketch } from "./_frequency_sketch.ts";
-import { hashKey } from "./_hash_key.ts";
-import { Links, SlotList } from "./_slot_list.ts";
+import { FrequencySketch } from "./eviction/frequency_sketch.ts";
+import { hashKey } from "./eviction/hash_key.ts";
+import { Links, SlotList } from "./eviction/slot_list.ts";
 
 /** The share of the cache that the window has at first. */
 const FIRST_WINDOW_SHARE = 0.01;

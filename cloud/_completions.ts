@@ -3,7 +3,7 @@ import { UsageError } from "../_internal/cli/command_line.ts";
 import { type Command, command } from "../_internal/cli/commands.ts";
 import { formatCompletions, SHELLS } from "../_internal/cli/completions.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
-import { commandTable } from "./_commands.ts";
+import { commandTable } from "./command_table.ts";
 
 /** The table of the command. */
 export const COMMANDS: Command<void> = command({

@@ -5,7 +5,7 @@ import { formatTerms } from "../_internal/cli/help.ts";
 import { switchToDeno } from "../_internal/cli/switch_to_deno.ts";
 import { didYouMean } from "../_internal/did_you_mean.ts";
 import { isDeno } from "../_internal/runtime.ts";
-import { findCommand, NAMES, SECTIONS } from "./_commands.ts";
+import { findCommand, NAMES, SECTIONS } from "./command_table.ts";
 import { reasonForDeno } from "./_reason_for_deno.ts";
 
 const PROJECT_OPTION =

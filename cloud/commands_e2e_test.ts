@@ -12,7 +12,7 @@ import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { isInstalled } from "../_internal/testing/programs.ts";
 import { until } from "../_internal/testing/until.ts";
-import { commandTable, NAMES, SECTIONS } from "./_commands.ts";
+import { commandTable, NAMES, SECTIONS } from "./command_table.ts";
 import { CATALOG } from "./services/catalog.ts";
 
 const PROGRAM = "npx groundwork";
@@ -49,7 +49,7 @@ async function runAll(lines) {
   using folder = temporaryFolder();
   const source = `
     import { setProgramName } from "${import.meta.resolve("../_internal/cli/command_name.ts")}";
-    import { findCommand } from "${import.meta.resolve("./_commands.ts")}";
+    import { findCommand } from "${import.meta.resolve("./command_table.ts")}";
     setProgramName("${PROGRAM}");
     for (const [word, ...rest] of ${JSON.stringify(lines)}) {
       const { file, args } = findCommand(word, rest);

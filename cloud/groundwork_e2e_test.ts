@@ -3,7 +3,7 @@ import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { Engine, EngineServer } from "../orm/engine/mod.ts";
+import { Engine, EngineServer } from "../servers/postgres/mod.ts";
 
 fixEnvironment();
 
@@ -81,7 +81,10 @@ ifAllowed.test("`groundwork` loads only the module that it runs (Deno)", async (
     `--preload=data:text/javascript,${encodeURIComponent(hook)}`,
   ]);
   assertStringIncludes(err, "/kv/database.ts");
-  assertEquals(err.split("\n").filter((url) => /\/(?:web|orm|git|raft|cache)\//.test(url)), []);
+  assertEquals(
+    err.split("\n").filter((url) => /\/(?:web|orm|git|raft|cache|servers)\//.test(url)),
+    [],
+  );
 });
 
 ifAllowed.test("`groundwork start` stops when npm's command, its parent, is killed", async () => {

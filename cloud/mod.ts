@@ -127,10 +127,15 @@ export type {
   WriteConditions,
   WriteOperation,
   WriteResult,
-} from "../kv/search/mod.ts";
-export type { AddPageOptions, Page, PageIndex, PageOutcome } from "../kv/search/pages/mod.ts";
+} from "../servers/elasticsearch/mod.ts";
+export type {
+  AddPageOptions,
+  Page,
+  PageIndex,
+  PageOutcome,
+} from "../servers/elasticsearch/pages/mod.ts";
 export type { JsonNumber } from "../parser/json/mod.ts";
-export type { EtcdLimits } from "../raft/etcd/mod.ts";
+export type { EtcdLimits } from "../servers/etcd/mod.ts";
 export type { App, ErrorHandler } from "../web/app.ts";
 export type {
   ContextHost,

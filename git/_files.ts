@@ -13,9 +13,9 @@ import {
   toByteString,
 } from "./_bytes.ts";
 import { currentProcess, withSlashes } from "./_process.ts";
-import { isRawName, listRawNames, onRawName } from "./_raw_names.ts";
+import { isRawName, listRawNames, onRawName } from "./system/raw_names.ts";
 import { GitError } from "./errors.ts";
-import { share } from "./files/sharing.ts";
+import { share } from "./repository/sharing.ts";
 
 /**
  * The platform path of a byte-string path. Throws `GitError` ("invalid") for a path with a NUL byte,

@@ -8,7 +8,7 @@
  */
 import type { AsyncLocalStorage } from "node:async_hooks";
 import { isDeno, runtimePath } from "../_internal/runtime.ts";
-import { asyncHooks, nodeUrl } from "./_builtins.ts";
+import { asyncHooks, nodeUrl } from "./system/builtins.ts";
 
 type Stream = "stdin" | "stdout" | "stderr";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, concatBytes, decodeText, fromByteString } from "./_bytes.ts";
-import { zlib } from "./_builtins.ts";
+import { zlib } from "./system/builtins.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { colorSequence } from "./color.ts";
-import { formatColumns, parseColumnLayout } from "./columns.ts";
+import { formatColumns, parseColumnLayout } from "./text/columns.ts";
 import { GitError } from "./errors.ts";
 import { findNote, listNotes, writeNotes } from "./notes.ts";
 import { MemoryObjectStore, readTree } from "./objects/object_store.ts";

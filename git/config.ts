@@ -20,7 +20,7 @@ import {
 import { currentProcess } from "./_process.ts";
 import { GitError } from "./errors.ts";
 import { LockFile } from "./lock_file.ts";
-import { escapeGlob, matchesGlob } from "./glob.ts";
+import { escapeGlob, matchesGlob } from "./text/glob.ts";
 
 /**
  * Where a value came from.

@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Config, editConfig, renameSection } from "./config.ts";
 import { GitError } from "./errors.ts";
-import { loadConfig } from "./config_files.ts";
+import { loadConfig } from "./repository/config_files.ts";
 
 const unset = (text: string, key: string, all = false): string =>
   editConfig(text, "file x", key, undefined, { all }).text;

@@ -6,7 +6,7 @@
 import { type ByteString, decodeText, encodeText } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { parseRefspec, prettyRef } from "./refspec.ts";
+import { parseRefspec, prettyRef } from "./refs/refspec.ts";
 import { Repository } from "./repository.ts";
 import { openTransport, type TransportOptions } from "./transport/open_transport.ts";
 import { readRemote, type Remote } from "./transport/remote.ts";

@@ -15,7 +15,7 @@ import {
   writeFile,
 } from "./_files.ts";
 import { inRealProcess, type ProcessOptions, withProcess } from "./_process.ts";
-import { environmentWith } from "./_program.ts";
+import { environmentWith } from "./system/program.ts";
 import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
 import { GitError, type GitErrorReason } from "./errors.ts";

@@ -7,7 +7,7 @@ import { type ByteString, encodeText } from "./_bytes.ts";
 import { readTextIfAny } from "./_files.ts";
 import { isPermitted, userId } from "./_process.ts";
 import type { Config } from "./config.ts";
-import { currentTime, localZone, parseDate } from "./date.ts";
+import { currentTime, localZone, parseDate } from "./text/date.ts";
 import { GitError } from "./errors.ts";
 
 /**

@@ -10,12 +10,12 @@
 import { readU32 } from "../_internal/bytes/big_endian.ts";
 import { type ByteString, ByteWriter, offsetVarint, toByteString, toHex } from "./_bytes.ts";
 import { directoriesAbove, readFileIfAny, stat } from "./_files.ts";
-import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_index.ts";
+import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./worktree/split_index.ts";
 import { corrupt } from "./errors.ts";
 import type { LockFile } from "./lock_file.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { isTreeMode } from "./objects/objects.ts";
-import { ensureSafePath } from "./safe_path.ts";
+import { ensureSafePath } from "./worktree/safe_path.ts";
 
 /**
  * The `lstat` data of a file when it was last known to be unchanged. Seconds and nanoseconds.

@@ -15,7 +15,7 @@ import {
   writeAll,
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
-import { share } from "./files/sharing.ts";
+import { share } from "./repository/sharing.ts";
 
 /**
  * A lock that is held.

@@ -13,7 +13,7 @@ import { formatTree, MODE_FILE, MODE_TREE, type TreeEntry } from "./objects/obje
 import { flattenTree, MemoryObjectStore, peelTo } from "./objects/object_store.ts";
 import { isRefName } from "./refs/ref_name.ts";
 import type { RevListOptions } from "./rev_list.ts";
-import { ensureSafePath } from "./safe_path.ts";
+import { ensureSafePath } from "./worktree/safe_path.ts";
 import { datedIdentity } from "./ident.ts";
 import { writeCommit } from "./objects/write_commit.ts";
 

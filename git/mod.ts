@@ -146,7 +146,7 @@ export {
 export { Config, type ConfigEntry, type ConfigScope } from "./config.ts";
 export type { Environment } from "./ident.ts";
 export { type OpenOptions, Repository, type RepositoryPaths } from "./repository.ts";
-export type { InitOptions } from "./_init.ts";
+export type { InitOptions } from "./repository/init.ts";
 export {
   checkout,
   type CheckoutOptions,

@@ -6,7 +6,7 @@
 import type { ByteString } from "./_bytes.ts";
 import { isAbsolute, normalisePath } from "./_files.ts";
 import { GitError, outsideRepository } from "./errors.ts";
-import { compileGlob, hasWildcard, literalStart } from "./glob.ts";
+import { compileGlob, hasWildcard, literalStart } from "./text/glob.ts";
 
 /** The paths that a pattern stands for. */
 interface PathSet {

@@ -9,7 +9,7 @@
  * @module
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
-import { StatThread } from "./_stat_thread.ts";
+import { StatThread } from "./worktree/stat_thread.ts";
 import type { MergeConflict } from "./diff/merge_trees.ts";
 import type { DiffPair } from "./diff/tree_diff.ts";
 import { GitError } from "./errors.ts";
@@ -19,7 +19,12 @@ import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Commit } from "./objects/objects.ts";
 import { Pathspec } from "./pathspec.ts";
 import type { Repository } from "./repository.ts";
-import { diffIndexWorktree, diffTreeIndex, listUntracked, writeIndexTree } from "./status.ts";
+import {
+  diffIndexWorktree,
+  diffTreeIndex,
+  listUntracked,
+  writeIndexTree,
+} from "./worktree/status.ts";
 import { refuseUnresolved } from "./verbs/commit_index.ts";
 import { mergeInto } from "./verbs/merging/merge_into.ts";
 import { describeHead } from "./verbs/merging/merge_message.ts";

@@ -5,11 +5,16 @@
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { absolutePath, directoryName, nativePath, stat } from "./_files.ts";
-import { commonDirectory, holdsRepository, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
-import { configuredSharing, type InitOptions, writeRepository } from "./_init.ts";
-import type { Variables } from "./_program.ts";
+import {
+  commonDirectory,
+  holdsRepository,
+  NO_ENVIRONMENT,
+  readGitFile,
+} from "./repository/git_directory.ts";
+import { configuredSharing, type InitOptions, writeRepository } from "./repository/init.ts";
+import type { Variables } from "./system/program.ts";
 import { type Config, parseInt64 } from "./config.ts";
-import { loadConfig, localValue } from "./config_files.ts";
+import { loadConfig, localValue } from "./repository/config_files.ts";
 import { GitError } from "./errors.ts";
 import { type Environment, identity } from "./ident.ts";
 import { commitIndex, type GitIndex, readIndex } from "./index_file.ts";
@@ -25,11 +30,11 @@ import {
 import { peelTo } from "./objects/object_store.ts";
 import type { FileRefStore } from "./refs/ref_store.ts";
 import { openRefStore } from "./refs/reftable_store.ts";
-import { readShallow } from "./shallow.ts";
-import { collapseSparseIndex, expandSparseIndex } from "./sparse_checkout.ts";
-import { distrustRecentEntries } from "./status.ts";
-import { rememberIndex } from "./worktree_content.ts";
-import { declareSharing } from "./files/sharing.ts";
+import { readShallow } from "./history/shallow.ts";
+import { collapseSparseIndex, expandSparseIndex } from "./worktree/sparse_checkout.ts";
+import { distrustRecentEntries } from "./worktree/status.ts";
+import { rememberIndex } from "./worktree/worktree_content.ts";
+import { declareSharing } from "./repository/sharing.ts";
 
 /**
  * Where a repository's parts are.

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { GitError } from "./errors.ts";
 import { Repository } from "./repository.ts";
-import { discoverRepository } from "./discovery.ts";
+import { discoverRepository } from "./repository/discovery.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { TreeWalk } from "./_tree_walk.ts";
-import { PathLimit } from "./history_simplification.ts";
+import { TreeWalk } from "./history/tree_walk.ts";
+import { PathLimit } from "./history/history_simplification.ts";
 import { AncestryWalk, commitLinks, TimeQueue } from "./merge_base.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, readTag } from "./objects/object_store.ts";

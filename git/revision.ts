@@ -4,15 +4,15 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { findEntry } from "./_tree_walk.ts";
-import { approximateDate, currentTime, formatDate } from "./date.ts";
+import { findEntry } from "./history/tree_walk.ts";
+import { approximateDate, currentTime, formatDate } from "./text/date.ts";
 import { GitError, unlessFailing } from "./errors.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readCommit, readTyped } from "./objects/object_store.ts";
 import { isObjectType, parseSignature } from "./objects/objects.ts";
 import { PosixRegex } from "./posix_regex.ts";
 import { expandRule, isRefName, REF_RULES } from "./refs/ref_name.ts";
-import { mapRef, parseRefspec } from "./refspec.ts";
+import { mapRef, parseRefspec } from "./refs/refspec.ts";
 import type { Repository } from "./repository.ts";
 import { walkCommits } from "./rev_list.ts";
 

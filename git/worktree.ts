@@ -13,7 +13,7 @@ import {
   readPieces,
   writeAll,
 } from "./_files.ts";
-import { isRawName, onRawName } from "./_raw_names.ts";
+import { isRawName, onRawName } from "./system/raw_names.ts";
 import { GitError } from "./errors.ts";
 import {
   type GitIndex,
@@ -28,8 +28,8 @@ import { storeBigFile } from "./objects/big_file.ts";
 import { type ObjectStore, readBlob } from "./objects/object_store.ts";
 import { isGitlinkMode, isLinkMode, MODE_GITLINK, MODE_SYMLINK } from "./objects/objects.ts";
 import type { Repository } from "./repository.ts";
-import { ensureSafePath } from "./safe_path.ts";
-import { type SparseFilter, sparseFilterOf } from "./sparse_checkout.ts";
+import { ensureSafePath } from "./worktree/safe_path.ts";
+import { type SparseFilter, sparseFilterOf } from "./worktree/sparse_checkout.ts";
 import {
   flattenTree,
   readWorktreeFile,
@@ -37,16 +37,16 @@ import {
   WorktreeComparer,
   worktreeMode,
   writeIndexTree,
-} from "./status.ts";
+} from "./worktree/status.ts";
 import {
   bigBlobPieces,
   isBigFile,
   isOwnLfsPath,
   prepareCheckout,
   smudgeContent,
-} from "./worktree_content.ts";
+} from "./worktree/worktree_content.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { FORCE, type Force, linkAbove, WorktreeGate } from "./worktree_gate.ts";
+import { FORCE, type Force, linkAbove, WorktreeGate } from "./worktree/worktree_gate.ts";
 
 /**
  * Puts a file of the worktree into an index: its content is stored as a blob. Throws `GitError`:

@@ -2,7 +2,7 @@
 import { checkOperations } from "./_arguments.ts";
 import { DatabaseClosedError } from "./errors.ts";
 import type { KeyRange } from "./iterator.ts";
-import { putOperation, rangeOperation } from "./_operations.ts";
+import { putOperation, rangeOperation } from "./engine/operations.ts";
 import type { Operation, PutOptions, WriteOptions } from "./operation.ts";
 
 /**

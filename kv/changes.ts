@@ -1,6 +1,6 @@
 /** Streams of what was committed. */
-import { type Bounds, boundsOf } from "./_range.ts";
-import type { Watcher } from "./_watchers.ts";
+import { type Bounds, boundsOf } from "./reads/range.ts";
+import type { Watcher } from "./engine/watchers.ts";
 import { ChangesGoneError, LimitError } from "./errors.ts";
 import type { KeyRange } from "./iterator.ts";
 import type { CommittedBatch, CommittedOperation } from "./operation.ts";

@@ -445,7 +445,7 @@ async function serve(text: Given["text"], { streams, signal }: Context): Promise
       "Give --password-file, or set DENO_KV_ACCESS_TOKEN to the token that clients must know.",
     );
   }
-  const { KvConnectServer } = await import("./connect/mod.ts");
+  const { KvConnectServer } = await import("../servers/kv_connect/mod.ts");
   const server = await KvConnectServer.start({ ...settings, password, signal });
   const place = text.data === undefined ? ", with the data in memory; give --data to keep it" : "";
   streams.output(encoder.encode(`Listening on ${server.url}${place}\n`));

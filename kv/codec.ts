@@ -24,7 +24,7 @@ import { Buffer } from "node:buffer";
 import { deserialize, serialize } from "node:v8";
 import { findJsonLoss } from "../_internal/json_loss.ts";
 import { ByteWriter, concatBytes, EMPTY } from "./_bytes.ts";
-import { Slab } from "./_scan.ts";
+import { Slab } from "./reads/scan.ts";
 import { EncodingError } from "./errors.ts";
 
 /**

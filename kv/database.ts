@@ -1,16 +1,16 @@
 /** The database: a log, a memtable, and levels of sorted tables, in LevelDB's format. */
-import { type CutLog, Engine, type EngineOptions } from "./_engine.ts";
-import { ingest, type SortedRun } from "./_ingest.ts";
+import { type CutLog, Engine, type EngineOptions } from "./engine/engine.ts";
+import { ingest, type SortedRun } from "./engine/ingest.ts";
 import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
-import { putOperation, rangeOperation } from "./_operations.ts";
+import { putOperation, rangeOperation } from "./engine/operations.ts";
 import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions, integer, numeric, oneOf, type OptionRules } from "../_internal/options.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { callerClock, type Clock } from "../_internal/time.ts";
 import { Inventory } from "../_internal/disk/inventory.ts";
 import { type Log, logTornTail } from "../_internal/log.ts";
-import { errorOfLoss, inventoryPlace, withAdvice } from "./_losses.ts";
-import { loggedBatches } from "./_log_changes.ts";
+import { errorOfLoss, inventoryPlace, withAdvice } from "./recovery/losses.ts";
+import { loggedBatches } from "./write_ahead_log/log_changes.ts";
 import {
   approximateSize,
   checkpoint,
@@ -19,16 +19,16 @@ import {
   statsOf,
   verify,
   type VerifyReport,
-} from "./_maintenance.ts";
+} from "./engine/maintenance.ts";
 import { OuterWrites } from "./transactions/outer_writes.ts";
-import { addOwner, checkOwner } from "./_owners.ts";
-import { openToRead } from "./_read_only.ts";
-import { type ManifestState, readManifest } from "./_manifest.ts";
-import { recover, refuseOrphans } from "./_recovery.ts";
-import { destroy, repair, type RepairReport } from "./_repair.ts";
-import { KeySource, PairSource, ValueSource } from "./_scan.ts";
-import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./_version.ts";
-import { requireZstd } from "./_table_builder.ts";
+import { addOwner, checkOwner } from "./engine/owners.ts";
+import { openToRead } from "./recovery/read_only.ts";
+import { type ManifestState, readManifest } from "./recovery/manifest.ts";
+import { recover, refuseOrphans } from "./recovery/recovery.ts";
+import { destroy, repair, type RepairReport } from "./recovery/repair.ts";
+import { KeySource, PairSource, ValueSource } from "./reads/scan.ts";
+import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./recovery/version.ts";
+import { requireZstd } from "./tables/table_builder.ts";
 import { Batch } from "./batch.ts";
 import {
   changesOf,
@@ -70,7 +70,7 @@ import type {
   PutOptions,
   WriteOptions,
 } from "./operation.ts";
-import { Watchers } from "./_watchers.ts";
+import { Watchers } from "./engine/watchers.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Transaction, TransactionOptions } from "./transaction.ts";
 import { TransactionManager } from "./transactions/transaction_manager.ts";

@@ -8,9 +8,9 @@ export {
   textOf,
   writeFixed64,
 } from "./_bytes.ts";
-export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./_log.ts";
+export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
 export { codecs } from "./codec.ts";
 export type { Database } from "./database.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";
-export { after } from "./_range.ts";
+export { after } from "./reads/range.ts";

@@ -40,10 +40,10 @@
  *
  * @module
  */
-export type { CutLog } from "./_engine.ts";
-export type { SortedRun } from "./_ingest.ts";
-export type { RepairReport } from "./_repair.ts";
-export type { DatabaseStats, LevelStats, VerifyReport } from "./_maintenance.ts";
+export type { CutLog } from "./engine/engine.ts";
+export type { SortedRun } from "./engine/ingest.ts";
+export type { RepairReport } from "./recovery/repair.ts";
+export type { DatabaseStats, LevelStats, VerifyReport } from "./engine/maintenance.ts";
 export * from "./batch.ts";
 export type { ChangesOptions, WatchEvent, WatchOptions } from "./changes.ts";
 export { type Codec, codecs, type CodecTypes, type Tuple, type TupleElement } from "./codec.ts";

@@ -17,11 +17,11 @@ import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions, either, type OptionRules } from "../_internal/options.ts";
 import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
 import { concatBytes, EMPTY } from "./_bytes.ts";
-import { type Bounds, boundsOf, endOf, isBounded } from "./_range.ts";
+import { type Bounds, boundsOf, endOf, isBounded } from "./reads/range.ts";
 import { type Codec, codecOf, type CodecTypes, encodeBehind } from "./codec.ts";
 import type { WatchEvent, WatchOptions } from "./changes.ts";
-import { putOperation } from "./_operations.ts";
-import { checkOwner, shareOwner } from "./_owners.ts";
+import { putOperation } from "./engine/operations.ts";
+import { checkOwner, shareOwner } from "./engine/owners.ts";
 import { DatabaseOptionsError, EncodingError, LimitError } from "./errors.ts";
 import {
   DatabaseIterator,

@@ -13,8 +13,8 @@
 import { checkOptions } from "../_internal/options.ts";
 import { callerClock, type Clock } from "../_internal/time.ts";
 import { checkBytes, checkOperations, ITERATOR_RULES, POLICY } from "./_arguments.ts";
-import { putOperation, rangeOperation } from "./_operations.ts";
-import { checkOwner, shareOwner } from "./_owners.ts";
+import { putOperation, rangeOperation } from "./engine/operations.ts";
+import { checkOwner, shareOwner } from "./engine/owners.ts";
 import { textOf } from "./_bytes.ts";
 import { DatabaseClosedError, LimitError } from "./errors.ts";
 import type { Database } from "./database.ts";
@@ -22,7 +22,7 @@ import { DatabaseIterator, type IteratorOptions, type KeyRange } from "./iterato
 import type { Namespace } from "./namespace.ts";
 import type { Operation } from "./operation.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { boundsOf, holding, joined, rangeOf, type TextRange } from "./_range.ts";
+import { boundsOf, holding, joined, rangeOf, type TextRange } from "./reads/range.ts";
 import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./transactions/write_set.ts";
 
 /**

@@ -1,2 +1,2 @@
 /** The private parts of `orm` that other units' tests use. */
-export { inputLines } from "./_input_lines.ts";
+export { inputLines } from "./shell/input_lines.ts";

@@ -3,31 +3,18 @@
  *
  * @module
  */
-import process from "node:process";
-import { createInterface } from "node:readline";
-import { join, resolve, toFileUrl } from "@std/path";
-import { readNumber, readSize, UsageError } from "../_internal/cli/command_line.ts";
+import { resolve, toFileUrl } from "@std/path";
+import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import { commandLine } from "../_internal/cli/command_name.ts";
-import {
-  type Command,
-  command,
-  type Given,
-  type Group,
-  type Options,
-} from "../_internal/cli/commands.ts";
+import { type Command, type Given, type Group, loadEntry } from "../_internal/cli/commands.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
-import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { readLog } from "../_internal/cli/server_options.ts";
 import { formatTable } from "../_internal/cli/table.ts";
-import { type Log, logEntry } from "../_internal/log.ts";
-import { startOnFreePort } from "../_internal/net/free_port.ts";
-import { homeFolder, isWindows, onStopSignal } from "../_internal/platform.ts";
-import { decodeText, Utf8Stream } from "../_internal/text_file.ts";
-import { printable } from "./_box.ts";
-import { inputLines } from "./_input_lines.ts";
-import { TypeAhead } from "./_type_ahead.ts";
+import { printable } from "./shell/box.ts";
+import { withErrorCodes } from "./shell/database_command.ts";
+import { HISTORY_HELP, runInput, talk } from "./shell/terminal.ts";
 import { modelNotes } from "./adoption/model_notes.ts";
-import { TIMESTAMP_FORMATS } from "./_times.ts";
-import type { Engine } from "./engine/mod.ts";
+import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -57,10 +44,8 @@ import { LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 import { environmentPassword, parseConnectionUrl } from "./postgres/options.ts";
 
-const POSTGRES_PORT = 5432;
 const IN_MEMORY = "sqlite::memory:";
 const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
-const HISTORY_HELP = "The shell keeps what was typed in ~/.groundwork_sql_history.";
 
 /** Words a refusal to lose data with the flags that allow it. */
 function describeRefusal({ losses, migration }: LossError): string {
@@ -69,20 +54,9 @@ function describeRefusal({ losses, migration }: LossError): string {
     `${losses.join("; ")}. To allow it, add --allow-loss or ${flags}`;
 }
 
-/** Defines a command whose errors from the database end with their code. */
-const databaseCommand: typeof command = (definition) =>
-  command({
-    ...definition,
-    async run(given, context) {
-      try {
-        return await definition.run(given, context);
-      } catch (error) {
-        if (!(error instanceof DatabaseError)) throw error;
-        const message = error instanceof LossError ? describeRefusal(error) : error.message;
-        throw new Error(`${message} (${error.code})`, { cause: error });
-      }
-    },
-  });
+const databaseCommand = withErrorCodes((error) =>
+  error instanceof LossError ? describeRefusal(error) : error.message
+);
 
 function openDatabase(url: string | undefined, create = false, exact = false): Database {
   if (url === undefined || !/^(?:sqlite:.|postgres(?:ql)?:\/\/)/s.test(url)) {
@@ -520,299 +494,11 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
   },
 };
 
-const HISTORY_LINES = 1_000;
-
-/** Where the shell keeps what was typed; undefined where there is no home folder. */
-function historyFile(): string | undefined {
-  const home = homeFolder();
-  return home === undefined ? undefined : join(home, ".groundwork_sql_history");
+/** These commands are the server's, which the library's own commands do not load. */
+async function loadPostgres(): Promise<Group<void>> {
+  const server = await import("../servers/postgres/cli.ts");
+  return server.COMMANDS;
 }
-
-function readHistory(file: string | undefined): string[] {
-  try {
-    return file === undefined ? [] : Deno.readTextFileSync(file).trimEnd().split("\n").reverse();
-  } catch {
-    // A first run, or a folder that is not to be read: then there is none.
-    return [];
-  }
-}
-
-interface Conversation extends Pick<Shell, "finish" | "forget" | "pending"> {
-  /** `ahead` is the input that has arrived after `text`. */
-  feed(text: string, ahead?: string): ReturnType<Shell["feed"]>;
-  /** Cancels the statement that is running. */
-  cancel?(): void;
-  /** Decodes input if the session has chosen an encoding other than UTF-8. */
-  decode?(lines: Uint8Array): string | undefined;
-}
-
-/** The shell at a terminal, with history and editing. */
-async function talk(session: Conversation, prompt: string, continuation: string): Promise<number> {
-  const file = historyFile();
-  using input = new TypeAhead(process.stdin, () => session.cancel?.());
-  const lines = createInterface({
-    input,
-    output: process.stdout,
-    terminal: true,
-    history: readHistory(file),
-    historySize: HISTORY_LINES,
-    removeHistoryDuplicates: true,
-  });
-  let history: string[] = [];
-  lines.on("history", (now: string[]) => history = [...now]);
-  lines.on("line", () => input.hold());
-  const ask = () => {
-    lines.setPrompt(session.pending ? continuation : prompt);
-    lines.prompt();
-  };
-  lines.on("SIGINT", () => {
-    session.forget();
-    // Takes away what stands before and after the cursor.
-    lines.write(null, { ctrl: true, name: "u" });
-    lines.write(null, { ctrl: true, name: "k" });
-    console.log("^C");
-    ask();
-  });
-  try {
-    ask();
-    for await (const line of lines) {
-      const { output, left } = await session.feed(`${line}\n`, input.waiting);
-      if (output !== "") console.log(output.trimEnd());
-      if (left) break;
-      ask();
-      input.release();
-    }
-    return 0;
-  } finally {
-    lines.close();
-    if (file !== undefined && history.length > 0) {
-      // What was typed may hold secrets.
-      const kept = history.slice(0, HISTORY_LINES).reverse().join("\n");
-      Deno.writeTextFileSync(file, `${kept}\n`, { mode: 0o600 });
-      if (!isWindows()) Deno.chmodSync(file, 0o600);
-    }
-  }
-}
-
-async function runInput(session: Conversation): Promise<number> {
-  let failed = 0;
-  const print = (result: { output: string; failed: number }) => {
-    if (result.output !== "") console.log(result.output.trimEnd());
-    failed += result.failed;
-  };
-  const bytes = Deno.stdin.readable.pipeThrough(new Utf8Stream());
-  for await (const [lines, ahead] of inputLines(bytes, (raw) => session.decode?.(raw))) {
-    const result = await session.feed(lines, ahead);
-    print(result);
-    if (result.left) return failed === 0 ? 0 : 1;
-  }
-  print(await session.finish());
-  return failed === 0 ? 0 : 1;
-}
-
-const ENGINE_OPTIONS = {
-  "--data <folder>": "The data folder. [default: in memory]",
-  "--folder <folder>...": "Let foreign tables and COPY read the files under this folder.",
-  "--locale <name>": "The order of text, such as en_US.UTF-8. [default: C]",
-  "--pg-version <major>": "The version of PostgreSQL, from 13 to 18. [default: 15]",
-  "--setting <name=value>...": "Like postgres -c, such as wal_level=logical.",
-  "--max-query-bytes <size>": "The memory of one statement. [default: 12.5 % of the heap]",
-  "--max-database-bytes <size>": "The memory of one database. [default: 70 % of the heap]",
-  "--cache-bytes <size>": "The memory for the rows of a data folder. [default: 128 MiB]",
-} as const;
-
-/** The data folder: `--data`, or the only word. */
-function folderOf({ text, words }: Given<{ "--data <folder>": string }>): string | undefined {
-  if (text.data && words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}".`);
-  return text.data ?? words[0];
-}
-
-/** The engine is imported only when it is needed: the other commands start faster without it. */
-async function openEngine(given: Given<typeof ENGINE_OPTIONS>, log: Log): Promise<Engine> {
-  const { text, lists } = given;
-  const limit = (name: "max-query-bytes" | "max-database-bytes" | "cache-bytes") => {
-    const bytes = readSize(name, text[name]);
-    if (bytes === 0) throw new UsageError(`--${name} must be above 0.`);
-    return bytes;
-  };
-  const version = text["pg-version"];
-  if (version !== undefined && !/^1[3-8]$/.test(version)) {
-    throw new UsageError("--pg-version must be a major version from 13 to 18.");
-  }
-  const maxQueryBytes = limit("max-query-bytes");
-  const maxDatabaseBytes = limit("max-database-bytes");
-  const cacheBytes = limit("cache-bytes");
-  const settings = Object.fromEntries(lists.setting.map((setting) => {
-    const { name, value } = /^(?<name>[^=]+)=(?<value>.*)$/s.exec(setting)?.groups ?? {};
-    if (name === undefined) throw new UsageError(`--setting takes name=value, not "${setting}".`);
-    return [name, value!];
-  }));
-  const { Engine } = await import("./engine/mod.ts");
-  return await Engine.open(folderOf(given), {
-    settings,
-    readableFolders: lists.folder,
-    log,
-    ...text.locale !== undefined && { locale: text.locale },
-    ...version !== undefined && { version: Number(version) },
-    ...maxQueryBytes && { maxQueryBytes },
-    ...maxDatabaseBytes && { maxDatabaseBytes },
-    ...cacheBytes && { cacheBytes },
-  });
-}
-
-/** PostgreSQL's own client programs are in a module that this one may not import; `groundwork` runs them. */
-function dumpCommand(
-  name: string,
-  definition: Pick<Command<void>, "summary" | "usage" | "examples"> & { options: Options },
-): Command<void> {
-  return {
-    ...definition,
-    options: {
-      "-h, --host <host>": "The server. [default: $PGHOST, or this machine]",
-      "-p, --port <port>": "Its port. [default: $PGPORT, or 5432]",
-      "-U, --username <name>": "The role. [default: $PGUSER, or your name]",
-      "-d, --dbname <name>": "A database, or a URL.",
-      ...definition.options,
-    },
-    details: `It takes the options of PostgreSQL's ${name}, and -? lists them all.
-The password comes from the URL, $PGPASSWORD or ~/.pgpass.`,
-    isRaw: true,
-    run() {
-      throw new UsageError(`Run "${commandLine(`postgres ${name}`)}" instead.`);
-    },
-  };
-}
-
-const POSTGRES: Group<void> = {
-  name: "postgres",
-  oldNames: ["sql", "postgresql"],
-  summary: "Serve, query, dump and repair a PostgreSQL-compatible database.",
-  fallback: "shell",
-  commands: {
-    serve: databaseCommand({
-      summary: "Serve the database to PostgreSQL clients.",
-      words: [0, 1],
-      options: {
-        ...serverFlags(POSTGRES_PORT),
-        "--password-file <file>": "The password of the role postgres. " +
-          "[default: $POSTGRES_PASSWORD, or a random one that is printed]",
-        "--password <text>": null,
-        "--tls-ca <file>": "The authority of clients' certificates.",
-        "--socket-dir <folder>": "Also listen on a Unix socket in this folder.",
-        "--hba <file>": "Who may log in and how, as in pg_hba.conf.",
-        ...ENGINE_OPTIONS,
-      },
-      details: "If the default port is taken, the next free one is used.",
-      examples: ["--data db"],
-      async run(given) {
-        const { text } = given;
-        const read = (path: string) => decodeText(Deno.readFileSync(path), path).text;
-        const { port, dataDir: _, tls, ...common } = readServerFlags(text, console.error);
-        if (text["tls-ca"] && !tls) {
-          throw new UsageError("--tls-ca needs --tls-cert and --tls-key.");
-        }
-        if (text.password && common.password) {
-          throw new UsageError("Give --password-file or --password, not both.");
-        }
-        const password = common.password ?? text.password ?? Deno.env.get("POSTGRES_PASSWORD");
-        const options = {
-          ...common,
-          ...password !== undefined && { password },
-          ...text["socket-dir"] && { socketDirectory: text["socket-dir"] },
-          ...text.hba && { hba: read(text.hba) },
-          ...tls && { tls: { ...tls, ...text["tls-ca"] && { ca: read(text["tls-ca"]) } } },
-        };
-        await using engine = await openEngine(given, common.log);
-        const { EngineServer } = await import("./engine/mod.ts");
-        const start = (port: number) => EngineServer.start({ ...options, engine, port });
-        const onTaken = (port: number) =>
-          common.log(logEntry("warn", "the port is taken; trying the next", { port }));
-        await using server = await (port !== undefined
-          ? start(port)
-          : startOnFreePort(POSTGRES_PORT, start, { onTaken }));
-        const { warmUpBeside } = await import("./engine/internal.ts");
-        await using _warming = warmUpBeside({}, (message) =>
-          common.log(logEntry("warn", message, {})));
-        const stopped = Promise.withResolvers();
-        using _signals = onStopSignal(stopped.resolve);
-        console.log(`Listening on ${password ? server.url.replace(/:[^:]*@/, "@") : server.url}`);
-        await stopped.promise;
-      },
-    }),
-    shell: databaseCommand({
-      summary: "Run statements from standard input or at a prompt, without a server.",
-      usage: "[FOLDER]",
-      words: [0, 1],
-      options: {
-        ...ENGINE_OPTIONS,
-        "--json": "Print only rows, as JSON.",
-        "--csv": "Print only rows, as CSV.",
-      },
-      details: HISTORY_HELP,
-      examples: ["--data db", "--data db --json"],
-      async run(given) {
-        const { json, csv } = given.flags;
-        if (json && csv) throw new UsageError("Give either --json or --csv");
-        await using engine = await openEngine(given, readLog("text", console.error));
-        const { EngineShell } = await import("./engine/shell/internal.ts");
-        const format = json ? "json" : csv ? "csv" : "table";
-        await using session = new EngineShell(engine, format, console);
-        if (format === "table") {
-          console.log(`groundwork postgres, with the data in ${folderOf(given) ?? "memory"}`);
-          console.log('Type "help" for commands, "exit" to quit.\n');
-        }
-        return await (Deno.stdin.isTerminal() ? talk(session, "> ", "  ") : runInput(session));
-      },
-    }),
-    pg_dump: dumpCommand("pg_dump", {
-      summary: "Save a database of a running server as SQL, or as an archive for pg_restore.",
-      usage: "[DATABASE]",
-      options: {
-        "-f, --file <file>": "The output. [default: standard output]",
-        "-F, --format <form>": "plain, custom or directory. [default: plain]",
-        "-s, --schema-only": "Leave out the rows.",
-        "-a, --data-only": "Save only the rows.",
-        "-t, --table <pattern>...": "Save only these tables.",
-      },
-      examples: ["-U app shop", "-Fc -f shop.dump postgres://app:secret@127.0.0.1:5432/shop"],
-    }),
-    pg_dumpall: dumpCommand("pg_dumpall", {
-      summary: "Save the roles and all databases of a running server as SQL.",
-      options: {
-        "-f, --file <file>": "The output. [default: standard output]",
-        "-g, --globals-only": "Save only the roles.",
-      },
-      examples: ["-U postgres -f all.sql"],
-    }),
-    pg_restore: dumpCommand("pg_restore", {
-      summary: "Load an archive of pg_dump into a running server.",
-      usage: "[FILE]",
-      options: {
-        "-c, --clean": "Drop the objects first.",
-        "-O, --no-owner": "Let the role that restores own all objects.",
-        "-1, --single-transaction": "Restore all or nothing.",
-        "-l, --list": "Print the table of contents instead.",
-      },
-      examples: ["-U app -d shop shop.dump"],
-    }),
-    repair: databaseCommand({
-      summary: "Save what can be read of a damaged folder.",
-      usage: "[FOLDER]",
-      words: [0, 1],
-      options: { "--data <folder>": "The data folder." },
-      examples: ["db"],
-      async run(given) {
-        const folder = folderOf(given);
-        if (folder === undefined) throw new UsageError("The folder is missing.");
-        const { Engine } = await import("./engine/mod.ts");
-        for (const message of await Engine.repair(folder)) console.log(printable(message));
-        console.log(
-          "The folder opens again. Check it for rows that are missing, or were deleted before.",
-        );
-      },
-    }),
-  },
-};
 
 /**
  * The table of the commands.
@@ -879,13 +565,23 @@ export const COMMANDS: Group<void> = {
         }
       },
     }),
-    postgres: POSTGRES,
+    postgres: {
+      name: "postgres",
+      oldNames: ["sql", "postgresql"],
+      summary: "Serve, query, dump and repair a PostgreSQL-compatible database.",
+      load: loadPostgres,
+    },
   },
 };
 
 /** Runs the command line; returns the exit code: 0, 1 for a failure, 2 for a wrong command line. */
-export function main(args: readonly string[]): Promise<number> {
-  return runCommands(COMMANDS, args, undefined);
+export async function main(args: readonly string[]): Promise<number> {
+  if (!args[0]?.startsWith("-")) return await runCommands(COMMANDS, args, undefined);
+
+  // An option may precede the command. Only the loaded table tells whether it takes a value.
+  const postgres = await loadEntry(COMMANDS.commands["postgres"]!);
+  const table = { ...COMMANDS, commands: { ...COMMANDS.commands, postgres } };
+  return await runCommands(table, args, undefined);
 }
 
 export { main as runProgram };

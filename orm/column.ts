@@ -1,10 +1,10 @@
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
-import { readColumnArguments } from "./_column_arguments.ts";
-import { MISSING_IN_COLUMN } from "./_missing_members.ts";
+import { readColumnArguments } from "./columns/column_arguments.ts";
+import { MISSING_IN_COLUMN } from "./statements/missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
-import { TIMESTAMP_FORMATS } from "./_times.ts";
+import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";

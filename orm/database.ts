@@ -6,8 +6,8 @@ import {
   type DeadlineOptions,
   streamWithDeadline,
   withDeadline,
-} from "./_deadline.ts";
-import { refuseWithin, runEnclosed } from "./_enclosing.ts";
+} from "./execution/deadline.ts";
+import { refuseWithin, runEnclosed } from "./execution/enclosing.ts";
 import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { Driver, DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";

@@ -1,7 +1,7 @@
-import { refuseAllButOptions, refuseExtra } from "./_conditions.ts";
-import type { DeadlineOptions } from "./_deadline.ts";
-import type { Executor } from "./_executor.ts";
-import { fieldsOf, type SelectionFields } from "./_mapper.ts";
+import { refuseAllButOptions, refuseExtra } from "./statements/conditions.ts";
+import type { DeadlineOptions } from "./execution/deadline.ts";
+import type { Executor } from "./execution/executor.ts";
+import { fieldsOf, type SelectionFields } from "./statements/mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
 import type { ResultOf } from "./query.ts";
 import type { Sql } from "./sql.ts";

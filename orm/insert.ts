@@ -8,13 +8,19 @@ import {
   fit,
   isSet,
   nextVersion,
-} from "./_assignments.ts";
-import type { DeadlineOptions } from "./_deadline.ts";
-import { FRACTION_QUERIES, showsDigits } from "./_integer_sums.ts";
-import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
-import { bounded, event, type Executor } from "./_executor.ts";
-import { CheckedTemplate } from "./_foreign_values.ts";
-import { fieldsOf, layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
+} from "./statements/assignments.ts";
+import type { DeadlineOptions } from "./execution/deadline.ts";
+import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
+import { conditionOf, holdsByNothing, refuseExtra } from "./statements/conditions.ts";
+import { bounded, event, type Executor } from "./execution/executor.ts";
+import { CheckedTemplate } from "./values/foreign_values.ts";
+import {
+  fieldsOf,
+  layOut,
+  listOf,
+  type Selection,
+  type SelectionFields,
+} from "./statements/mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { inline } from "./migrations/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";

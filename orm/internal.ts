@@ -1,7 +1,7 @@
 /** The parts of `orm` that other units of the package use. Users cannot import this file. */
-export { drawBox, printable } from "./_box.ts";
-export { operationOf } from "./_spans.ts";
-export { quote, quoteText, unquote } from "./_sql_tokens.ts";
+export { drawBox, printable } from "./shell/box.ts";
+export { operationOf } from "./execution/spans.ts";
+export { quote, quoteText, unquote } from "./sql_text/sql_tokens.ts";
 export {
   commentEnd,
   Nesting,
@@ -10,8 +10,8 @@ export {
   splitStatements,
   statementsIn,
   tokenPattern,
-} from "./_statements.ts";
-export { drawTree } from "./draw_tree.ts";
+} from "./sql_text/statements.ts";
+export { drawTree } from "./shell/draw_tree.ts";
 export { DatabaseError } from "./errors.ts";
 export { preparePassword } from "./postgres/saslprep.ts";
 export { certificateHash } from "./postgres/certificate_hash.ts";

@@ -28,7 +28,7 @@
  *
  * @module
  */
-export type { DeadlineOptions } from "./_deadline.ts";
+export type { DeadlineOptions } from "./execution/deadline.ts";
 export * from "./values/arithmetic.ts";
 export {
   Change,
@@ -52,7 +52,7 @@ export type {
   ValueKind,
   Wrapping,
 } from "./dialect.ts";
-export * from "./draw_tree.ts";
+export * from "./shell/draw_tree.ts";
 export * from "./driver.ts";
 export * from "./errors.ts";
 export * from "./expressions.ts";
@@ -71,13 +71,13 @@ export * from "./model.ts";
 export * from "./open.ts";
 export type { Page, PageOptions } from "./paging/page.ts";
 export { postgres, type PostgresOptions } from "./postgres/database.ts";
-export { postgresDialect } from "./postgres_dialect.ts";
-export * from "./postgres_driver.ts";
+export { postgresDialect } from "./drivers/postgres_dialect.ts";
+export * from "./drivers/postgres_driver.ts";
 export * from "./query.ts";
-export * from "./query_process.ts";
+export * from "./execution/query_process.ts";
 export * from "./schema.ts";
-export type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
-export type { Selection, SelectionFields } from "./_mapper.ts";
+export type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor.ts";
+export type { Selection, SelectionFields } from "./statements/mapper.ts";
 export {
   type Codec,
   type CompiledQuery,

@@ -1,18 +1,18 @@
 import { checkOptions, integer, pickOptions } from "../_internal/options.ts";
-import { EngineDriver } from "./_engine_driver.ts";
+import { EngineDriver } from "./drivers/engine_driver.ts";
 import {
   DATABASE_RULES,
   GUARDS_READ_ONLY,
   POSTGRES_DATABASE_RULES,
   SQLITE_DATABASE_RULES,
 } from "./_options.ts";
-import { withReplicas } from "./_replicas.ts";
+import { withReplicas } from "./execution/replicas.ts";
 import type { PoolOptions } from "./postgres/pool.ts";
 import { Database } from "./database.ts";
 import { sqlite, type SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";
 import { DatabaseError } from "./errors.ts";
-import { postgresDialect } from "./postgres_dialect.ts";
-import { PostgresDriver } from "./postgres_driver.ts";
+import { postgresDialect } from "./drivers/postgres_dialect.ts";
+import { PostgresDriver } from "./drivers/postgres_driver.ts";
 import { toPoolOptions } from "./postgres/pool_driver.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { checkOptions, pickOptions } from "../_internal/options.ts";
-import { conditionOf, refuseExtra } from "./_conditions.ts";
-import type { DeadlineOptions } from "./_deadline.ts";
-import { bounded, DETACHED, type Executor } from "./_executor.ts";
-import { fieldsOf } from "./_mapper.ts";
+import { conditionOf, refuseExtra } from "./statements/conditions.ts";
+import type { DeadlineOptions } from "./execution/deadline.ts";
+import { bounded, DETACHED, type Executor } from "./execution/executor.ts";
+import { fieldsOf } from "./statements/mapper.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./_options.ts";
-import { requireRow } from "./_outcome.ts";
-import { type RelatedRows, RelationLink } from "./_relation_link.ts";
+import { requireRow } from "./statements/outcome.ts";
+import { type RelatedRows, RelationLink } from "./statements/relation_link.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, coalesce, eq, not, type Order } from "./expressions.ts";

@@ -1,14 +1,14 @@
 import { systemClock } from "../_internal/time.ts";
-import { drawTree } from "./draw_tree.ts";
-import { drawBox, printable } from "./_box.ts";
-import { ScriptReader, type ScriptStep } from "./_statements.ts";
+import { drawTree } from "./shell/draw_tree.ts";
+import { drawBox, printable } from "./shell/box.ts";
+import { ScriptReader, type ScriptStep } from "./sql_text/statements.ts";
 import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
 import { introspect } from "./migrations/introspect.ts";
 import type { SchemaDescription, TableDescription } from "./migrations/schema_description.ts";
 import { raw } from "./sql.ts";
-import { schemaDialectOf } from "./postgres_dialect.ts";
+import { schemaDialectOf } from "./drivers/postgres_dialect.ts";
 import { copyInOf } from "./postgres/copy_in.ts";
 
 /** What opens a transaction, ends it, and what is a setting of the session. */

@@ -1,6 +1,6 @@
 import { refuseMembers } from "../_internal/refuse_members.ts";
-import { MISSING_IN_EXPRESSION } from "./_missing_members.ts";
-import { isDated } from "./_times.ts";
+import { MISSING_IN_EXPRESSION } from "./statements/missing_members.ts";
+import { isDated } from "./values/times.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 

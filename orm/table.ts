@@ -1,6 +1,6 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
-import { containsSum, markFraction, markSum } from "./_integer_sums.ts";
+import { containsSum, markFraction, markSum } from "./values/integer_sums.ts";
 import { BAD_QUERY, guarding, REFERENCE_RULES } from "./_options.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { DatabaseError } from "./errors.ts";

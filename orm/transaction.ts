@@ -5,10 +5,10 @@ import {
   streamWithDeadline,
   untilAborted,
   withDeadline,
-} from "./_deadline.ts";
-import { refuseWithin, runEnclosed } from "./_enclosing.ts";
-import type { Hook } from "./_executor.ts";
-import { Lane } from "./_lane.ts";
+} from "./execution/deadline.ts";
+import { refuseWithin, runEnclosed } from "./execution/enclosing.ts";
+import type { Hook } from "./execution/executor.ts";
+import { Lane } from "./execution/lane.ts";
 import { GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type {

@@ -1,8 +1,8 @@
-import { columnOf } from "./_assignments.ts";
-import { refuseAllButOptions, refuseExtra } from "./_conditions.ts";
-import type { DeadlineOptions } from "./_deadline.ts";
-import type { Executor } from "./_executor.ts";
-import { fieldsOf, type SelectionFields } from "./_mapper.ts";
+import { columnOf } from "./statements/assignments.ts";
+import { refuseAllButOptions, refuseExtra } from "./statements/conditions.ts";
+import type { DeadlineOptions } from "./execution/deadline.ts";
+import type { Executor } from "./execution/executor.ts";
+import { fieldsOf, type SelectionFields } from "./statements/mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
 import { DatabaseError } from "./errors.ts";
 import type { ResultOf } from "./query.ts";

@@ -1,11 +1,11 @@
 import { checkOptions } from "../_internal/options.ts";
 import type { JsonSchemaSource, StandardSchema } from "../_internal/standard_schema.ts";
-import { columnOf, fit } from "./_assignments.ts";
-import { DOUBLE_DIGITS } from "./_decimal.ts";
-import { check, elementOf } from "./_encode.ts";
+import { columnOf, fit } from "./statements/assignments.ts";
+import { DOUBLE_DIGITS } from "./values/decimal.ts";
+import { check, elementOf } from "./values/encode.ts";
 import { guarding } from "./_options.ts";
-import { checkPortable } from "./_portable_values.ts";
-import { MOMENTS, writeInstant } from "./_times.ts";
+import { checkPortable } from "./values/portable_values.ts";
+import { MOMENTS, writeInstant } from "./values/times.ts";
 import type { ColumnDefinition } from "./column.ts";
 import type { ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";

@@ -1,5 +1,5 @@
-import { DETACHED } from "./_executor.ts";
-import type { SelectionFields } from "./_mapper.ts";
+import { DETACHED } from "./execution/executor.ts";
+import type { SelectionFields } from "./statements/mapper.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
 import { type ResultOf, type Scope, Select, type Subquery } from "./query.ts";

@@ -5,7 +5,7 @@ import {
   type OptionPolicy,
   type OptionRules,
 } from "../_internal/options.ts";
-import type { OperationOptions } from "./_deadline.ts";
+import type { OperationOptions } from "./replica/deadline.ts";
 import { RaftError } from "./errors.ts";
 import { LOCAL_APPLY_THREAD } from "./types.ts";
 

@@ -1,7 +1,7 @@
-import { CONF_CHANGE_TYPES } from "./_conf_change_types.ts";
+import { CONF_CHANGE_TYPES } from "./protocol/conf_change_types.ts";
 import { RaftError } from "./errors.ts";
 import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
-import { ProtoReader } from "./_protobuf.ts";
+import { ProtoReader } from "./storage/protobuf.ts";
 import {
   type ConfChange,
   type ConfChangeSingle,

@@ -1,8 +1,8 @@
-import { type CoreOptions, settingsOf } from "./core_options.ts";
-import { Dispatcher, hardStateOf, type Ready, softStateOf } from "./_dispatcher.ts";
+import { type CoreOptions, settingsOf } from "./protocol/core_options.ts";
+import { Dispatcher, hardStateOf, type Ready, softStateOf } from "./protocol/dispatcher.ts";
 import { RaftError } from "./errors.ts";
-import { Member } from "./_member.ts";
-import { nameOf } from "./_role.ts";
+import { Member } from "./protocol/member.ts";
+import { nameOf } from "./protocol/role.ts";
 import {
   type ConfChange,
   type ConfState,

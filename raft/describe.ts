@@ -1,6 +1,6 @@
 /** Text for logs and for debugging. It is meant for people, and its wording may change. */
 import { decodeConfChange } from "./conf_change.ts";
-import type { Ready } from "./_dispatcher.ts";
+import type { Ready } from "./protocol/dispatcher.ts";
 import {
   type ConfChangeType,
   type ConfState,

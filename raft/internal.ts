@@ -1,11 +1,10 @@
 /** The parts of `raft` that other units of the package use. Users cannot import this file. */
-export { parseAddress } from "./_address.ts";
-export { NEWER_FORMAT, unlessDamaged, withAdvice } from "./_damage.ts";
-export { originOf } from "./_identity.ts";
-export { IdentityFile } from "./_identity_file.ts";
-export { textOf } from "./_node_lines.ts";
+export { parseAddress } from "./network/address.ts";
+export { NEWER_FORMAT, unlessDamaged, withAdvice } from "./storage/damage.ts";
+export { originOf } from "./replica/identity.ts";
+export { IdentityFile } from "./storage/identity_file.ts";
 export { INT64, MEMBER_ID, MEMBERS, OPERATION_RULES, PATH, POLICY, requiring } from "./_options.ts";
-export { ProtoReader } from "./_protobuf.ts";
+export { ProtoReader } from "./storage/protobuf.ts";
 export {
   lockForRepair,
   type LogRemains,
@@ -13,12 +12,12 @@ export {
   type RaftRepairReport,
   readRemains,
   replaceMember,
-} from "./_remains.ts";
-export { replaceLog } from "./_replace_log.ts";
-export { Roster, UNKNOWN } from "./_roster.ts";
-export { SnapshotFiles } from "./_snapshot_files.ts";
-export { readWalOwner, type WalMetadata, WalReader } from "./_wal_reader.ts";
-export { decodeConfChange } from "./conf_change.ts";
+} from "./storage/remains.ts";
+export { replaceLog } from "./storage/replace_log.ts";
+export { Roster, UNKNOWN } from "./replica/roster.ts";
+export { SnapshotFiles } from "./storage/snapshot_files.ts";
+export { readWalOwner, type WalMetadata, WalReader } from "./storage/wal_reader.ts";
+export { decodeConfChange, encodeConfChange } from "./conf_change.ts";
 export { type Disk, type DiskFile, RealDisk } from "./disk.ts";
 export { RaftError } from "./errors.ts";
 export type { ProposeOptions, RaftNode } from "./node.ts";
@@ -30,13 +29,21 @@ export type {
   StateExport,
   StateMachine,
 } from "./state_machine.ts";
+export { entryBytes, type Storage } from "./storage.ts";
 export { MemoryNetwork, type Transport } from "./transport.ts";
 export {
   type ConfChange,
   type ConfChangeSingle,
+  type ConfState,
+  createMessage,
   EMPTY_CONF_STATE,
   type Entry,
+  type EntryType,
+  type HardState,
   type MemberId,
+  type Message,
+  MESSAGE_TYPES,
   NO_BYTES,
+  type ReadState,
   type Snapshot,
 } from "./types.ts";

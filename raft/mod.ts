@@ -34,14 +34,14 @@
  */
 export * from "./conf_change.ts";
 export * from "./core.ts";
-export type { OperationOptions } from "./_deadline.ts";
+export type { OperationOptions } from "./replica/deadline.ts";
 export * from "./describe.ts";
 export * from "./disk.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
 export * from "./node.ts";
 export type { NodeLogEntry, NodeStatus, RaftNodeOptions } from "./node_options.ts";
-export type { Outcome, Position } from "./_replica.ts";
-export type { RaftRepairReport } from "./_remains.ts";
+export type { Outcome, Position } from "./replica/replica.ts";
+export type { RaftRepairReport } from "./storage/remains.ts";
 export * from "./repair_log.ts";
 export * from "./state_machine.ts";
 export * from "./storage.ts";

@@ -14,11 +14,11 @@ import {
 } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/tracer.ts";
 import { absolutePath } from "../_internal/platform.ts";
-import { withAddresses } from "./_change_addresses.ts";
+import { withAddresses } from "./network/change_addresses.ts";
 import { encodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
-import { CONF_CHANGE_TYPES } from "./_conf_change_types.ts";
-import { withAdvice } from "./_damage.ts";
-import { Deadline, type LateCode, type OperationOptions } from "./_deadline.ts";
+import { CONF_CHANGE_TYPES } from "./protocol/conf_change_types.ts";
+import { withAdvice } from "./storage/damage.ts";
+import { Deadline, type LateCode, type OperationOptions } from "./replica/deadline.ts";
 import { type Disk, RealDisk } from "./disk.ts";
 import { inDoubt, RaftError } from "./errors.ts";
 import {
@@ -31,11 +31,11 @@ import {
   type Frame,
   type Purpose,
   rosterOf,
-} from "./_frames.ts";
-import { handOver, type HandoverHost, successorOf } from "./_handover.ts";
-import { Identity, type IdentityHost, membersOf } from "./_identity.ts";
-import { IdentityFile } from "./_identity_file.ts";
-import { Membership } from "./_membership.ts";
+} from "./network/frames.ts";
+import { handOver, type HandoverHost, successorOf } from "./replica/handover.ts";
+import { Identity, type IdentityHost, membersOf } from "./replica/identity.ts";
+import { IdentityFile } from "./storage/identity_file.ts";
+import { Membership } from "./protocol/membership.ts";
 import {
   checkNodeOptions,
   type NodeLogEntry,
@@ -43,9 +43,9 @@ import {
   type RaftNodeOptions,
 } from "./node_options.ts";
 import { INT64, MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
-import { Outbox } from "./_outbox.ts";
-import { type Outcome, type Position, Replica, type Settled } from "./_replica.ts";
-import { exportState, importState, paced } from "./_snapshot_stream.ts";
+import { Outbox } from "./network/outbox.ts";
+import { type Outcome, type Position, Replica, type Settled } from "./replica/replica.ts";
+import { exportState, importState, paced } from "./replica/snapshot_stream.ts";
 import { RpcTransport } from "./rpc_transport.ts";
 import type { Transport } from "./transport.ts";
 import {
@@ -57,7 +57,7 @@ import {
   NO_BYTES,
   NO_MEMBER,
 } from "./types.ts";
-import { SEGMENT_BYTES, WriteAheadLog } from "./_wal.ts";
+import { SEGMENT_BYTES, WriteAheadLog } from "./storage/wal.ts";
 
 const TICKS_PER_HEARTBEAT = 5;
 /** The time for a transport to report that a request never left, which makes it safe to repeat. */

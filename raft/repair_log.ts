@@ -1,10 +1,10 @@
 import { promisify } from "node:util";
 import { checkOptions, checkValue, integer } from "../_internal/options.ts";
 import { absolutePath } from "../_internal/platform.ts";
-import { unlessDamaged } from "./_damage.ts";
-import { membersOf } from "./_identity.ts";
-import { IdentityFile } from "./_identity_file.ts";
-import { DurableLogStore } from "./_log_store.ts";
+import { unlessDamaged } from "./storage/damage.ts";
+import { membersOf } from "./replica/identity.ts";
+import { IdentityFile } from "./storage/identity_file.ts";
+import { DurableLogStore } from "./storage/log_store.ts";
 import { PATH, POLICY } from "./_options.ts";
 import {
   lockForRepair,
@@ -12,9 +12,9 @@ import {
   type RaftRepairReport,
   readRemains,
   replaceMember,
-} from "./_remains.ts";
-import { SnapshotFiles } from "./_snapshot_files.ts";
-import { SEGMENT_BYTES } from "./_wal.ts";
+} from "./storage/remains.ts";
+import { SnapshotFiles } from "./storage/snapshot_files.ts";
+import { SEGMENT_BYTES } from "./storage/wal.ts";
 import { decodeConfChange } from "./conf_change.ts";
 import { RealDisk } from "./disk.ts";
 import { type Entry, type MemberId, NO_BYTES, NO_MEMBER, type Snapshot } from "./types.ts";

@@ -1,4 +1,4 @@
-import { assertRule } from "./_assert_rule.ts";
+import { assertRule } from "./protocol/assert_rule.ts";
 import {
   type ConfState,
   EMPTY_CONF_STATE,

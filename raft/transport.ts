@@ -1,6 +1,6 @@
 import { callSafely } from "../_internal/call_safely.ts";
 import { immediate } from "../_internal/time.ts";
-import { kindOf } from "./_frames.ts";
+import { kindOf } from "./network/frames.ts";
 import { RaftError } from "./errors.ts";
 import type { MemberId } from "./types.ts";
 

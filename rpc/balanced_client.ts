@@ -7,17 +7,17 @@ import {
   BUDGET_RULES,
   OUTLIER_RULES,
   partOptions,
-} from "./_balance_options.ts";
-import { isStream } from "./_call_frame.ts";
-import { copyArguments } from "./_copy_arguments.ts";
-import { methodErrors } from "./_errors.ts";
-import { Latencies } from "./_latencies.ts";
-import { connectedWithin, eitherSignal, outerCall } from "./_outer_call.ts";
-import { CLIENT_RULES } from "./_dial.ts";
+} from "./balancing/balance_options.ts";
+import { isStream } from "./connection/call_frame.ts";
+import { copyArguments } from "./codecs/copy_arguments.ts";
+import { methodErrors } from "./calls/errors.ts";
+import { Latencies } from "./calls/latencies.ts";
+import { connectedWithin, eitherSignal, outerCall } from "./balancing/outer_call.ts";
+import { CLIENT_RULES } from "./connection/dial.ts";
 import { CALL_RULES, FEATURE, NON_NEGATIVE, POSITIVE } from "./_options.ts";
-import { Resolution } from "./_resolution.ts";
-import { StreamReceiver } from "./_streams.ts";
-import { createStub } from "./_stub.ts";
+import { Resolution } from "./balancing/resolution.ts";
+import { StreamReceiver } from "./connection/streams.ts";
+import { createStub } from "./connection/stub.ts";
 import { type BalancePolicy, type Candidate, powerOfTwo } from "./balance.ts";
 import { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 import { type CallOptions, RpcClient, type RpcClientOptions } from "./client.ts";

@@ -19,8 +19,8 @@
  *
  * @module
  */
-export type { CallOptions } from "./_caller.ts";
-export type { BaseRpcClient, BaseRpcClientOptions, RpcClientStats } from "./base_client.ts";
+export type { CallOptions } from "./calls/caller.ts";
+export type { BaseRpcClient, BaseRpcClientOptions, RpcClientStats } from "./calls/base_client.ts";
 export { BrowserRpcClient, type BrowserRpcClientOptions } from "./browser_client.ts";
 export {
   cborCodec,

@@ -1,8 +1,8 @@
 import { checkOptions, either, oneOf } from "../_internal/options.ts";
-import type { RpcStream } from "./_channel.ts";
-import { openFetchStream } from "./_fetch_stream.ts";
+import type { RpcStream } from "./connection/channel.ts";
+import { openFetchStream } from "./connection/fetch_stream.ts";
 import { BASE_CLIENT_RULES } from "./_options.ts";
-import { BaseRpcClient, type BaseRpcClientOptions } from "./base_client.ts";
+import { BaseRpcClient, type BaseRpcClientOptions } from "./calls/base_client.ts";
 import { takeCredentials } from "./http/credentials.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";

@@ -2,11 +2,21 @@ import { fromHalf } from "../_internal/bytes/half_float.ts";
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
 import { decodeUtf8 } from "../_internal/bytes/utf8.ts";
 import { defineMember } from "../_internal/records.ts";
-import { ByteReader, illFormedString, magnitudeOf, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
-import { checkInstance } from "./_instances.ts";
-import { encodeValue, magnitudeBytes, type ValueWriter } from "./_value_writer.ts";
+import {
+  ByteReader,
+  illFormedString,
+  magnitudeOf,
+  MAX_DEPTH,
+  tooDeep,
+} from "./codecs/byte_reader.ts";
+import { checkInstance } from "./codecs/instances.ts";
+import { encodeValue, magnitudeBytes, type ValueWriter } from "./codecs/value_writer.ts";
 import { CodecError } from "./codec_error.ts";
-import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
+import {
+  checkCodecOptions,
+  type EncodeOptions,
+  type PreserveOptions,
+} from "./codecs/shared_buffer.ts";
 
 const BREAK = Symbol("break");
 /** The tags that mark an array as a `Set` and a map as a `Map` in `cbor/2`. */

@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
-import { BREAKER_POLICY, BREAKER_RULES } from "./_balance_options.ts";
+import { BREAKER_POLICY, BREAKER_RULES } from "./balancing/balance_options.ts";
 
 /**
  * Options of a {@linkcode CircuitBreaker}.

@@ -1,9 +1,13 @@
 import { streamPair } from "../_internal/net/byte_stream.ts";
 import { checkOptions } from "../_internal/options.ts";
-import type { RpcStream } from "./_channel.ts";
-import type { CallOptions } from "./_caller.ts";
-import { checkDialOptions, CLIENT_RULES, type DialOptions, openStream } from "./_dial.ts";
-import { BaseRpcClient, type BaseRpcClientOptions, type RpcClientStats } from "./base_client.ts";
+import type { RpcStream } from "./connection/channel.ts";
+import type { CallOptions } from "./calls/caller.ts";
+import { checkDialOptions, CLIENT_RULES, type DialOptions, openStream } from "./connection/dial.ts";
+import {
+  BaseRpcClient,
+  type BaseRpcClientOptions,
+  type RpcClientStats,
+} from "./calls/base_client.ts";
 import { withoutSecrets } from "./http/credentials.ts";
 import type { Remote } from "./remote.ts";
 import type { RpcCall } from "./rpc_call.ts";

@@ -1,12 +1,12 @@
-import type { ByteReader } from "./_byte_reader.ts";
-import { checkExact, checkJsonInstances, checkJsonNumber } from "./_instances.ts";
+import type { ByteReader } from "./codecs/byte_reader.ts";
+import { checkExact, checkJsonInstances, checkJsonNumber } from "./codecs/instances.ts";
 import {
   encodeWith,
   type Marks,
   type ValueWriter,
   withMarks,
   type Write,
-} from "./_value_writer.ts";
+} from "./codecs/value_writer.ts";
 import { decodeWholeCbor, readCbor, writeCbor } from "./cbor.ts";
 import { CodecError } from "./codec_error.ts";
 import { decodeMessagePack, readMessagePack, writeMessagePack } from "./message_pack.ts";

@@ -2,8 +2,8 @@ import { callSafely } from "../_internal/call_safely.ts";
 import { type LogEntry, logEntry } from "../_internal/log.ts";
 import { checkValue } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
-import { isStream } from "./_call_frame.ts";
-import type { StreamEnd } from "./_streams.ts";
+import { isStream } from "./connection/call_frame.ts";
+import type { StreamEnd } from "./connection/streams.ts";
 import type { RpcContext } from "./context.ts";
 
 /**

@@ -1,9 +1,19 @@
 import { defineMember } from "../_internal/records.ts";
-import { ByteReader, illFormedString, magnitudeOf, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
-import { checkInstance } from "./_instances.ts";
-import { encodeValue, magnitudeBytes, type ValueWriter } from "./_value_writer.ts";
+import {
+  ByteReader,
+  illFormedString,
+  magnitudeOf,
+  MAX_DEPTH,
+  tooDeep,
+} from "./codecs/byte_reader.ts";
+import { checkInstance } from "./codecs/instances.ts";
+import { encodeValue, magnitudeBytes, type ValueWriter } from "./codecs/value_writer.ts";
 import { CodecError } from "./codec_error.ts";
-import { checkCodecOptions, type EncodeOptions, type PreserveOptions } from "./shared_buffer.ts";
+import {
+  checkCodecOptions,
+  type EncodeOptions,
+  type PreserveOptions,
+} from "./codecs/shared_buffer.ts";
 
 const TIMESTAMP = -1;
 /**

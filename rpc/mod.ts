@@ -64,7 +64,7 @@ export * from "./registry_client.ts";
 export { dnsResolver, type DnsResolverOptions, fileResolver, staticResolver } from "./resolvers.ts";
 export * from "./retry.ts";
 export * from "./protobuf_codec.ts";
-export type { EncodeOptions, PreserveOptions } from "./shared_buffer.ts";
+export type { EncodeOptions, PreserveOptions } from "./codecs/shared_buffer.ts";
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";

@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
-import { OUTLIER_RULES } from "./_balance_options.ts";
+import { OUTLIER_RULES } from "./balancing/balance_options.ts";
 
 /**
  * Options of an {@linkcode OutlierEjection}.

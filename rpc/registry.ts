@@ -11,7 +11,7 @@ import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer
 import { App, type Context } from "../web/app.ts";
 import { bearerAuth, bodyLimit } from "../web/middleware/internal.ts";
 import { type HttpServer, serve, type ServeOptions } from "../web/server/mod.ts";
-import { type Deadline, Deadlines } from "./_deadlines.ts";
+import { type Deadline, Deadlines } from "./calls/deadlines.ts";
 import { limitsOf, TRACER } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
 

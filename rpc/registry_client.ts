@@ -4,7 +4,7 @@ import { checkOptions } from "../_internal/options.ts";
 import { sleep, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { inClientSpan, outsideTrace } from "../_internal/trace/tracer.ts";
 import { POSITIVE } from "./_options.ts";
-import { traceFields } from "./_trace.ts";
+import { traceFields } from "./calls/trace.ts";
 import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
 import { RpcError } from "./rpc_error.ts";
 

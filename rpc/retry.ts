@@ -1,7 +1,7 @@
 import { backoffMs as exponentialMs } from "../_internal/backoff.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
-import { BACKOFF_RULES, BUDGET_RULES } from "./_balance_options.ts";
+import { BACKOFF_RULES, BUDGET_RULES } from "./balancing/balance_options.ts";
 import type { Random } from "./balance.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { checkRegisterOptions, type RegisterOptions, targetOptions } from "./_methods.ts";
+import { checkRegisterOptions, type RegisterOptions, targetOptions } from "./calls/methods.ts";
 
 /**
  * An object that stays where it is: a method that returns one gives the client a stand-in with its methods. The client releases it by

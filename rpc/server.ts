@@ -9,16 +9,16 @@ import { deadline } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { type ConnectionInfo, upgradeWebSocket } from "../web/websocket/internal.ts";
 import { ownHandler } from "../_internal/net/request_stand_in.ts";
-import { debugPage } from "./_debug_page.ts";
-import { Deadlines } from "./_deadlines.ts";
-import { FetchStreams } from "./_fetch_stream.ts";
-import { UPGRADE_NAME } from "./_http_stream.ts";
-import type { MethodStats } from "./_latencies.ts";
-import type { ArgumentsSchema, RegisterOptions } from "./_methods.ts";
-import { ServerConnection } from "./_server_connection.ts";
-import type { FrameChannel, RpcStream } from "./_channel.ts";
-import { KeepAlive } from "./_keep_alive.ts";
-import { Refusal } from "./_call_frame.ts";
+import { debugPage } from "./calls/debug_page.ts";
+import { Deadlines } from "./calls/deadlines.ts";
+import { FetchStreams } from "./connection/fetch_stream.ts";
+import { UPGRADE_NAME } from "./connection/http_stream.ts";
+import type { MethodStats } from "./calls/latencies.ts";
+import type { ArgumentsSchema, RegisterOptions } from "./calls/methods.ts";
+import { ServerConnection } from "./connection/server_connection.ts";
+import type { FrameChannel, RpcStream } from "./connection/channel.ts";
+import { KeepAlive } from "./connection/keep_alive.ts";
+import { Refusal } from "./connection/call_frame.ts";
 import type { Fitting, MethodSchemas } from "./_types.ts";
 import {
   CLOSE_RULES,

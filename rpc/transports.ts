@@ -1,6 +1,6 @@
 import { sleep } from "../_internal/time.ts";
 import type { WebSocketConnection } from "../web/websocket/internal.ts";
-import type { RpcStream } from "./_channel.ts";
+import type { RpcStream } from "./connection/channel.ts";
 
 /** Bytes that a WebSocket may hold before writing waits. */
 const BUFFER_BYTES = 1_048_576;

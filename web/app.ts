@@ -9,15 +9,15 @@ import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
-import { forwarded } from "./_forwarded.ts";
-import { inflated } from "./_inflate.ts";
-import { isMounted } from "./_mount.ts";
+import { forwarded } from "./request/forwarded.ts";
+import { inflated } from "./request/inflate.ts";
+import { isMounted } from "./routing/mount.ts";
 import { LIST, PATH_RULES } from "./_options.ts";
-import { MATCHER } from "./_compiled_matcher.ts";
-import { spanNameOf } from "./_http_spans.ts";
-import { requestIds } from "./_request_labels.ts";
+import { MATCHER } from "./routing/compiled_matcher.ts";
+import { spanNameOf } from "./telemetry/http_spans.ts";
+import { requestIds } from "./request/request_labels.ts";
 import { Signer } from "./_signer.ts";
-import { TrustedProxies } from "./_trusted_proxies.ts";
+import { TrustedProxies } from "./request/trusted_proxies.ts";
 import type { Context, Middleware, RouteHandler } from "./context.ts";
 import { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core/core_app.ts";
 import { adviseOnHonoMembers } from "./features/advice.ts";
@@ -30,7 +30,7 @@ import type {
   ProvidedBy,
   UnlessGeneric,
   VariablesBehind,
-} from "./route_types.ts";
+} from "./routing/route_types.ts";
 import type { RouterOptions } from "./router.ts";
 
 export type { Context, ErrorHandler };

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { describeReach } from "./_exposure_notice.ts";
+import { describeReach } from "./commands/exposure_notice.ts";
 import { HttpClient } from "./http_client/http_client.ts";
 import { command } from "./tests/_test_cli.ts";
 import { createServeHandler, parseServeArguments, UsageError } from "./cli.ts";

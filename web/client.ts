@@ -10,7 +10,7 @@ import { checkOptions, either, oneOf, type OptionRules } from "../_internal/opti
 import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { JsonResponse } from "./context.ts";
 import type { RequestValidators, ValidationProblem } from "./middleware/validate.ts";
-import type { PathParams } from "./path_params.ts";
+import type { PathParams } from "./routing/path_params.ts";
 import { sendFromClient } from "./request/connection_of.ts";
 
 const REQUEST_RULES: OptionRules<AnyRequest> = {

@@ -1,22 +1,22 @@
-import { isForeign } from "./_decoded_response.ts";
-import type { DisconnectWatch } from "./_disconnect.ts";
-import { addValue, type Fields, isSharedField } from "./_headers.ts";
-import { type DeclaredJson, jsonText } from "./_json_text.ts";
-import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";
-import { linkRequest, middlewareParams } from "./_request_members.ts";
-import type { AppRequest } from "./app_request.ts";
-import type { StreamSource } from "./body_writer.ts";
+import { isForeign } from "./response/decoded_response.ts";
+import type { DisconnectWatch } from "./request/disconnect.ts";
+import { addValue, type Fields, isSharedField } from "./request/headers.ts";
+import { type DeclaredJson, jsonText } from "./response/json_text.ts";
+import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
+import { linkRequest, middlewareParams } from "./request/request_members.ts";
+import type { AppRequest } from "./request/app_request.ts";
+import type { StreamSource } from "./response/body_writer.ts";
 import type { CookieOptions } from "./cookies.ts";
 import type { Deadline } from "./features/deadline.ts";
 import { type Exchange, type Features, handMadeFeatures, lacks } from "./features/features.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
-import { fieldsOf, TAKES_TEXT, TextResponse } from "./request/text_response.ts";
+import { fieldsOf, TAKES_TEXT, TextResponse } from "./response/text_response.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/serve_file.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
-import { copyResponse } from "./request/copy_response.ts";
+import { copyResponse } from "./response/copy_response.ts";
 import { bindUnlessNative } from "./request/bound_stream.ts";
 
 /**

@@ -5,7 +5,7 @@ import {
   type OptionRules,
   truthy,
 } from "../_internal/options.ts";
-import { trimBlanks } from "./_headers.ts";
+import { trimBlanks } from "./request/headers.ts";
 
 /**
  * How a cookie is set: RFC 6265 and its successor, 6265bis.

@@ -1,4 +1,4 @@
-import { errorPhrase } from "./_error_phrase.ts";
+import { errorPhrase } from "./response/error_phrase.ts";
 import { HEADERS } from "./_options.ts";
 import { checkOptions, type OptionRules, truthy } from "../_internal/options.ts";
 

@@ -25,22 +25,22 @@
 export * from "./handler.ts";
 export * from "./app.ts";
 export { CoreApp, type CoreAppOptions } from "./core/core_app.ts";
-export type * from "./app_request.ts";
+export type * from "./request/app_request.ts";
 export * from "./context.ts";
-export { BodyWriter, type StreamSource } from "./body_writer.ts";
+export { BodyWriter, type StreamSource } from "./response/body_writer.ts";
 export { type ByteStream, fromNodeSocket, streamPair } from "../_internal/net/byte_stream.ts";
 export * from "./http_error.ts";
-export { statusText } from "./status_text.ts";
+export { statusText } from "./response/status_text.ts";
 export * from "./multipart.ts";
-export * from "./path_params.ts";
+export * from "./routing/path_params.ts";
 export * from "./route_group.ts";
-export * from "./route_types.ts";
+export * from "./routing/route_types.ts";
 export * from "./router.ts";
 export * from "./event_channel.ts";
 export { formatSseEvent, type SseEvent, type SseOptions, SseStream } from "./sse.ts";
 export type * from "./client.ts";
 export { client } from "./traced_client.ts";
-export { contentDisposition } from "./content_disposition.ts";
+export { contentDisposition } from "./response/content_disposition.ts";
 export { type CookieOptions, formatCookie, parseCookies } from "./cookies.ts";
 export {
   consoleLog,
@@ -50,7 +50,7 @@ export {
   type LogEntry,
   type NativeLogEntry,
 } from "../_internal/log.ts";
-export * from "./unhandled.ts";
+export * from "./failures/unhandled.ts";
 export * from "./server/mod.ts";
 export * from "./http_client/mod.ts";
 export * from "./websocket/mod.ts";

@@ -12,7 +12,7 @@ import { decodeUtf8Loosely } from "../_internal/bytes/utf8.ts";
 import { LIMITS } from "./_options.ts";
 import { checkLimits, checkOptions, truthy } from "../_internal/options.ts";
 import { absolutePath, renamePatiently } from "../_internal/disk/file_names.ts";
-import { hexDigit, trimBlanks } from "./_headers.ts";
+import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
 import { cancellableBody } from "./request/cancellable_body.ts";
 

@@ -1,8 +1,8 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type Features, lacks } from "./features/features.ts";
 import { callHandler } from "./request/hand_over.ts";
-import { compose } from "./_compose.ts";
-import { markMounted } from "./_mount.ts";
+import { compose } from "./routing/compose.ts";
+import { markMounted } from "./routing/mount.ts";
 import {
   checkMiddleware,
   checkNotJoined,
@@ -14,12 +14,12 @@ import {
   scopes,
   tables,
   withPath,
-} from "./_route_table.ts";
-import { middlewareParams } from "./_request_members.ts";
-import { markReadsRest, readsRest, restOf, restOfPath, withRest } from "./_wildcard_path.ts";
+} from "./routing/route_table.ts";
+import { middlewareParams } from "./request/request_members.ts";
+import { markReadsRest, readsRest, restOf, restOfPath, withRest } from "./routing/wildcard_path.ts";
 import type { Context, Middleware, Next, RouteHandler } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
-import type { JoinedPathParams } from "./path_params.ts";
+import type { JoinedPathParams } from "./routing/path_params.ts";
 import type {
   AllVariables,
   EitherMiddleware,
@@ -30,7 +30,7 @@ import type {
   RouteMethod,
   UnlessGeneric,
   VariablesBehind,
-} from "./route_types.ts";
+} from "./routing/route_types.ts";
 import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
 import type { WebSocketServerOptions } from "./websocket/accept.ts";

@@ -1,12 +1,12 @@
 import { checkOptions } from "../_internal/options.ts";
-import { compilerFor, MATCHER } from "./_compiled_matcher.ts";
+import { compilerFor, MATCHER } from "./routing/compiled_matcher.ts";
 import { PATH_RULES } from "./_options.ts";
-import { RouteSet } from "./_route_set.ts";
-import type { Route, RouteMatch } from "./_route_tree.ts";
+import { RouteSet } from "./routing/route_set.ts";
+import type { Route, RouteMatch } from "./routing/route_tree.ts";
 
-export { MalformedPathError } from "./_path.ts";
-export { RoutePatternError } from "./_pattern.ts";
-export type { Params, Route, RouteMatch } from "./_route_tree.ts";
+export { MalformedPathError } from "./routing/path.ts";
+export { RoutePatternError } from "./routing/pattern.ts";
+export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
 
 /**
  * Options of a {@linkcode Router}.

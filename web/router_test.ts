@@ -3,9 +3,9 @@ import { rounds } from "../_internal/testing/depth.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { drawSeeds } from "../_internal/testing/seeds.ts";
-import { CompiledMatcher, MAX_COMPILED_NODES } from "./_compiled_matcher.ts";
-import { decodeSegments, joinWildcard } from "./_path.ts";
-import { parsePattern, type PatternSegment, shapeOf } from "./_pattern.ts";
+import { CompiledMatcher, MAX_COMPILED_NODES } from "./routing/compiled_matcher.ts";
+import { decodeSegments, joinWildcard } from "./routing/path.ts";
+import { parsePattern, type PatternSegment, shapeOf } from "./routing/pattern.ts";
 import { MalformedPathError, RoutePatternError, Router, type RouterOptions } from "./router.ts";
 
 const MATCHERS = ["tree", "compiled"] as const;

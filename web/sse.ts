@@ -1,7 +1,7 @@
-import { jsonText } from "./_json_text.ts";
+import { jsonText } from "./response/json_text.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
-import { bodyFrom, type BodyWriter, forEachUntilAborted } from "./body_writer.ts";
+import { bodyFrom, type BodyWriter, forEachUntilAborted } from "./response/body_writer.ts";
 
 const RULES: OptionRules<SseOptions> = { keepAliveMs: numeric("number") };
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
 import { App } from "./app.ts";
-import { MAX_BUFFERED_BYTES } from "./body_writer.ts";
+import { MAX_BUFFERED_BYTES } from "./response/body_writer.ts";
 import { formatSseEvent, type SseEvent } from "./sse.ts";
 
 const decoder = new TextDecoder();

@@ -27,7 +27,7 @@ const OWN_FOLDER = /^(?:rpc\/concurrency|_internal\/sync)\//;
 /** Small modules that are nearly always loaded together: 20 files take Node.js 15 ms. */
 const DEFINITIONS = /^\/cloud\/services\/(?:\w+\/definition|catalog)\.js$/;
 /** A program uses all of such a chunk or none, so marks for its bundler would only be weight. */
-const USED_WHOLE = /^(?:cloud|orm\/engine)\//;
+const USED_WHOLE = /^(?:cloud\/(?!ml\/)|servers\/postgres\/)/;
 /** How a module names a file that is loaded late, or that a thread or a process starts from. The second form is `import.meta.resolve()`. */
 export const FILE_URL = /(?:\bnew URL|\.href\))\(\s*"(\.[^"]+\.js)"/g;
 const CLASS = /^var(?= [\w$]+ = class\b)/gm;

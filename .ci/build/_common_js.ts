@@ -19,7 +19,7 @@ interface Program {
 const IS_NOT_NODE = "process.versions.deno || process.versions.bun";
 
 const PROGRAMS: readonly Program[] = [
-  { path: /^cloud\/runtime\/_server_worker\.js$/, hasVariants: true },
+  { path: /^cloud\/drivers\/_server_worker\.js$/, hasVariants: true },
   { path: /^cloud\/stack\/thread\/_worker\.js$/, isModule: IS_NOT_NODE, hasVariants: true },
   { path: /^cloud\/docker\/_(?:docker|daemon)_main\.js$/, isModule: IS_NOT_NODE },
   {

@@ -9,7 +9,7 @@
 import ts from "npm:typescript@5.9.3";
 import { parseScript } from "./rewrite.ts";
 
-const CATALOG_FOLDER = "orm/engine/system/";
+const CATALOG_FOLDER = "servers/postgres/system/";
 /** Rolldown would remove a plain `...undefined`. */
 const EMPTY_SPREAD = "...globalThis.undefined, ";
 

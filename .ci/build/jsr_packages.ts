@@ -1,10 +1,15 @@
 /** Which package of JSR holds a file of the repository, and by which name it is imported there. */
+import { isOlderName } from "../_project.ts";
 
 export const SCOPE = "@groundwork";
 /** The package of the floor. */
 export const INTERNAL = "internal";
 /** The package that re-exports all others under the paths of `deno.json`. */
 export const STD = "std";
+
+/** The package of the PostgreSQL server. With the other servers, it would be too large. */
+const POSTGRES = "postgres";
+const POSTGRES_FOLDER = "servers/postgres/";
 
 /** The modules that libraries import, each after those that it imports itself. */
 export const LIBRARIES: readonly string[] = [
@@ -18,17 +23,15 @@ export const LIBRARIES: readonly string[] = [
   "git",
 ];
 /** The packages that hold code. */
-export const MODULES: readonly string[] = [INTERNAL, ...LIBRARIES, "cloud"];
+export const MODULES: readonly string[] = [INTERNAL, ...LIBRARIES, POSTGRES, "servers", "cloud"];
 /** The page of `@groundwork/std` on JSR. The repository's own README is written for npm. */
 export const STD_README = ".ci/build/jsr_readme.md";
 
-/** Entry points whose path in `deno.json` is not their module's name and their name there. */
+/** Entry points whose path in `deno.json` is not their module's folder and their name there. */
 const RENAMED: Readonly<Record<string, string>> = {
   "./cli": "./cloud/cli",
   "./profile": "./cloud/profile",
   "./profile/cli": "./cloud/profile/cli",
-  "./raft/client": "./raft/etcd/client",
-  "./raft/server": "./raft/etcd/server",
   "./testing": "./cloud/testing",
   "./testing/jest": "./cloud/testing/jest",
   "./testing/vitest": "./cloud/testing/vitest",
@@ -36,7 +39,7 @@ const RENAMED: Readonly<Record<string, string>> = {
 
 /** Helpers that an entry point exports in `@groundwork/std`, and not in its module's package. */
 export const HELPERS: Readonly<Record<string, readonly string[]>> = {
-  "cache/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
+  "servers/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
   "git/mod.ts": ["colorSequence", "indexPackSteps", "parseWhitespaceRule", "WindowedFile"],
   "kv/mod.ts": ["escapeBytes", "fromJsonLine", "toJsonLine", "unescapeBytes"],
   "orm/mod.ts": ["comparable", "drawTree", "fingerprint", "orderList", "orderOf", "rowsByName"],
@@ -61,9 +64,12 @@ const DEPRECATED: ReadonlySet<string> = new Set([
 /**
  * For a library's file, the server that it imports only when a program asks for it. In the module's
  * package Deno downloads the server then; through `@groundwork/std`, together with `library`.
+ * The linter allows a library no other import of `servers/`.
  */
 export const ON_DEMAND: Readonly<Record<string, { server: string; library: string }>> = {
-  "orm/_engine_driver.ts": { server: "orm/engine/mod.ts", library: "orm/mod.ts" },
+  "kv/cli.ts": { server: "servers/kv_connect/mod.ts", library: "kv/cli.ts" },
+  "orm/cli.ts": { server: "servers/postgres/cli.ts", library: "orm/cli.ts" },
+  "orm/drivers/engine_driver.ts": { server: "servers/postgres/mod.ts", library: "orm/mod.ts" },
   "git/commands/serve.ts": { server: "web/server/mod.ts", library: "git/cli.ts" },
 };
 
@@ -74,8 +80,15 @@ const CHAT = "rpc/examples/chat/";
 export function ownerOf(path: string): string {
   if (path.startsWith("docs/") || path === STD_README) return STD;
   if (!path.includes("/") || path.includes("/examples/") || DEPRECATED.has(path)) return STD;
+  if (path.startsWith(POSTGRES_FOLDER)) return POSTGRES;
   const folder = path.slice(0, path.indexOf("/"));
   return folder === "_internal" ? INTERNAL : folder;
+}
+
+/** Returns the folder of the repository that a module's package is made of. */
+export function folderOfPackage(name: string): string {
+  if (name === POSTGRES) return POSTGRES_FOLDER;
+  return name === INTERNAL ? "_internal/" : `${name}/`;
 }
 
 /** Returns where a package has a file of the repository, if it has it. */
@@ -83,14 +96,20 @@ export function pathIn(name: string, path: string): string | undefined {
   if (name === "cloud" && path.startsWith(CHAT)) return path.replace(CHAT, "services/grpc/_chat/");
   if (ownerOf(path) !== name) return undefined;
   if (path === STD_README) return "README.md";
-  return name === STD ? path : path.slice(path.indexOf("/") + 1);
+  return name === STD ? path : path.slice(folderOfPackage(name).length);
 }
 
-/** Returns the public name in a module's package of an entry point of `deno.json`, if it has one. */
-export function publicEntry(entry: string): string | undefined {
+/**
+ * Returns the public name in a module's package of an entry point of `deno.json`, if it has one.
+ * `path` is its file.
+ */
+export function publicEntry(entry: string, path: string): string | undefined {
   // The command line of `cloud` is `groundwork`, which includes the stack's.
-  if (entry === "./cloud/cli") return undefined;
-  return (RENAMED[entry] ?? entry).replace(/^\.\/\w+/, ".").replaceAll("_", "-");
+  if (entry === "./cloud/cli" || ownerOf(path) === STD) return undefined;
+  if (isOlderName(entry, `./${path}`)) return undefined;
+
+  const packageEntry = `./${folderOfPackage(ownerOf(path))}`.slice(0, -1);
+  return `.${(RENAMED[entry] ?? entry).slice(packageEntry.length)}`.replaceAll("_", "-");
 }
 
 /** Returns the name under which a package offers a file to the other packages only. */

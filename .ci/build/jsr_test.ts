@@ -10,8 +10,9 @@ import { type Linker, rewriteModule } from "./_jsr_module.ts";
 import { parse } from "./_syntax.ts";
 import { privateEntry, publicEntry } from "./jsr_packages.ts";
 import { withAbsoluteLinks, withJsrCommands } from "./_jsr_readme.ts";
-import { listPublished, ROOT } from "../_project.ts";
+import { listPublished, readConfig, ROOT } from "../_project.ts";
 import { isStdBarrel, stdFileOf } from "./_std_files.ts";
+import { divide } from "./jsr_workspace.ts";
 import { checkSize } from "./jsr.ts";
 
 const LINKER: Linker = {
@@ -76,17 +77,36 @@ Deno.test("exportsOf() follows re-exports, and tells types from values", () => {
 });
 
 Deno.test("an entry point has the name that `@std` would give it", () => {
+  const names = {
+    "./web": ".",
+    "./web/rate_limit": "./rate-limit",
+    "./testing": "./testing",
+    "./cli": "./cli",
+    "./kv/cli": "./cli",
+    "./cloud/cli": undefined,
+    "./servers/postgres": ".",
+    "./servers/etcd/server": "./etcd/server",
+    "./servers/broker_cluster/cli": "./broker-cluster/cli",
+    "./raft/server": undefined,
+    "./kv/ml": undefined,
+  };
+  for (const [entry, name] of Object.entries(names)) {
+    assertEquals(publicEntry(entry, readConfig().exports[entry].slice("./".length)), name, entry);
+  }
   assertEquals(
-    ["./web", "./web/rate_limit", "./raft/server", "./testing", "./cli", "./kv/cli", "./cloud/cli"]
-      .map(
-        publicEntry,
-      ),
-    [".", "./rate-limit", "./etcd/server", "./testing", "./cli", "./cli", undefined],
-  );
-  assertEquals(
-    ["_internal/net/free_port.ts", "kv/internal.ts", "kv/connect/internal.ts", "kv/cli.ts"]
+    ["_internal/net/free_port.ts", "kv/internal.ts", "servers/kv_connect/internal.ts", "kv/cli.ts"]
       .map(privateEntry),
-    ["./net/free-port", "./internal", "./internal/connect", "./internal/cli"],
+    ["./net/free-port", "./internal", "./internal/kv-connect", "./internal/cli"],
+  );
+});
+
+Deno.test("divide() refuses two entry points with the same name in a package", () => {
+  const exports = { "./parser/a_b": "./parser/a.ts", "./parser/a-b": "./parser/b.ts" };
+  const sources = new Map([["parser/a.ts", ""], ["parser/b.ts", ""]]);
+  assertThrows(
+    () => divide({ ...readConfig(), exports }, sources),
+    Error,
+    "Two files of @groundwork/parser are ./a-b",
   );
 });
 

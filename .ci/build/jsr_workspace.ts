@@ -6,6 +6,7 @@ import { exportsOf, moduleDocOf, reExport, runAsMain } from "./_jsr_entries.ts";
 import { type Linker, rewriteModule } from "./_jsr_module.ts";
 import { parse } from "./_syntax.ts";
 import {
+  folderOfPackage,
   HELPERS,
   INTERNAL,
   INTERNAL_MODULE,
@@ -48,17 +49,17 @@ class Workspace {
   readonly #sources: ReadonlyMap<string, string>;
   readonly #parsed = new Map<string, ts.SourceFile>();
   readonly #packages = new Map<string, Package>();
-  /** The entry point of `deno.json` for each file that is one. */
-  readonly #entries: Map<string, string>;
+  /** The entry points of `deno.json` for each file that has some. */
+  readonly #entries = new Map<string, string[]>();
   /** The entry points that are programs. */
   readonly #programs = new Set<string>();
 
   constructor(config: Config, sources: ReadonlyMap<string, string>) {
     this.#config = config;
     this.#sources = sources;
-    this.#entries = new Map(
-      Object.entries(config.exports).map(([entry, path]) => [join(path), entry]),
-    );
+    for (const [entry, path] of Object.entries(config.exports)) {
+      getOrInsert(this.#entries, join(path), () => []).push(entry);
+    }
     for (const name of [...MODULES, STD]) {
       const files = new Map(IN_EVERY_PACKAGE.map((path) => [path, sources.get(path)!]));
       const { version } = config;
@@ -69,7 +70,7 @@ class Workspace {
   build(): Package[] {
     for (const name of this.#packages.keys()) this.#addSources(name);
     for (const name of MODULES) this.#addPublicEntries(name);
-    for (const [path, entry] of this.#entries) this.#addEntryOfStd(entry, path);
+    for (const [path, entries] of this.#entries) this.#addEntriesOfStd(entries, path);
     this.#packages.get(STD)!.files.set("README.md", this.#pageOf(STD_README));
     return [...this.#packages.values()];
   }
@@ -108,10 +109,9 @@ class Workspace {
     };
   }
 
-  /** Returns the name of an entry point of `deno.json` in its module's package, if it is public there. */
-  #publicEntryOf(path: string): string | undefined {
-    const entry = this.#entries.get(path);
-    return entry === undefined || ownerOf(path) === STD ? undefined : publicEntry(entry);
+  /** Returns the public names of a file in its module's package. */
+  #publicEntriesOf(path: string): string[] {
+    return (this.#entries.get(path) ?? []).flatMap((entry) => publicEntry(entry, path) ?? []);
   }
 
   /**
@@ -123,7 +123,7 @@ class Workspace {
     if (owner === STD) throw new Error(`A module imports ${path}, which only ${STD} has`);
     const { name, version, exports } = this.#packages.get(owner)!;
 
-    let entry = Object.hasOwn(HELPERS, path) ? undefined : this.#publicEntryOf(path);
+    let entry = Object.hasOwn(HELPERS, path) ? undefined : this.#publicEntriesOf(path)[0];
     if (entry === undefined) {
       entry = privateEntry(path);
       const file = `./${pathIn(owner, path)}`;
@@ -136,7 +136,7 @@ class Workspace {
   #withOwnNames(text: string, pattern = NAMED_PATH): string {
     return text.replaceAll(pattern, (specifier, subpath) => {
       const path = join(this.#config.exports[`.${subpath}`] ?? "");
-      const entry = this.#publicEntryOf(path);
+      const entry = publicEntry(`.${subpath}`, path);
       return entry === undefined ? specifier : `${SCOPE}/${ownerOf(path)}${entry.slice(1)}`;
     });
   }
@@ -145,17 +145,20 @@ class Workspace {
     const { exports, files } = this.#packages.get(name)!;
     const docs = new Map<string, string>();
     for (const path of this.#entries.keys()) {
-      const entry = ownerOf(path) === name ? this.#publicEntryOf(path) : undefined;
-      if (entry === undefined) continue;
+      const entries = ownerOf(path) === name ? this.#publicEntriesOf(path) : [];
+      if (entries.length === 0) continue;
       const doc = this.#withOwnNames(moduleDocOf(this.#read(path)));
-      docs.set(entry, doc);
 
       let file = pathIn(name, path)!;
       if (Object.hasOwn(HELPERS, path)) {
         file = join(dirname(file), WITHOUT_HELPERS);
         files.set(file, doc + reExport(this.#exportsWithoutHelpers(path), "./mod.ts"));
       }
-      exports[entry] = `./${file}`;
+      for (const entry of entries) {
+        if (docs.has(entry)) throw new Error(`Two files of ${SCOPE}/${name} are ${entry}`);
+        docs.set(entry, doc);
+        exports[entry] = `./${file}`;
+      }
     }
     const readme = name === INTERNAL
       ? INTERNAL_README
@@ -168,7 +171,10 @@ class Workspace {
    * its examples run.
    */
   #readmeOf(name: string): string {
-    const page = withJsrCommands(this.#pageOf(`${name}/README.md`), `${SCOPE}/${name}`);
+    const page = withJsrCommands(
+      this.#pageOf(`${folderOfPackage(name)}README.md`),
+      `${SCOPE}/${name}`,
+    );
     return this.#withOwnNames(page, ANY_PATH);
   }
 
@@ -181,9 +187,9 @@ class Workspace {
       if (!this.#sources.has(path)) throw new Error(`${page} links to the unpublished ${path}`);
       const owner = ownerOf(path);
       const home = `https://jsr.io/${SCOPE}/${owner}`;
-      if (path === `${owner}/README.md`) return home;
+      if (path === `${folderOfPackage(owner)}README.md`) return home;
 
-      const entry = this.#publicEntryOf(path);
+      const [entry] = this.#publicEntriesOf(path);
       if (entry !== undefined) return `${home}/doc${entry.slice(1)}`;
       return `${home}/${this.#config.version}/${pathIn(owner, path)}`;
     });
@@ -197,9 +203,9 @@ class Workspace {
     return names;
   }
 
-  #addEntryOfStd(entry: string, path: string): void {
+  #addEntriesOfStd(entries: readonly string[], path: string): void {
     const { exports, files } = this.#packages.get(STD)!;
-    exports[entry] = `./${path}`;
+    for (const entry of entries) exports[entry] = `./${path}`;
     if (ownerOf(path) === STD) {
       // Only `@ignore` hides a whole module. In the source it would also exempt the module from checks.
       files.set(path, files.get(path)!.replace(INTERNAL_MODULE, " * @ignore\n * @module"));

@@ -3,7 +3,7 @@
  *
  * - `--build` writes its files to `dist/` instead.
  * - `--prepare` also points `package.json` at them, for an installation from Git.
- * - `--exports` only brings `package.json` and the import map up to date with `deno.json`, and `--check`
+ * - `--exports` only brings `package.json` and the files of `path_maps.ts` up to date, and `--check`
  *   says whether they are.
  *
  * Deno and Node.js 20 run the same files: `using` is written out, and `rewrite.ts` redirects what
@@ -23,6 +23,7 @@ import { compileCommonJs, compileScript, vendorStd, writeFile } from "./compile.
 import { writeDeclarations } from "./_declarations.ts";
 import { NPM, run } from "../_programs.ts";
 import { describeSize, measure } from "./package_size.ts";
+import { mapTexts } from "./path_maps.ts";
 import { listFiles, listPublished, readConfig, ROOT } from "../_project.ts";
 import { NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 import { withoutCloning } from "./_spreads.ts";
@@ -38,7 +39,6 @@ const UNSTAMPED = 'BUILD = "source"';
 const BUILD_DIGITS = 8;
 const NOT_BUILT = "./.ci/from_git/not_built";
 const PACKAGE_JSON = join(ROOT, "package.json");
-const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
 
 /** The holders of the code in `_std/`, all of which is under the MIT license. */
 const STD_COPYRIGHTS = [
@@ -86,18 +86,6 @@ function packageExports(): Record<string, unknown> {
       }];
     }),
   );
-}
-
-/** The import map for a clone where JSR can't be reached, with the package's own exports. */
-function importMapText(): string {
-  const map = JSON.parse(Deno.readTextFileSync(IMPORT_MAP));
-  const std = Object.entries(map.imports).filter(([name]) => name.startsWith("@std/"));
-  const own = Object.entries(config.exports).map(([name, path]) => [
-    `${config.name}${name.slice(1)}`,
-    `.${path}`,
-  ]);
-  const imports = Object.fromEntries([...std, ...own]);
-  return `${JSON.stringify({ ...map, imports }, null, 2)}\n`;
 }
 
 /** Returns `package.json` with the exports of a build in `dist/`. */
@@ -253,7 +241,9 @@ async function makeTarball(std: string[]): Promise<string> {
   try {
     await build(out, std);
     writeManifest(out);
-    const readmes = listPublished().filter((path) => /^(?:\w+\/)?README\.md$/.test(path));
+    const readmes = listPublished().filter((path) =>
+      /^(?:servers\/)?(?:\w+\/)?README\.md$/.test(path)
+    );
     for (
       const path of [...readmes, "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "NOTICE", "docs"]
     ) {
@@ -275,15 +265,13 @@ async function makeTarball(std: string[]): Promise<string> {
 
 if (import.meta.main) {
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  const texts = [[PACKAGE_JSON, packageText()], [IMPORT_MAP, importMapText()]];
-  const stale = texts.filter(([path, text]) => Deno.readTextFileSync(path!) !== text);
+  const stale = [...mapTexts().set("package.json", packageText())]
+    .filter(([path, text]) => Deno.readTextFileSync(join(ROOT, path)) !== text);
   if (Deno.args.includes("--check")) {
-    for (const [path] of stale) {
-      console.error(`${path} does not agree with deno.json: run \`deno task pack --exports\``);
-    }
+    for (const [path] of stale) console.error(`${path} is stale: run \`deno task pack --exports\``);
     Deno.exit(stale.length === 0 ? 0 : 1);
   }
-  for (const [path, text] of stale) Deno.writeTextFileSync(path!, text!);
+  for (const [path, text] of stale) Deno.writeTextFileSync(join(ROOT, path), text);
   if (Deno.args.includes("--exports")) Deno.exit(0);
   const isPreparing = Deno.args.includes("--prepare");
   if (isPreparing || Deno.args.includes("--build")) await build(join(ROOT, "dist"), std);

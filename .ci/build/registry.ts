@@ -22,7 +22,10 @@ export function facadePackages(importers: readonly Package[]): Package[] {
 
   const paths = listFiles(join(ROOT, ".ci", "std"));
   const files = new Map(paths.map((path) => [path.replace(".ci/std/", ""), read(path)]));
-  return Object.entries(readConfig().imports).map(([name, target]) => {
+  const packages = Object.entries(readConfig().imports).filter(([name]) =>
+    name.startsWith("@std/")
+  );
+  return packages.map(([name, target]) => {
     const exports = Object.entries(map)
       .filter(([specifier]) => `${specifier}/`.startsWith(`${name}/`))
       .map(([specifier, path]) => [specifier.replace(name, "."), path.replace("./std/", "./")]);

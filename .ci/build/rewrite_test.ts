@@ -29,14 +29,14 @@ Deno.test("withoutCloning() changes only the literals of system catalogs that ex
   const rest = "({ ...a } = { b, ...c }); '{ ...a, b }'";
   const code = `f({ ...a, b: { ...c, ...d } }); ${rest}`;
   assertEquals(
-    withoutCloning(code, "orm/engine/system/a.ts"),
+    withoutCloning(code, "servers/postgres/system/a.ts"),
     `f({ ...globalThis.undefined, ...a, b: { ...globalThis.undefined, ...c, ...d } }); ${rest}`,
   );
   assertEquals(withoutCloning(code, "kv/a.ts"), code);
 });
 
 Deno.test("withoutCloning() adds a spread that bundling keeps", async () => {
-  const path = "orm/engine/system/a.js";
+  const path = "servers/postgres/system/a.js";
   const code = withoutCloning("export const f = (a) => ({ ...a, b: 1 });", path);
   const chunks = await bundle(new Map([[path, code]]), [path]);
   assertStringIncludes(chunks.get(path)!.code, "...globalThis.undefined");

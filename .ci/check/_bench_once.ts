@@ -1,5 +1,5 @@
 /** Replaces `Deno.bench()` for a program that imports this first, so that it can run each benchmark once. */
-import { definitionOf } from "../test/_definition.ts";
+import { definitionOf } from "../test/definition.ts";
 
 const benchmarks: Deno.BenchDefinition[] = [];
 Object.assign(Deno, {

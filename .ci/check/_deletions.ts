@@ -14,7 +14,7 @@ const UNFINISHED = "an unfinished copy, whose source is whole";
 const BY_CLIENT = "a client has asked the server to delete it";
 
 export const ALLOWED: Readonly<Record<string, Allowed>> = {
-  "clients/clients_in_path.ts": { "folder": SCRATCH },
+  "path_programs/clients_in_path.ts": { "folder": SCRATCH },
   "commands/backup_commands.ts": { "copy": UNFINISHED, "temporary": UNFINISHED },
   "commands/ownership.ts": { "gathered": "an empty folder" },
   "compose/for_tests.ts": { "scratch": SCRATCH },
@@ -32,8 +32,8 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "docker/docker_daemon.ts": { "folder": "the data of a test run" },
   "docker/serve_engine.ts": { "folder": "the socket of the Engine API" },
   "docker/volume_archive.ts": { "path": UNFINISHED, "join(top": UNFINISHED, "partial": UNFINISHED },
-  "exec/_files.ts": { "outside": "the file that a user's `rm` names, or a folder below /tmp" },
-  "exec/programs/files.ts": { "path": "a folder below /tmp" },
+  "programs/_files.ts": { "outside": "the file that a user's `rm` names, or a folder below /tmp" },
+  "programs/utilities/files.ts": { "path": "a folder below /tmp" },
   "host/_seen_snapshot.ts": { "this.#marks": "our empty files" },
   "host/_snapshot_file.ts": {
     "place.path": "a dump on a tmpfs",
@@ -90,7 +90,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
 };
 
 /** The folders of test runs, and the systems that keep their own volumes. */
-const EXEMPT = /^cloud\/(?:container|examples|parallel|platform|profile|real|testing)\//;
+const EXEMPT = /^cloud\/(?:container|examples|installed|ml|parallel|platform|profile|testing)\//;
 const NAMES =
   "rm|rmSync|rmdir|rmdirSync|unlink|unlinkSync|emptyDir|emptyDirSync|removeSync|removeTree|deleteExempt";
 /** A call with the start of its first argument, or one of these functions under another name. */
@@ -99,7 +99,7 @@ const DELETION = new RegExp(
     `|\\b(?:${NAMES}) as \\w+`,
   "g",
 );
-/** The commands of a container's shell have these names too. They reach files only through `exec/_files.ts`. */
+/** The commands of a container's shell have these names too. They reach files only through `programs/_files.ts`. */
 const SHELL_COMMAND = /^rm\(process/;
 const COMMENT = /^\s*(?:\/\/|\/?\*)/;
 /** An order to purge that does not come from the flag. */

@@ -2,7 +2,7 @@
 import { join } from "@std/path";
 import { LIBRARIES } from "../build/jsr_packages.ts";
 import { listFiles, ROOT } from "../_project.ts";
-import { hasSetup, pageExamples } from "../test/_page_examples.ts";
+import { hasSetup, pageExamples } from "../test/page_examples.ts";
 
 /** The pages of a guide that do not begin with the module's name. */
 const OTHER_PAGES: Readonly<Record<string, string>> = { web: "|openapi", orm: "|migrations" };

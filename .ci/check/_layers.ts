@@ -1,5 +1,6 @@
-/** The order of the modules and of the folders of `cloud/`, and which of their files others may import. */
+/** The order of the modules, the servers and the folders of `cloud/`, and which of their files others may import. */
 import { dirname, join } from "node:path/posix";
+import { ON_DEMAND } from "../build/jsr_packages.ts";
 import { EXPORTED, TEST_CODE } from "../_project.ts";
 
 /** The shared floor: it has no exports, and every module may import any of its files. */
@@ -15,48 +16,69 @@ export const MODULE_ORDER: readonly string[] = [
   "cache",
   "orm",
   "git",
+  "servers",
   "cloud",
 ];
 
-/** The top-level folders with code that is not published. They may import any module, and npm. */
-const TOOL_FOLDERS = [".ci", "bench"];
+/** The project's tools may import any module, and npm. */
+const TOOLS = ".ci";
+/** So may the benchmarks, which also measure private parts. */
+const BENCHMARKS = "bench";
 
 /** A folder of `cloud/` may import the folders before it. The files in `cloud/` itself may import all. */
 const CLOUD_ORDER = [
   "stack",
   "console",
   "profile",
+  "ml",
   "container",
-  "runtime",
-  "exec",
+  "drivers",
+  "programs",
   "compose_file",
-  "images",
+  "image_settings",
   "platform",
   "services",
   "host",
-  "real",
+  "installed",
   "compose",
   "parallel",
-  "clients",
+  "path_programs",
   "docker",
   "testing",
   "commands",
   "examples",
+  "tests",
 ];
 /** The package's executable. Its URL is for starting a process, and not for an import. */
 const EXECUTABLE = "cloud/_bin.ts";
+
+/** The folders of `servers/`, each with the others that it may import. Each is a unit. */
+const SERVERS: Readonly<Record<string, readonly string[]>> = {
+  alerts: ["series"],
+  broker: [],
+  broker_cluster: ["broker", "multi_raft"],
+  denokv: ["kv_connect", "multi_raft"],
+  elasticsearch: [],
+  etcd: [],
+  kv_connect: [],
+  loki: ["alerts", "series"],
+  mail: [],
+  multi_raft: [],
+  postgres: [],
+  prometheus: ["alerts", "series"],
+  redis: [],
+  s3: [],
+  series: [],
+};
 
 /** The systems that share a module's folder. Each is a unit, as is the rest of each module. */
 const SYSTEMS = [
   ...["parser/go_template", "parser/json", "parser/lua", "parser/monkey", "parser/regexp"],
   ...["web/api", "web/crawler", "web/proxy"],
-  ...["kv/alerts", "kv/connect", "kv/logs", "kv/mail", "kv/ml"],
-  ...["kv/s3", "kv/search", "kv/series", "kv/tsdb"],
-  ...["rpc/broker", "rpc/concurrency", "rpc/grpc", "rpc/protobuf"],
-  ...["raft/broker", "raft/etcd", "raft/sharded"],
-  ...["cache/redis", "cache/redis_client"],
-  "orm/engine",
-  ...["cloud/container", "cloud/platform", "cloud/profile"],
+  ...["rpc/concurrency", "rpc/grpc", "rpc/protobuf"],
+  "cache/redis_client",
+  ...Object.keys(SERVERS).map((name) => `servers/${name}`),
+  ...["cloud/container", "cloud/ml", "cloud/platform", "cloud/profile"],
 ];
 
 /** The files through which other units reach a folder. */
@@ -81,35 +103,80 @@ function isOffered(importer: string, target: string): boolean {
     (TEST_CODE.test(importer) && TEST_CODE.test(target));
 }
 
-/** Returns the folder of `cloud/` that a file is in, or "" for `cloud/` itself. */
-function cloudFolderOf(path: string): string {
-  return folderOf(path.slice("cloud/".length));
+/** Returns the folder below the top-level one that a file is in, or "" if there is none. */
+function innerFolderOf(path: string): string {
+  return folderOf(path.slice(path.indexOf("/") + 1));
 }
 
-/** Tests are exempt: those of a low folder run the commands that are built on it. */
 function problemOfCloudOrder(path: string, target: string): string | undefined {
-  if (folderOf(path) !== "cloud" || folderOf(target) !== "cloud" || TEST_CODE.test(path)) return;
-  const [from, to] = [cloudFolderOf(path), cloudFolderOf(target)];
+  const [from, to] = [innerFolderOf(path), innerFolderOf(target)];
   if (from === "" || from === to) return undefined;
-
-  const unknown = [from, to].find((folder) => folder !== "" && !CLOUD_ORDER.includes(folder));
-  if (unknown !== undefined) return `cloud/${unknown} needs a place in .ci/check/_layers.ts`;
-  if (to !== "" && CLOUD_ORDER.indexOf(to) < CLOUD_ORDER.indexOf(from)) return undefined;
+  if (CLOUD_ORDER.includes(to) && CLOUD_ORDER.indexOf(to) < CLOUD_ORDER.indexOf(from)) return;
   return `cloud/${from} may not import ${target} (order: ${CLOUD_ORDER.join(", ")})`;
+}
+
+function problemOfServerOrder(path: string, target: string): string | undefined {
+  const [from, to] = [innerFolderOf(path), innerFolderOf(target)];
+  if (from === to || SERVERS[from]?.includes(to)) return undefined;
+  return `servers/${from} may not import ${target}`;
+}
+
+/** Tests may import any server, and those of `cloud/` run the commands that are built on their folder. */
+function problemOfOrder(path: string, target: string): string | undefined {
+  const [from, to] = [folderOf(path), folderOf(target)];
+  const isTest = TEST_CODE.test(path);
+  if (from === TOOLS || (isTest && to === "servers")) return undefined;
+  if (from === to) {
+    if (from === "servers") return problemOfServerOrder(path, target);
+    return from === "cloud" && !isTest ? problemOfCloudOrder(path, target) : undefined;
+  }
+
+  const isEarlier = MODULE_ORDER.slice(0, MODULE_ORDER.indexOf(from)).includes(to);
+  if (isEarlier || (APPLICATION.test(path) && MODULE_ORDER.includes(to))) return undefined;
+  return `${from} may not import ${target} (order: ${MODULE_ORDER.join(", ")})`;
+}
+
+function problemOfUnderscore(path: string, target: string): string | undefined {
+  if (!FOLDER_PRIVATE.test(target) || path.startsWith(`${dirname(target)}/`)) return undefined;
+  return `${target} is private to its folder, as its underscore says`;
+}
+
+/** Returns the folder of a file if the lists above lack it. */
+function unlistedFolderOf(path: string): string | undefined {
+  const [folder, inner] = [folderOf(path), innerFolderOf(path)];
+  if (!["", TOOLS, BENCHMARKS, ...MODULE_ORDER].includes(folder)) return folder;
+  if (folder === "servers" && !Object.hasOwn(SERVERS, inner)) return join(folder, inner);
+  if (folder === "cloud" && inner !== "" && !CLOUD_ORDER.includes(inner)) {
+    return join(folder, inner);
+  }
+  return undefined;
 }
 
 /** Returns what is wrong with the place of a file, if anything. */
 export function problemOfPlace(path: string): string | undefined {
-  const folder = folderOf(path);
-  if (folder === "" || MODULE_ORDER.includes(folder) || TOOL_FOLDERS.includes(folder)) return;
-  return `${folder} needs a place in .ci/check/_layers.ts`;
+  const folder = unlistedFolderOf(path);
+  return folder && `${folder} needs a place in .ci/check/_layers.ts`;
 }
 
-/** Returns what is wrong with a `new URL("….ts")`, by which a module is loaded late or on a thread. */
+function isChecked(path: string): boolean {
+  return folderOf(path) !== BENCHMARKS && unlistedFolderOf(path) === undefined;
+}
+
+/**
+ * Returns what is wrong with a `new URL("….ts")` or an `import.meta.resolve()`, by which a module is
+ * loaded late, on a thread or as a program. Tests may start any file.
+ */
 export function problemOfModuleUrl(path: string, specifier: string): string | undefined {
-  if (!/^\..*\.ts$/.test(specifier)) return undefined;
+  if (!/^\..*\.ts$/.test(specifier) || !isChecked(path) || TEST_CODE.test(path)) return undefined;
   const target = join(dirname(path), specifier);
-  return target === EXECUTABLE ? undefined : problemOfCloudOrder(path, target);
+  if (target === EXECUTABLE) return undefined;
+  return problemOfUnderscore(path, target) ?? problemOfOrder(path, target);
+}
+
+/** Returns what is wrong with an `import()`, which alone may load a server for a library. */
+export function problemOfLateImport(path: string, specifier: string): string | undefined {
+  const isOnDemand = ON_DEMAND[path]?.server === join(dirname(path), specifier);
+  return isOnDemand ? undefined : problemOfImport(path, specifier);
 }
 
 /** Returns what is wrong with an import in the file at `path`, if anything. */
@@ -118,25 +185,16 @@ export function problemOfImport(path: string, specifier: string): string | undef
   if (folder === "") {
     return specifier.startsWith("./") ? undefined : `the root imports ${specifier}`;
   }
-  const layer = MODULE_ORDER.indexOf(folder);
-  if (layer < 0) return undefined;
+  if (!isChecked(path)) return undefined;
 
   if (!specifier.startsWith(".")) {
     const isAllowed = /^(?:@std\/|node:)/.test(specifier) || path.endsWith("_test.ts");
-    return isAllowed ? undefined : `published code imports ${specifier}`;
+    return isAllowed || folder === TOOLS ? undefined : `published code imports ${specifier}`;
   }
 
   const target = join(dirname(path), specifier);
-  if (FOLDER_PRIVATE.test(target) && !path.startsWith(`${dirname(target)}/`)) {
-    return `${target} is private to its folder, as its underscore says`;
-  }
-  const cloudProblem = problemOfCloudOrder(path, target);
-  if (cloudProblem !== undefined || unitOf(target) === unitOf(path)) return cloudProblem;
-
-  const targetLayer = MODULE_ORDER.indexOf(folderOf(target));
-  if (targetLayer < 0 || (targetLayer > layer && !APPLICATION.test(path))) {
-    return `${folder} may not import ${target} (order: ${MODULE_ORDER.join(", ")})`;
-  }
-  if (isOffered(path, target)) return undefined;
+  const problem = problemOfUnderscore(path, target) ?? problemOfOrder(path, target);
+  if (problem !== undefined || folder === TOOLS) return problem;
+  if (unitOf(target) === unitOf(path) || isOffered(path, target)) return undefined;
   return `${target} is private to ${unitOf(target)}; use its mod.ts or internal.ts`;
 }

@@ -15,14 +15,14 @@ const EDITED = "a file that the user has asked to edit, and whose other lines st
 const POINTER = "the file `.git` of a worktree";
 
 export const ALLOWED: Readonly<Record<string, Allowed>> = {
-  "_init.ts": {
+  "repository/init.ts": {
     "source": OURS,
     "pointer": POINTER,
     "path": OURS,
     "link": SCRATCH,
     "file": POINTER,
   },
-  "_raw_names.ts": { "file": SCRATCH, "path": "a folder that is only listed" },
+  "system/raw_names.ts": { "file": SCRATCH, "path": "a folder that is only listed" },
   "commands/_forget_pruned.ts": {
     "`${objects.directory}/info/commit-graph`": OURS,
     "`${objects.directory}/info/commit-graphs`": OURS,
@@ -89,8 +89,8 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "`${this.path}.lock`": "`LockFile`, whose callers are listed here",
   },
   "repository.ts": { "this.indexPath": OURS },
-  "shallow.ts": { "lock.path": OURS },
-  "submodules.ts": {
+  "history/shallow.ts": { "lock.path": OURS },
+  "worktree/submodules.ts": {
     "`${workTree}/.git`": POINTER,
     "`${submoduleWorktree(outer, path)}/.git`": POINTER,
   },
@@ -122,7 +122,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
 };
 
 /** The gate, the calls that it is made of, and the folders that know no working tree. */
-const EXEMPT = /^git\/(?:worktree_gate\.ts|_files\.ts|(?:lfs|objects|refs|transport)\/)/;
+const EXEMPT = /^git\/(?:worktree\/worktree_gate\.ts|_files\.ts|(?:lfs|objects|refs|transport)\/)/;
 const HELPERS =
   "removeFile|removeTree|writeFile|writeFileAtomically|movePath|publishFile|onRawName";
 const OF_DENO = "remove|rename|writeFile|writeTextFile|copyFile|truncate|create|open";
@@ -166,7 +166,7 @@ export function overwritesIn(source: string): (Finding & { argument: string | un
     if (COMMENT.test(line) || onlyReads || isSafe || HARMLESS.test(others.join())) return [];
 
     const message = `\`${call}\` may destroy uncommitted work: use \`WorktreeGate\` of ` +
-      "git/worktree_gate.ts, or say in .ci/check/_overwrites.ts what the file is";
+      "git/worktree/worktree_gate.ts, or say in .ci/check/_overwrites.ts what the file is";
     return { range: [index, index + call.length], message, argument };
   });
 }

@@ -63,7 +63,7 @@ Deno.test("no benchmark is published", () => {
 });
 
 Deno.test("a comparison in bench/ needs no permission for an optional variable, nor do its peers", () => {
-  const sources = files.filter((path) => /^bench\/[^/]*\.ts$/.test(path))
+  const sources = files.filter((path) => /^bench\/.*\.ts$/.test(path))
     .map((path) => ({ path, source: read(path) }))
     .filter(({ source }) => source.includes("Deno.bench("));
   assert(sources.length > 0);
@@ -71,6 +71,6 @@ Deno.test("a comparison in bench/ needs no permission for an optional variable, 
   for (const { path, source } of sources) {
     assert(!source.includes("Deno.env.get("), `${path} should read variables with setting()`);
     if (!source.includes('"npm:')) continue;
-    assertEquals(/^import .*/m.exec(source)?.[0], 'import "./_optional_variables.ts";', path);
+    assertEquals(/^import .*/m.exec(source)?.[0], 'import "../_optional_variables.ts";', path);
   }
 });

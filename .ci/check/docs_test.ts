@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
-import { NAMES } from "../../cloud/_commands.ts";
+import { NAMES } from "../../cloud/command_table.ts";
 import { INTERNAL_MODULE } from "../build/jsr_packages.ts";
 import { listFiles, readConfig, ROOT } from "../_project.ts";
 

@@ -7,7 +7,13 @@
 import { EXPORTED, isPublished, pathFromRoot } from "../_project.ts";
 import { findDeletions } from "./_deletions.ts";
 import { findCopies } from "./_floor.ts";
-import { ENTRANCE, problemOfImport, problemOfModuleUrl, problemOfPlace } from "./_layers.ts";
+import {
+  ENTRANCE,
+  problemOfImport,
+  problemOfLateImport,
+  problemOfModuleUrl,
+  problemOfPlace,
+} from "./_layers.ts";
 import { findOverwrites } from "./_overwrites.ts";
 import { isStalePath, stalePathsOf } from "./_stale_paths.ts";
 import { type Finding, findPhrases } from "./_words.ts";
@@ -37,11 +43,18 @@ const layers: Deno.lint.Rule = {
     const { text } = context.sourceCode;
     const visitor: Deno.lint.LintVisitor = {};
     if (text.includes("import(")) {
-      visitor.ImportExpression = ({ source }) => check(source);
+      visitor.ImportExpression = ({ source }) => check(source, problemOfLateImport);
       visitor.TSImportType = ({ argument }) =>
         check(argument.type === "TSLiteralType" ? argument.literal : argument);
     }
-    if (path.startsWith("cloud/") && text.includes("import.meta.url")) {
+    if (text.includes("import.meta.resolve(")) {
+      visitor.CallExpression = ({ callee, arguments: [first] }) => {
+        const isResolve = callee.type === "MemberExpression" &&
+          callee.object.type === "MetaProperty";
+        if (isResolve) check(first, problemOfModuleUrl);
+      };
+    }
+    if (text.includes("import.meta.url")) {
       visitor.NewExpression = ({ arguments: [first] }) => check(first, problemOfModuleUrl);
     }
     return visitor;
@@ -66,8 +79,8 @@ const entrances: Deno.lint.Rule = {
   },
 };
 
-/** The project's tools list its paths, and their tests make some up. */
-const LISTS_PATHS = /^(?:\.ci|bench)\/.*(?<!_test\.ts)$/;
+/** The project's tools list its paths. Their tests make some up, and corrections name a release's. */
+const LISTS_PATHS = /^(?:\.ci|bench)\/.*(?<!_test\.ts|\/corrections\.ts)$/;
 /** Only tools and tests have patterns for the project's paths. */
 const PATH_PATTERN = /\^[(?:]*[\w|]+\)?\\\//;
 

@@ -14,7 +14,7 @@ Deno.test("the linter accepts an import of a module to the left through its publ
 
 Deno.test("the linter refuses an import against the order", () => {
   assertEquals(check({ "web/a.ts": `import { a } from "../kv/mod.ts";` }), [
-    "web/a.ts: web may not import kv/mod.ts (order: _internal, parser, web, kv, rpc, raft, cache, orm, git, cloud)",
+    "web/a.ts: web may not import kv/mod.ts (order: _internal, parser, web, kv, rpc, raft, cache, orm, git, servers, cloud)",
   ]);
 });
 
@@ -25,17 +25,48 @@ Deno.test("the linter refuses an import past another module's public files", () 
 });
 
 Deno.test("the linter keeps the systems of one module apart, in tests too", () => {
-  for (const path of ["kv/logs/a.ts", "kv/logs/a_test.ts"]) {
-    assertEquals(check({ [path]: `import { a } from "../tsdb/options.ts";` }), [
-      `${path}: kv/tsdb/options.ts is private to kv/tsdb; use its mod.ts or internal.ts`,
+  for (const path of ["rpc/grpc/a.ts", "rpc/grpc/a_test.ts"]) {
+    assertEquals(check({ [path]: `import { a } from "../protobuf/options.ts";` }), [
+      `${path}: rpc/protobuf/options.ts is private to rpc/protobuf; use its mod.ts or internal.ts`,
     ]);
     assertEquals(check({ [path]: `import type { A } from "../log.ts";` }).length, 1);
-    assertEquals(check({ [path]: `import { a } from "../series/internal.ts";` }), []);
+    assertEquals(check({ [path]: `import { a } from "../protobuf/internal.ts";` }), []);
     assertEquals(check({ [path]: `import { a } from "./storage/wal.ts";` }), []);
   }
-  const helper = `import { a } from "../tsdb/_test_monitor.ts";`;
-  assertEquals(check({ "kv/logs/a_test.ts": helper }), []);
-  assertEquals(check({ "kv/logs/a.ts": helper }).length, 1);
+  const helper = `import { a } from "../protobuf/_test_monitor.ts";`;
+  assertEquals(check({ "rpc/grpc/a_test.ts": helper }), []);
+  assertEquals(check({ "rpc/grpc/a.ts": helper }).length, 1);
+});
+
+Deno.test("the linter lets a server import only the servers that are listed for it", () => {
+  assertEquals(check({ "servers/loki/a.ts": `import { a } from "../series/internal.ts";` }), []);
+  assertEquals(check({ "servers/loki/a.ts": `import { a } from "../prometheus/mod.ts";` }), [
+    "servers/loki/a.ts: servers/loki may not import servers/prometheus/mod.ts",
+  ]);
+  assertEquals(check({ "servers/multi_raft/a.ts": `import { a } from "../../raft/core.ts";` }), [
+    "servers/multi_raft/a.ts: raft/core.ts is private to raft; use its mod.ts or internal.ts",
+  ]);
+});
+
+Deno.test("the linter lets a library import a server only in tests, or late where that is listed", () => {
+  const server = '"../servers/kv_connect/mod.ts"';
+  assertEquals(check({ "kv/a_test.ts": `import { a } from ${server};` }), []);
+  assertEquals(check({ "kv/cli.ts": `await import(${server});` }), []);
+
+  const refused = [
+    ["kv/cli.ts", `import { a } from ${server};`],
+    ["kv/cli.ts", 'await import("../servers/s3/mod.ts");'],
+    ["kv/a.ts", `await import(${server});`],
+    ["kv/a.ts", `new URL(${server}, import.meta.url);`],
+    ["kv/a.ts", `import.meta.resolve(${server});`],
+  ];
+  for (const [path, source] of refused) assertEquals(check({ [path!]: source! }).length, 1, source);
+});
+
+Deno.test("the linter keeps a private file from the tools, and from a URL in another module", () => {
+  assertEquals(check({ ".ci/a.ts": `import { a } from "../kv/_bytes.ts";` }).length, 1);
+  assertEquals(check({ "cloud/a.ts": `new URL("../kv/_bytes.ts", import.meta.url);` }).length, 1);
+  assertEquals(check({ "bench/a.ts": `import { a } from "../kv/_bytes.ts";` }), []);
 });
 
 Deno.test("the linter keeps a file with an underscore to its folder and those below", () => {
@@ -110,9 +141,12 @@ Deno.test("the linter orders the folders of cloud/, for types and late loads too
   }
 });
 
-Deno.test("the linter asks for the place of a new folder of cloud/", () => {
+Deno.test("the linter asks for the place of a new folder of cloud/ or servers/", () => {
   assertEquals(check({ "cloud/new/a.ts": `import { a } from "../stack/b.ts";` }), [
     "cloud/new/a.ts: cloud/new needs a place in .ci/check/_layers.ts",
+  ]);
+  assertEquals(check({ "servers/new/a.ts": "" }), [
+    "servers/new/a.ts: servers/new needs a place in .ci/check/_layers.ts",
   ]);
 });
 

@@ -7,7 +7,7 @@
  */
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { BROWSER_FOLDER, deno, listFiles, readConfig, ROOT } from "../_project.ts";
-import { hasSetup } from "../test/_page_examples.ts";
+import { hasSetup } from "../test/page_examples.ts";
 import { pagesToWrite, writeExamples } from "./_guide_examples.ts";
 
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
@@ -23,7 +23,7 @@ const typed = listFiles().filter((path) =>
 ).filter((path) => !path.endsWith(".md") || !hasSetup(Deno.readTextFileSync(`${ROOT}/${path}`)));
 /** A program that imports a clone checks its source with Deno's default options, not with ours. */
 const AS_A_USER = [
-  "--import-map=.ci/std_npm.json",
+  "--import-map=import_map.json",
   ...["web", "cache", "orm", "rpc", "kv", "raft", "git", "parser"].map((name) => `${name}/mod.ts`),
 ];
 /** Windows takes command lines of 32,767 characters. */

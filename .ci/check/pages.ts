@@ -4,7 +4,7 @@
  */
 import { join } from "@std/path";
 import { dirname, join as joinPosix } from "@std/path/posix";
-import { sectionsOf } from "../../cloud/services/elasticsearch/_manual.ts";
+import { sectionsOf } from "../../cloud/services/elasticsearch/manual.ts";
 import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
 import { findPhrases } from "./_words.ts";
 

@@ -4,8 +4,9 @@
  *
  * Such a test may also use the files of `TOOLS`, as long as those have the names that it takes.
  */
+import { currentPathOf } from "../../_internal/testing/moved_paths.ts";
 import { TEST_CODE } from "../_project.ts";
-import { CONFORMANCE_FILE } from "../test/_kinds.ts";
+import { CONFORMANCE_FILE } from "../test/kinds.ts";
 import type { Export, Names } from "./_names.ts";
 
 /** The reason to leave a file out, and the import that gives it. */
@@ -16,20 +17,27 @@ export interface Exclusion {
 
 const NOT_A_MODULE = /^(?:\.ci|bench|_internal)\//;
 
-/** Unexported files with which tests set up their data, or reach a public command or protocol. */
+/**
+ * Unexported files, by their current paths, with which tests set up their data, or reach a public
+ * command or protocol.
+ */
 const TOOLS: readonly string[] = [
   "_internal/",
   "git/_bytes.ts",
   "git/_files.ts",
   "git/_process.ts",
   "git/commands/main.ts",
-  "rpc/broker/amqp/client.ts",
-  "rpc/broker/amqp/message.ts",
+  "servers/broker/amqp/client.ts",
+  "servers/broker/amqp/message.ts",
 ];
 
-/** Tells whether a file is a test, or a helper or data of tests. */
+function isTool(releasedPath: string): boolean {
+  return TOOLS.some((tool) => currentPathOf(releasedPath).startsWith(tool));
+}
+
+/** Tells whether a file of either layout is a test, or a helper or data of tests. */
 export function isTestCode(path: string): boolean {
-  return TEST_CODE.test(path) || path.startsWith("_internal/testing/");
+  return TEST_CODE.test(currentPathOf(path)) || path.startsWith("_internal/testing/");
 }
 
 /** Chooses among the test files of a release. */
@@ -55,18 +63,20 @@ export class Choice {
     if (CONFORMANCE_FILE.test(test)) return { reason: "run another project's suite" };
 
     const unexported = this.#usedBy([test]).filter((used) => this.#entryOf(used) === undefined);
-    const internal = unexported.find(({ path }) => !TOOLS.some((tool) => path.startsWith(tool)));
+    const internal = unexported.find(({ path }) => !isTool(path));
     if (internal) return { reason: "import a name that was not exported", cause: internal };
 
-    const gone = unexported.find((used) => this.#isGone(used));
+    const gone = unexported.find((used) => this.#isGone(used, currentPathOf(used.path)));
     return gone && { reason: "need a tool that no longer exists", cause: gone };
   }
 
-  /** Finds the public names that tests import from a file that no longer has them. */
+  /** Finds the public names and tools that tests import from a file that no longer has them. */
   movedNames(tests: readonly string[]): { used: Export; entry: Export }[] {
     return this.#usedBy(tests).filter((used) => this.#isGone(used)).flatMap((used) => {
-      const entry = this.#entryOf(used);
+      const tool = isTool(used.path) ? { ...used, path: currentPathOf(used.path) } : undefined;
+      const entry = this.#entryOf(used) ?? tool;
       // A name that an entry point has lost has not moved: it is a break, and its tests must fail.
+      // An entry point that has moved itself is found through the import maps, as users find it.
       const isEntryPoint = this.#public.has(`${used.path}#*`);
       return entry === undefined || isEntryPoint ? [] : [{ used, entry }];
     });
@@ -76,8 +86,9 @@ export class Choice {
     return this.#public.get(this.#released.declarationOf(used));
   }
 
-  #isGone({ path, name }: Export): boolean {
-    return this.#released.exportsOf(path).has(name) && !this.#current.exportsOf(path).has(name);
+  #isGone({ path, name }: Export, currentPath = path): boolean {
+    return this.#released.exportsOf(path).has(name) &&
+      !this.#current.exportsOf(currentPath).has(name);
   }
 
   /** Lists what tests and their helpers take from the source. */

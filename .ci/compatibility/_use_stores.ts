@@ -6,6 +6,7 @@
 import { assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { existsSync } from "node:fs";
+import { releasedPathOf } from "../../_internal/testing/moved_paths.ts";
 import type { OpenStore, StoreSubject } from "../../_internal/testing/store_contract.ts";
 import { subjects } from "./_stores.ts";
 
@@ -14,6 +15,8 @@ const ENDINGS = ["closed", "killed"] as const;
 /** The container engine's subject also makes an image, a network and a container of `key17`. */
 const SETTLED_KEYS = ["key16", "key17"];
 const RECENT_KEYS = ["key18", "key19"];
+const BROKER_CONTRACT = "servers/broker/contract_test.ts";
+const BROKER_CONTRACTS = [BROKER_CONTRACT, releasedPathOf(BROKER_CONTRACT)];
 const KEYS = [...SETTLED_KEYS, ...RECENT_KEYS];
 
 function valueOf(key: string): string {
@@ -71,7 +74,9 @@ async function dropKafkaTimeout(contract: URL): Promise<void> {
 
 for (const url of files.map((file) => toFileUrl(file))) {
   await import(url.href);
-  if (url.pathname.endsWith("/rpc/broker/contract_test.ts")) await dropKafkaTimeout(url);
+  if (BROKER_CONTRACTS.some((path) => url.pathname.endsWith(`/${path}`))) {
+    await dropKafkaTimeout(url);
+  }
 }
 
 const done: string[] = [];

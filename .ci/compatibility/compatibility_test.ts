@@ -9,6 +9,7 @@ const RELEASED: Record<string, string> = {
   "kv/store.ts": "export class Store {}\nexport function secret() {}",
   "kv/keys.ts": "export const key = 1;",
   "kv/_test_open.ts": 'import { secret } from "./store.ts";',
+  "rpc/broker/amqp/client.ts": "export class AmqpClient {}",
   "_internal/time.ts": "export function delay() {}",
 };
 const TEST = "kv/a_test.ts";
@@ -45,6 +46,16 @@ Deno.test("a public name may move, but its loss does not excuse a test", () => {
 
   const lost = choiceOf('import { Database } from "./mod.ts";', { "kv/mod.ts": "" });
   assertEquals([lost.exclusionOf(TEST), lost.movedNames([TEST])], [undefined, []]);
+});
+
+Deno.test("a tool is found in the folder that it has moved to", () => {
+  const test = 'import { AmqpClient } from "../rpc/broker/amqp/client.ts";';
+  const [released, current] = ["rpc/broker/amqp/client.ts", "servers/broker/amqp/client.ts"];
+  const moved = choiceOf(test, { [released]: "", [current]: RELEASED[released]! });
+  assertEquals(moved.exclusionOf(TEST), undefined);
+  assertEquals(moved.movedNames([TEST]), [
+    { used: { path: released, name: "AmqpClient" }, entry: { path: current, name: "AmqpClient" } },
+  ]);
 });
 
 Deno.test("`judge()` excuses no failure, and no run that has ended early", () => {

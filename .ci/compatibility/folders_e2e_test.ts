@@ -1,5 +1,5 @@
 // Needs Deno: it loads the source of a release.
-/** Every store of the release in `GROUNDWORK_V0_4_0` writes its folder, and this version opens it. */
+/** Every store of an earlier release writes its folder, and this version opens it. */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { existsSync } from "node:fs";
@@ -9,7 +9,7 @@ import { setting } from "../../_internal/testing/settings.ts";
 import { execute, inSandbox, obstacle } from "../../cloud/container/_test_sandbox.ts";
 import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
 
-const RELEASE = setting("GROUNDWORK_V0_4_0");
+const RELEASES = ["GROUNDWORK_V0_5_0", "GROUNDWORK_V0_4_0"];
 const MAP = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "deno.json";
 /** Without it, Deno reads every module that a store could import, which doubles the cost of loading. */
 const LAZY_FLAG = "--unstable-lazy-dynamic-imports";
@@ -25,8 +25,10 @@ function contractFiles(root: string, isSandboxed: boolean): string[] {
 /** Returns the import map of a checkout, with `_stores.ts` in the place of its contract. */
 function importMapOf(root: string): string {
   const url = toFileUrl(join(root, MAP));
-  const { imports }: { imports: Record<string, string> } = JSON.parse(Deno.readTextFileSync(url));
-  for (const [name, target] of Object.entries(imports)) {
+  const map: { imports: Record<string, string> } = JSON.parse(Deno.readTextFileSync(url));
+  const imports: Record<string, string> = {};
+  for (const [name, target] of Object.entries(map.imports)) {
+    if (!name.startsWith("@")) continue;
     imports[name] = new URL(target, url).href;
     // Only `deno.json` implies the paths below a package.
     if (target.startsWith("jsr:")) imports[`${name}/`] = `${target.replace("jsr:", "jsr:/")}/`;
@@ -40,10 +42,10 @@ function importMapOf(root: string): string {
 /** Returns the names of the stores that it has written or read. */
 async function useStores(
   action: "write" | "read",
+  root: string,
   folder: string,
   isSandboxed: boolean,
 ): Promise<string> {
-  const root = action === "write" ? RELEASE! : ROOT;
   const map = join(folder, `${action}.json`);
   Deno.writeTextFileSync(map, importMapOf(root));
 
@@ -57,15 +59,18 @@ async function useStores(
   return Deno.readTextFileSync(report);
 }
 
-for (const isSandboxed of [false, true]) {
-  const stores = isSandboxed ? "the container engine" : "every store";
-  const name = `${stores} opens the previous release's folder, after a close and after a kill`;
-  const reason = RELEASE ? isSandboxed && await obstacle() : "needs GROUNDWORK_V0_4_0";
+for (const variable of RELEASES) {
+  const release = setting(variable);
+  for (const isSandboxed of [false, true]) {
+    const stores = isSandboxed ? "the container engine" : "every store";
+    const name = `${stores} opens the folder of ${variable}, after a close and after a kill`;
+    const reason = release ? isSandboxed && await obstacle() : `needs ${variable}`;
 
-  Deno.test(reason ? `${name} (${reason})` : name, { ignore: Boolean(reason) }, async () => {
-    using folder = temporaryFolder();
-    const written = await useStores("write", folder.path, isSandboxed);
-    assertNotEquals(written, "");
-    assertEquals(await useStores("read", folder.path, isSandboxed), written);
-  });
+    Deno.test(reason ? `${name} (${reason})` : name, { ignore: Boolean(reason) }, async () => {
+      using folder = temporaryFolder();
+      const written = await useStores("write", release!, folder.path, isSandboxed);
+      assertNotEquals(written, "");
+      assertEquals(await useStores("read", ROOT, folder.path, isSandboxed), written);
+    });
+  }
 }

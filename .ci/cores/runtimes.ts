@@ -5,7 +5,7 @@ import { join } from "@std/path";
 import { cpSync } from "node:fs";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { Engine, EngineServer } from "../../orm/engine/mod.ts";
+import { Engine, EngineServer } from "../../servers/postgres/mod.ts";
 import { PostgresPool } from "../../orm/postgres/mod.ts";
 import { HttpRpcClient, RpcServer } from "../../rpc/mod.ts";
 import { App, serve } from "../../web/mod.ts";

@@ -12,8 +12,8 @@ const DENO = Deno.execPath();
 const CLI = "jsr:@groundwork/std/cli";
 const OFFLINE = ["run", "-A", "--cached-only"];
 
-/** Folders of servers, as the registry names their files. */
-const SERVER = /\/(?:engine|redis|search|tsdb|logs|broker|etcd|sharded|proxy)\//;
+/** The packages and folders of servers, as the registry names their files. */
+const SERVER = /^\/@groundwork\/(?:postgres|servers)\/|\/proxy\//;
 
 const LIBRARIES = `
   import "jsr:@groundwork/cache";

@@ -103,7 +103,7 @@ async function fromClone(folder: string): Promise<void> {
     join(folder, "main.ts"),
     'import { parse } from "@groundwork/std/parser/json";\nconsole.log(parse("[1, 2]"));\n',
   );
-  const map = join(ROOT, ".ci", "std_npm.json");
+  const map = join(ROOT, "import_map.json");
   const printed = await run(folder, [...DENO_RUN, `--import-map=${map}`, "main.ts"]);
   if (printed.trim() !== "[ 1, 2 ]") throw new Error(`The clone's parser printed ${printed}`);
 }

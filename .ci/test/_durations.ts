@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { join } from "@std/path";
 import { ROOT } from "../_project.ts";
-import type { Kind } from "./_kinds.ts";
+import type { Kind } from "./kinds.ts";
 
 /** The cost of one test, or of all in a file. */
 export interface Timing {

@@ -1,7 +1,7 @@
 /** The examples in pages and in documentation comments. */
 import { basename, join } from "@std/path";
 import { ROOT } from "../_project.ts";
-import { pageExamples } from "./_page_examples.ts";
+import { pageExamples } from "./page_examples.ts";
 
 /** A block that `deno test --doc` runs. The prefix is the indentation, with a comment's asterisk. */
 const EXAMPLE = /^([ *]*)```(?:[jt]s|typescript|javascript)\n(.*?)^\1```$/gms;

@@ -14,7 +14,7 @@ export interface Headline {
   /** A link to its section. */
   system: string;
   work: string;
-  /** The file in `bench/`, and its arguments. */
+  /** The file, and its arguments. */
   command: string;
   group: string;
   peers: readonly string[];
@@ -27,7 +27,7 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[parser](#other-libraries)",
     work: "A grammar for JSON",
-    command: "parser_toolkit_bench.ts",
+    command: "bench/parser/toolkit_bench.ts",
     group: "toolkit: a JSON grammar",
     peers: ["chevrotain", "peggy"],
     operations: 1,
@@ -35,7 +35,7 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[web](#web)",
     work: "Requests with cookies and validated JSON",
-    command: "web_app_bench.ts",
+    command: "bench/web/app_bench.ts",
     group: "app: cookies and validated JSON",
     peers: ["hono"],
     operations: 1,
@@ -43,14 +43,14 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[kv](#kv)",
     work: "A random write in a batch",
-    command: "kv_fill.ts",
+    command: "bench/kv/fill.ts",
     group: "kv: write",
     peers: ["classic-level"],
   },
   {
     system: "[rpc](#rpc)",
     work: "Calls, 1,000 in flight",
-    command: "rpc_bench.ts",
+    command: "bench/rpc/rpc_bench.ts",
     group: "RPC: 1,000 calls at once",
     peers: ["birpc"],
     operations: 1_000,
@@ -58,7 +58,7 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[raft](#raft-and-etcd)",
     work: "Puts, 200 clients",
-    command: "raft_bench.ts",
+    command: "bench/raft/raft_bench.ts",
     group: "1000 times put, 200 clients",
     peers: ["etcd"],
     operations: 1_000,
@@ -66,7 +66,7 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[cache](#caches-and-lua)",
     work: "Requests to `LruCache`, Zipf",
-    command: "cache_bench.ts",
+    command: "bench/cache/cache_bench.ts",
     group: "cache zipf x200000",
     peers: ["lru-cache", "mnemonist LRUMap", "quick-lru"],
     operations: 200_000,
@@ -74,7 +74,7 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[orm](#orm)",
     work: "Prepared point selects",
-    command: "orm_bench.ts",
+    command: "bench/orm/orm_bench.ts",
     group: "point select by key, prepared, x100",
     peers: ["drizzle-orm"],
     operations: 100,
@@ -82,7 +82,7 @@ export const MODULES: readonly Headline[] = [
   {
     system: "[git](#git)",
     work: "`status()` of 3,000 files",
-    command: "git_library_bench.ts",
+    command: "bench/git/library_bench.ts",
     group: "git library: status",
     peers: ["isomorphic-git", "git"],
     operations: 1,
@@ -94,42 +94,42 @@ export const SERVERS: readonly Headline[] = [
   {
     system: "[PostgreSQL](#postgresql)",
     work: "A transaction of `pgbench`, 4 clients",
-    command: "orm_sql_bench.ts pgbench",
+    command: "bench/servers/postgres_bench.ts pgbench",
     group: "pgbench transaction, clients: 4",
     peers: ["PostgreSQL"],
   },
   {
     system: "[Redis](#redis)",
     work: "`SET`, 16 in flight",
-    command: "load/cache_redis.ts --pipeline=16 --commands=set",
+    command: "bench/load/redis.ts --pipeline=16 --commands=set",
     group: "redis: set, pipeline 16",
     peers: ["redis-server"],
   },
   {
     system: "[RabbitMQ](#kafka-and-rabbitmq)",
     work: "Confirmed publishes",
-    command: "rpc_broker_bench.ts",
+    command: "bench/servers/broker_bench.ts",
     group: "broker: confirmed publishes",
     peers: ["RabbitMQ"],
   },
   {
     system: "[Kafka](#kafka-and-rabbitmq)",
     work: "Records from kcat",
-    command: "rpc_broker_bench.ts",
+    command: "bench/servers/broker_bench.ts",
     group: "broker: kcat's produce",
     peers: [],
   },
   {
     system: "[Elasticsearch](#search)",
     work: "Searches for two words",
-    command: "load/kv_search.ts",
+    command: "bench/load/elasticsearch.ts",
     group: "search over HTTP, two words",
     peers: ["OpenSearch"],
   },
   {
     system: "[Deno KV](#deno-kv)",
     work: "Puts, 200 clients",
-    command: "raft_sharded_bench.ts",
+    command: "bench/servers/denokv_bench.ts",
     group: "2000 times put, 200 at once",
     peers: ["etcd"],
     operations: 2_000,
@@ -137,49 +137,49 @@ export const SERVERS: readonly Headline[] = [
   {
     system: "[Prometheus](#prometheus)",
     work: "Remote write of 5.76 million samples",
-    command: "kv_tsdb_bench.ts",
+    command: "bench/servers/prometheus_bench.ts",
     group: "tsdb remote write",
     peers: ["prometheus"],
   },
   {
     system: "[Loki](#loki)",
     work: "A rare word in a million lines",
-    command: "kv_logs_bench.ts",
+    command: "bench/servers/loki_bench.ts",
     group: "logs search for a rare word",
     peers: ["zgrep"],
   },
   {
     system: "[HTTP/1.1](#web)",
     work: "Plain text",
-    command: "load/web_http.ts --deno-only",
+    command: "bench/load/web_http.ts --deno-only",
     group: "HTTP/1.1 plaintext",
     peers: ["Deno.serve"],
   },
   {
     system: "[Proxy](#web)",
     work: "13 bytes",
-    command: "load/web_proxy.ts --nginx-only",
+    command: "bench/load/web_proxy.ts --nginx-only",
     group: "reverse proxy, 13 B",
     peers: ["nginx"],
   },
   {
     system: "[Git](#git)",
     work: "`status` of 100,000 files",
-    command: "git_scale.ts",
+    command: "bench/git/scale.ts",
     group: "git: status",
     peers: ["git"],
   },
   {
     system: "[Containers](#containers)",
     work: "`docker run --rm … true`",
-    command: "cloud_container_bench.ts",
+    command: "bench/cloud/container_bench.ts",
     group: "docker run --rm",
     peers: ["dockerd"],
   },
   {
     system: "[Platform](#platform)",
     work: "Deploying 3 replicas",
-    command: "cloud_platform_bench.ts swarm",
+    command: "bench/cloud/platform_bench.ts swarm",
     group: "3 replicas responding",
     peers: ["Docker Swarm"],
   },

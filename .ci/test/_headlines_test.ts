@@ -18,5 +18,5 @@ Deno.test("The manual's table has the headlines, and their benchmarks exist", ()
   const text = Deno.readTextFileSync(`${ROOT}/docs/reference/benchmarks.md`);
   const systems = text.split("\n## ")[0].match(/(?<=^\| )\[.*?\)/gm);
   assertEquals(systems, HEADLINES.map(({ system }) => system));
-  for (const { command } of HEADLINES) Deno.statSync(`${ROOT}/bench/${command.split(" ")[0]}`);
+  for (const { command } of HEADLINES) Deno.statSync(`${ROOT}/${command.split(" ")[0]}`);
 });

@@ -20,7 +20,7 @@ export const LOWEST_VERSIONS: readonly LowestVersion[] = [
       "cache/cache_test.ts",
       "git/git_test.ts",
       "kv/database_test.ts",
-      "orm/engine/contract_test.ts",
+      "servers/postgres/contract_test.ts",
       "parser/json",
       "raft/node_test.ts",
       "rpc/tests/clients_test.ts",
@@ -37,6 +37,10 @@ export const LOWEST_VERSIONS: readonly LowestVersion[] = [
   {
     version: "22.15",
     feature: "zstd",
-    paths: ["kv/maintenance_test.ts", "orm/engine/external/parquet", "rpc/grpc/grpc_test.ts"],
+    paths: [
+      "kv/engine/maintenance_test.ts",
+      "servers/postgres/external/parquet",
+      "rpc/grpc/grpc_test.ts",
+    ],
   },
 ];

@@ -11,7 +11,7 @@ import {
   type Kind,
   QUICK_MARK,
   SLOW_COMMENT,
-} from "./_kinds.ts";
+} from "./kinds.ts";
 import { importsOf } from "../_imports.ts";
 
 /** Test files, or files with examples, that one process runs in turn, in one isolate. */

@@ -1,5 +1,5 @@
 /** The results of `deno test`, from its JUnit report. */
-import { DENO_MARK, E2E_MARK, QUICK_MARK, SEEDED_MARK, SOAK_MARK } from "./_kinds.ts";
+import { DENO_MARK, E2E_MARK, QUICK_MARK, SEEDED_MARK, SOAK_MARK } from "./kinds.ts";
 
 export interface Counts {
   passed: number;

@@ -7,7 +7,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { ROOT } from "../_project.ts";
 import type { Timing } from "./_durations.ts";
-import type { Kind } from "./_kinds.ts";
+import type { Kind } from "./kinds.ts";
 import { type Batch, isSlow, PROCESSES } from "./_plan.ts";
 import { type Case, count, ENDED_EARLY, line, readReport } from "./_report.ts";
 import { deadlineMsOf } from "./_seeded.ts";

@@ -1,6 +1,6 @@
 /** What the runner does differently for generators. */
 import { IS_SHORT_FORM, superviseSeeds, type Supervisor } from "../../_internal/testing/seeds.ts";
-import { DEADLINES_MS, type Kind, SEEDED_MARK } from "./_kinds.ts";
+import { DEADLINES_MS, type Kind, SEEDED_MARK } from "./kinds.ts";
 
 /**
  * Runs a test, and fails it unless its mark and its loop agree. `soak` finds generators by the mark,

@@ -1,6 +1,6 @@
 /** Divides a run of tests among machines. */
 import { expectedSeconds } from "./_durations.ts";
-import type { Kind } from "./_kinds.ts";
+import type { Kind } from "./kinds.ts";
 import { planTests } from "./_plan.ts";
 
 export interface Shard {

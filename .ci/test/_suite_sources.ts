@@ -14,7 +14,7 @@ export interface Source {
 
 /** The first words of the lines of one of our lists. */
 function listed(name: string): string[] {
-  const list = new URL(`../../orm/engine/conformance/lists/${name}.txt`, import.meta.url);
+  const list = new URL(`../../servers/postgres/conformance/lists/${name}.txt`, import.meta.url);
   return Deno.readTextFileSync(list).trim().split(/\r?\n/).map((line) => line.split(" ")[0]!);
 }
 

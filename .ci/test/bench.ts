@@ -2,7 +2,7 @@
  * Runs the benchmarks and prints one table of ratios: how many times faster (above 1) or slower
  * (below 1) groundwork is than each peer in the same run.
  *
- * `deno task bench` runs every `bench/*_bench.ts`; `deno task bench kv` only those whose name
+ * `deno task bench` runs every `*_bench.ts` in `bench/`; `deno task bench kv` only those whose path
  * contains `kv`; `deno task bench load` the socket load tests under `bench/load/`, which need
  * their tools (wrk, redis-benchmark …) installed. `deno task bench --summary` runs one row for each module,
  * and then one for each server; `--summary modules` stops after the first table.
@@ -19,6 +19,27 @@ interface BenchResult {
 }
 
 const OURS = "groundwork";
+
+/** The start of some benchmarks' paths, each with the older name that also selects them. */
+const OLDER_NAMES: Readonly<Record<string, string>> = {
+  "bench/cloud/ml": "kv_ml",
+  "bench/load/elasticsearch": "kv_search",
+  "bench/load/redis": "cache_redis",
+  "bench/load/s3": "kv_s3",
+  "bench/servers/broker": "rpc_broker",
+  "bench/servers/denokv": "raft_sharded",
+  "bench/servers/elasticsearch": "kv_search",
+  "bench/servers/loki": "kv_logs",
+  "bench/servers/postgres": "orm_sql",
+  "bench/servers/prometheus": "kv_tsdb",
+};
+
+/** Whether a word selects a benchmark. An underscore may stand for a slash, as in `web_router`. */
+function isNamed(path: string, word: string): boolean {
+  const older = Object.entries(OLDER_NAMES).filter(([start]) => path.startsWith(start))
+    .map(([start, name]) => path.replace(start, name));
+  return [path, path.replaceAll("/", "_"), ...older].some((name) => name.includes(word));
+}
 
 async function run(args: string[], only?: string): Promise<string> {
   const { success, stdout } = await new Deno.Command(Deno.execPath(), {
@@ -97,7 +118,7 @@ async function summarize(kind: string, headlines: readonly Headline[]): Promise<
 
   const table = [[kind, "work", "groundwork", "ratio"]];
   for (const headline of headlines.filter(isWanted)) {
-    const [file, ...args] = `bench/${headline.command}`.split(" ") as [string];
+    const [file, ...args] = headline.command.split(" ") as [string];
     const isProgram = !Deno.readTextFileSync(`${ROOT}/${file}`).includes("Deno.bench(");
     const startMs = performance.now();
     const output = await run(
@@ -125,8 +146,8 @@ if (Deno.args.includes("--summary")) {
 const load = names[0] === "load";
 const wanted = load ? names.slice(1) : names;
 const files = listFiles().filter((path) =>
-  (load ? /^bench\/load\/[^_][^/]*\.ts$/ : /^bench\/[^/]*_bench\.ts$/).test(path) &&
-  (wanted.length === 0 || wanted.some((name) => path.includes(name)))
+  (load ? /^bench\/load\/[^_][^/]*\.ts$/ : /^bench\/\w+\/\w+_bench\.ts$/).test(path) &&
+  (wanted.length === 0 || wanted.some((name) => isNamed(path, name)))
 );
 if (files.length === 0) {
   console.error(`No benchmark matches: ${names.join(" ")}`);

@@ -1,6 +1,6 @@
 /** Fails if a test file has no recorded time, since the runner would plan it as a short one. */
 import { hasDuration } from "./_durations.ts";
-import type { Kind } from "./_kinds.ts";
+import type { Kind } from "./kinds.ts";
 import { selectFiles, testsAmong } from "./_plan.ts";
 
 const TASKS = new Map<Kind, string>([["unit", "test"], ["e2e", "e2e"], [

@@ -64,7 +64,7 @@ async function main(folders: string[], flags: string[]): Promise<number> {
 
 if (import.meta.main) {
   const folders = Deno.args.filter((argument) => !argument.startsWith("--"));
-  if (folders.length === 0) console.error("Name a folder: deno task coverage kv/logs");
+  if (folders.length === 0) console.error("Name a folder: deno task coverage servers/loki");
   const flags = Deno.args.filter((argument) => argument.startsWith("--"));
   Deno.exit(folders.length === 0 ? 2 : await main(folders, flags));
 }

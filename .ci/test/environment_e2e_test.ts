@@ -9,7 +9,7 @@ import { listFiles, ROOT } from "../_project.ts";
 
 fixEnvironment();
 
-const GIT_TESTS = ["git/_split_index_test.ts", "git/transport/_clone_cache_test.ts"];
+const GIT_TESTS = ["git/worktree/split_index_test.ts", "git/transport/_clone_cache_test.ts"];
 const ignore = !isInstalled("git") || Deno.build.os === "windows";
 
 /** Runs Deno as a hook of a repository would, and checks that the repository stays as it was. */

@@ -34,7 +34,14 @@ for (const { granted, module, args, flag } of DENIED) {
 
 Deno.test("the commands of `loki` load without read access to their source", async () => {
   for (const command of ["serve", "agent", "search"]) {
-    const { success, err } = await deno(ROOT, "run", "-ES", "kv/logs/cli.ts", command, "--help");
+    const { success, err } = await deno(
+      ROOT,
+      "run",
+      "-ES",
+      "servers/loki/cli.ts",
+      command,
+      "--help",
+    );
     assert(success, err);
   }
 });

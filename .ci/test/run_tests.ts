@@ -9,7 +9,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { deno, ROOT } from "../_project.ts";
 import { printTimings, saveTimings } from "./_durations.ts";
-import { CONFORMANCE_FILE, type Kind } from "./_kinds.ts";
+import { CONFORMANCE_FILE, type Kind } from "./kinds.ts";
 import { hasQuickTests, planTests, selectFiles } from "./_plan.ts";
 import { count, describeSkips, line } from "./_report.ts";
 import { type Results, runBatches } from "./_run_batches.ts";

@@ -11,7 +11,7 @@
 import { join, toFileUrl } from "@std/path";
 import { examplesOf } from "./_examples.ts";
 import { ROOT } from "../_project.ts";
-import { definitionOf } from "./_definition.ts";
+import { definitionOf } from "./definition.ts";
 import {
   DENO_MARK,
   E2E_FILE,
@@ -20,7 +20,7 @@ import {
   NEEDS_DENO_COMMENT,
   QUICK_MARK,
   SOAK_MARK,
-} from "./_kinds.ts";
+} from "./kinds.ts";
 import { ProgressLog } from "./_progress_log.ts";
 import { deadlineMsOf, watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";

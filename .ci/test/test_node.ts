@@ -20,7 +20,7 @@ import { findNode, NODE_VERSIONS } from "../_programs.ts";
 import { addTests, compileTests } from "./_node_tree.ts";
 import { readConfig, ROOT } from "../_project.ts";
 import { NODE_FOLDER } from "../build/rewrite.ts";
-import { DEADLINES_MS, NEEDS_DENO_COMMENT, QUICK_MARK } from "./_kinds.ts";
+import { DEADLINES_MS, NEEDS_DENO_COMMENT, QUICK_MARK } from "./kinds.ts";
 import { expectedSeconds } from "./_durations.ts";
 import { groupByTime, isSlow, planTests, PROCESSES, selectFiles, testsAmong } from "./_plan.ts";
 import { runBatches } from "./_run_batches.ts";
@@ -31,20 +31,21 @@ import { bundleModules, NEEDS_DENO, writeManifest, writeModules } from "../build
 /** Tests of the project's tools, which are not in the package. */
 const TOOLS = /^\.ci\/|^bench\//;
 const THE_STACK =
-  /^cloud\/(?!exec\/|testing\/|services\/\w+\/(?:testing|_migrations|init_scripts)_test\.ts)/;
+  /^cloud\/(?!ml\/|programs\/|testing\/|services\/\w+\/(?:testing|_migrations|init_scripts)_test\.ts)/;
 /** The stand-in for Deno, the classes of `fetch()`, async contexts, and the helpers' threads. */
 const NEAR_THE_VERSION =
   /^_internal\/(?:node|net)\/|^web\/|^rpc\/tests\/several_users|context\w*_test|^cloud\/testing\/start_test/;
 /** Tests of sockets, TLS, files, threads and the classes of `fetch()`, which each runtime has its own of. */
 const NEAR_THE_RUNTIME: readonly RegExp[] = [
   NEAR_THE_VERSION,
-  /^(?:_internal|web|cloud|rpc\/concurrency|cache\/redis_client|orm\/sqlite)\//,
+  /^(?:_internal|web|rpc\/concurrency|cache\/redis_client|orm\/sqlite)\//,
+  /^cloud\/(?!ml\/)/,
   // And the answers of the two servers that most users run.
-  /^(?:orm\/engine|cache\/redis)\/cases_test/,
+  /^servers\/(?:postgres|redis)\/cases_test/,
   /(?:contract|tls|lock|worker|thread|connection|persistence|server)\w*_test\.ts$/,
 ];
 /** `deno task test` has the quick share of this file's cases, so a brief run takes only the others. */
-const DIVIDED_FILE = "orm/engine/cases_test.ts";
+const DIVIDED_FILE = "servers/postgres/cases_test.ts";
 const WHOLE_FILE = "(the whole file)";
 /** Node.js 20's counterparts of those in `_run_batches.ts`. */
 const SHORT_RUN_FLAGS = ["--interrupt-budget=2000000", "--single-threaded-gc"];

@@ -20,6 +20,10 @@ jobs:
         module: [_internal, parser, web, kv, rpc, raft, cache, orm, git, bench, .ci]
         # A job may take six hours.
         include:
+          - module: servers --shard=1/3
+          - module: servers --shard=2/3
+          - module: servers --shard=3/3
+          - module: servers --only=node,release,plain
           - module: cloud --shard=1/3
           - module: cloud --shard=2/3
           - module: cloud --shard=3/3

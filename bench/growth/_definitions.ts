@@ -3,7 +3,7 @@ import type {
   Alteration,
   ColumnChange,
   Definition,
-} from "../../orm/engine/syntax/statement_ast.ts";
+} from "../../servers/postgres/syntax/statement_ast.ts";
 import { openSchema, operationsOf } from "./_sql.ts";
 import type { Suite } from "./_suite.ts";
 

@@ -45,7 +45,9 @@ export const FOREIGN_KEY_SUITES: Suite[] = [
     sizes: [5000, 40_000],
     // The trees' inner pages outgrow the cache between these sizes. That is a single step: at 80,000, 160,000 and
     // 320,000 rows, the statement reads 3.5, 3.4 and 3.5 pages for each row.
-    knownFactors: { "a cascading UPDATE": { "orm/engine/storage/value_codec.ts fixed32": 31 } },
+    knownFactors: {
+      "a cascading UPDATE": { "servers/postgres/storage/value_codec.ts fixed32": 31 },
+    },
     open: async () =>
       await openDatabase(SET_UP, rows, {
         folder: await Deno.makeTempDir(),

@@ -1,7 +1,7 @@
 /** The commands of Redis that take a count or a limit, asked for a few of many items. */
-import { LATER_SYNTAX, SYNTAX } from "../../cache/redis/commands/_syntax.ts";
-import { runCommands } from "../../cache/redis/internal.ts";
-import { RedisServer } from "../../cache/redis/mod.ts";
+import { LATER_SYNTAX, SYNTAX } from "../../servers/redis/commands/_syntax.ts";
+import { runCommands } from "../../servers/redis/internal.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import type { Operation, Subject, Suite } from "./_suite.ts";
 
 const TAKES_COUNT = /\b(?:count|limit):i|\bCOUNT [a-z]/;

@@ -1,5 +1,5 @@
 /** Databases that grow. */
-import { Engine, type EngineOptions } from "../../orm/engine/mod.ts";
+import { Engine, type EngineOptions } from "../../servers/postgres/mod.ts";
 import type { Operation, Subject } from "./_suite.ts";
 
 /** The statements of a script, each of which runs in a transaction of its own. */

@@ -32,7 +32,7 @@ const LOGARITHMIC_FACTOR = 3;
  * in the loop of whoever asked for it.
  */
 const TREE_SEARCHES =
-  /^orm\/engine\/(?:storage\/btree|storage\/node|catalog\/catalog)\.ts (?!collect )/;
+  /^servers\/postgres\/(?:storage\/btree|storage\/node|catalog\/catalog)\.ts (?!collect )/;
 
 export class WorkCounter {
   readonly #session = new Session();

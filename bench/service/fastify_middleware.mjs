@@ -1,4 +1,4 @@
-/** One route behind the plugin that the first argument names, for `../web_middleware.ts`. */
+/** One route behind the plugin that the first argument names, for `../web/middleware.ts`. */
 import Fastify from "fastify";
 import process from "node:process";
 import { HOST, ORIGIN, PAGE, PORT, SECRET } from "./contract.mjs";

@@ -1,4 +1,4 @@
-/** One route behind the middleware that the first argument names, for `../web_middleware.ts`. */
+/** One route behind the middleware that the first argument names, for `../web/middleware.ts`. */
 import * as web from "@groundwork/std/web";
 import process from "node:process";
 import { HOST, ORIGIN, PAGE, PORT, SECRET } from "./contract.mjs";

@@ -1,7 +1,7 @@
 /**
  * Replies from bytes, RESP2 and RESP3.
  *
- * The server's parser in `../redis/resp.ts` reads replies as byte strings, for tests and tools; this one gives
+ * The server's parser in `../../servers/redis/resp.ts` reads replies as byte strings, for tests and tools; this one gives
  * UTF-8 text or bytes as each reply's caller asked, and spends no allocation beyond the value: a chunk that
  * is all ASCII is decoded once, and short strings are cut out of it.
  *

@@ -47,7 +47,7 @@ const NEVER_ABORTED = new AbortController().signal;
  *
  * @example Commands, together and one by one
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  * import { assertEquals } from "@std/assert";
  *
@@ -67,7 +67,7 @@ const NEVER_ABORTED = new AbortController().signal;
  *
  * @example A transaction, and messages
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  * import { assertEquals } from "@std/assert";
  *
@@ -113,7 +113,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
    *
    * @example
    * ```ts
-   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisServer } from "@groundwork/std/servers/redis";
    * import { RedisClient } from "@groundwork/std/cache/redis_client";
    * import { assertEquals } from "@std/assert";
    *
@@ -155,7 +155,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
    *
    * @example A time limit
    * ```ts
-   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisServer } from "@groundwork/std/servers/redis";
    * import { RedisClient } from "@groundwork/std/cache/redis_client";
    * import { assertEquals } from "@std/assert";
    *
@@ -196,7 +196,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
    *
    * @example Moving money
    * ```ts
-   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisServer } from "@groundwork/std/servers/redis";
    * import { RedisClient } from "@groundwork/std/cache/redis_client";
    * import { assertEquals } from "@std/assert";
    *
@@ -247,7 +247,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
    *
    * @example Reads that need no server
    * ```ts
-   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisServer } from "@groundwork/std/servers/redis";
    * import { RedisClient } from "@groundwork/std/cache/redis_client";
    * import { assertEquals } from "@std/assert";
    *

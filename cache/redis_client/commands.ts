@@ -530,7 +530,7 @@ const NO_OPTIONS: RedisCommandOptions = {};
  *
  * @example Values of every type
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  * import { assertEquals } from "@std/assert";
  *

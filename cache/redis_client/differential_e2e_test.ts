@@ -12,7 +12,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { ADVICE } from "../redis/_test_cases.ts";
+import { ADVICE } from "../../servers/redis/_test_cases.ts";
 import { RedisClient, type RedisReply, RedisReplyError } from "./mod.ts";
 import { HAS_REDIS, startOwn, startReal, WITHOUT_REDIS } from "./servers_test.ts";
 

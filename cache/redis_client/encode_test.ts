@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { RequestParser } from "../redis/mod.ts";
+import { RequestParser } from "../../servers/redis/mod.ts";
 import { RequestBatch, type Words } from "./_encode.ts";
 
 /** What a server reads from the batch, one character a byte. */

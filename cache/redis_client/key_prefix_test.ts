@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { RedisServer } from "../redis/mod.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import { withKeyPrefix } from "./_key_prefix.ts";
 import { RedisClient } from "./client.ts";
 import { RedisCluster } from "./cluster.ts";

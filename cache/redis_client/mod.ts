@@ -9,7 +9,7 @@
  * @example
  * ```ts
  * import { assertEquals } from "@std/assert";
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  *
  * await using server = await RedisServer.start({ port: 0 });

@@ -29,7 +29,7 @@ export interface RedisScript<T = RedisReply> {
  *
  * @example A lock that only its owner can release
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { defineScript, RedisClient } from "@groundwork/std/cache/redis_client";
  * import { assertEquals } from "@std/assert";
  *

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { RedisServer } from "../redis/mod.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import { defineScript, RedisClient, RedisCluster, RedisUsageError } from "./mod.ts";
 import { ScriptedServer, startOwn } from "./servers_test.ts";
 

@@ -2,7 +2,7 @@
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { setting } from "../../_internal/testing/settings.ts";
-import { RedisServer, type RedisServerOptions, RequestParser } from "../redis/mod.ts";
+import { RedisServer, type RedisServerOptions, RequestParser } from "../../servers/redis/mod.ts";
 
 /** A server that a test started. */
 export interface TestServer extends AsyncDisposable {

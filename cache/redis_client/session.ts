@@ -56,7 +56,7 @@ export let createSession: (
  *
  * @example A transaction that depends on what was read
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  * import { assertEquals } from "@std/assert";
  *

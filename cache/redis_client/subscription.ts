@@ -37,7 +37,7 @@ export let createSubscription: <S extends RedisString>(queue: MessageQueue) => R
  *
  * @example Channels by a pattern
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  * import { assertEquals } from "@std/assert";
  *

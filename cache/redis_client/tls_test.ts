@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { RedisServer } from "../redis/mod.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient, RedisConnectionError, type RedisTlsOptions, RedisUsageError } from "./mod.ts";
 
 async function ping(server: RedisServer, tls: RedisTlsOptions): Promise<string> {

@@ -6,8 +6,8 @@ import { startRelay } from "../../_internal/testing/relay.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { LruCache, TieredCache } from "../mod.ts";
-import { ask, idOf, tell } from "../redis/cluster/_test_cluster.ts";
-import { RedisServer } from "../redis/mod.ts";
+import { ask, idOf, tell } from "../../servers/redis/cluster/_test_cluster.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient, RedisCluster } from "../redis_client/mod.ts";
 
 const over = (store, options) => new TieredCache(new LruCache({ maxEntries: 9 }), store, options);

@@ -12,7 +12,7 @@ import {
   type ServerData,
   type ServerSpec,
 } from "../host/container_spec.ts";
-import { Container, type Reading } from "../images/container.ts";
+import { Container, type Reading } from "../image_settings/container.ts";
 import { describeCopiedData, type FindNeighbour, serverSpecOf, storageIn } from "./image_server.ts";
 import { isZooKeeper, type KnownImage, referenceOf } from "./images.ts";
 import type { Planned, Server } from "./planned.ts";
@@ -54,8 +54,8 @@ interface Node extends NamedNode {
 }
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
-const FIND_UNSUPPORTED = new URL("../exec/find_unsupported.ts", import.meta.url);
-const DRY_RUN = new URL("../exec/dry_run.ts", import.meta.url);
+const FIND_UNSUPPORTED = new URL("../programs/find_unsupported.ts", import.meta.url);
+const DRY_RUN = new URL("../programs/dry_run.ts", import.meta.url);
 
 /** These have a shell, and no entry point of their own. */
 const PLAIN_IMAGE = /^(?:alpine|busybox|bash|debian|ubuntu)$/;
@@ -163,7 +163,9 @@ export class Planner {
     reason: string,
     commands: (readonly string[])[],
   ): Promise<string> {
-    const { describeCreations }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    const { describeCreations }: typeof import("../programs/dry_run.ts") = await import(
+      DRY_RUN.href
+    );
     const creations = commands.length > 0 &&
       await describeCreations(commands, this.#containerOf(service).filesystem());
     return `The set-up in ${service.name} cannot run here (${reason}), so ${
@@ -320,7 +322,7 @@ export class Planner {
   }
 
   async #getsBuckets(service: Service, { hooks = [] }: Reading): Promise<boolean> {
-    const { createsBuckets }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    const { createsBuckets }: typeof import("../programs/dry_run.ts") = await import(DRY_RUN.href);
     for (const { command } of hooks) {
       if (await createsBuckets(command, this.#containerOf(service).filesystem())) return true;
     }
@@ -510,7 +512,7 @@ export class Planner {
       return { reasonToSkip: reason, obstacle: reason, isForeign: true, missing };
     }
 
-    const { findUnsupported }: typeof import("../exec/find_unsupported.ts") = await import(
+    const { findUnsupported }: typeof import("../programs/find_unsupported.ts") = await import(
       FIND_UNSUPPORTED.href
     );
     const problem = findUnsupported(command, container.filesystem(), { isSetUp: true });

@@ -1,7 +1,7 @@
 /** A copy into or out of a server's data path works, or fails by name. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync, readFileSync } from "node:fs";
-import { RedisServer } from "../../cache/redis/mod.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";

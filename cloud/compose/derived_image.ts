@@ -18,8 +18,8 @@ import {
   variablesOf,
   wordsOf,
 } from "../container/images/internal.ts";
-import { enablesKnownPlugins } from "../exec/broker/plugins.ts";
-import { MC_DOWNLOAD } from "../exec/names.ts";
+import { enablesKnownPlugins } from "../programs/broker/plugins.ts";
+import { MC_DOWNLOAD } from "../programs/names.ts";
 import { IMAGE_FOLDERS } from "../host/surroundings.ts";
 import { BuildContext } from "./_build_context.ts";
 import type { ImageFile, KnownImage, KnownImages } from "./images.ts";

@@ -9,8 +9,8 @@ import {
 } from "../host/container_spec.ts";
 import { NOT_DATA } from "../host/data_copies.ts";
 import { LOCAL_NAMES } from "../host/surroundings.ts";
-import type { Container, Link, Reading } from "../images/container.ts";
-import { contains } from "../images/mounts.ts";
+import type { Container, Link, Reading } from "../image_settings/container.ts";
+import { contains } from "../image_settings/mounts.ts";
 import { portsOf } from "../stack/defined_service.ts";
 import type { ImageFamily, KnownImage } from "./images.ts";
 import type { Service } from "./service.ts";

@@ -2,7 +2,7 @@
 import { splitImageName } from "../../_internal/image_name.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import type { RunConfig } from "../container/images/internal.ts";
-import type { Image, Reference } from "../images/container.ts";
+import type { Image, Reference } from "../image_settings/container.ts";
 import { CATALOG } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import type { TreatAs } from "./treat_as.ts";

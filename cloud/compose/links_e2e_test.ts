@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
-import { KafkaClient } from "../../rpc/broker/client/mod.ts";
+import { KafkaClient } from "../../servers/broker/client/mod.ts";
 import { projectWith, urlsIn } from "./_test_project.ts";
 
 ifAllowed.test("`up` has a replica follow its primary, and Sentinels replace a primary that stops", async () => {

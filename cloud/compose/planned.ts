@@ -3,7 +3,7 @@ import type { ContainerSpec, ServerSpec } from "../host/container_spec.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import type { Service } from "./service.ts";
 
-/** A service that runs here. Unless it is a server, it sets something up and ends, with programs that `cloud/exec` has. */
+/** A service that runs here. Unless it is a server, it sets something up and ends, with programs that `cloud/programs` has. */
 export interface Planned {
   readonly name: string;
   readonly service: Service;

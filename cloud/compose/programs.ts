@@ -1,4 +1,4 @@
-/** `exec` and `run`: a program of `cloud/exec` runs in this process, and sees what a container would. */
+/** `exec` and `run`: a program of `cloud/programs` runs in this process, and sees what a container would. */
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
@@ -6,14 +6,14 @@ import type { Given } from "../../_internal/cli/commands.ts";
 import { defined } from "../../_internal/defined.ts";
 import type { Field } from "../compose_file/field.ts";
 import { readCommand, readEnvironment } from "../compose_file/values.ts";
-import { execute } from "../exec/execute.ts";
-import { standardStreams } from "../exec/standard_streams.ts";
+import { execute } from "../programs/execute.ts";
+import { standardStreams } from "../programs/standard_streams.ts";
 import type { ContainerSpec } from "../host/container_spec.ts";
 import { DataStore } from "../host/data_store.ts";
 import { adviseLastingHost } from "../host/port_holders.ts";
 import { runningProjects } from "../host/project_index.ts";
 import { guestOf, type Surroundings } from "../host/surroundings.ts";
-import { contains } from "../images/mounts.ts";
+import { contains } from "../image_settings/mounts.ts";
 import { readServices } from "./compose_service.ts";
 import { type KnownImage, ownVariablesOf } from "./images.ts";
 import { type EXEC_OPTIONS, readVariables } from "./options.ts";

@@ -4,8 +4,8 @@ import type { Field } from "../compose_file/field.ts";
 import type { Files } from "../compose_file/files.ts";
 import { type Dependency, entrypointWords, type PortMapping } from "../compose_file/values.ts";
 import type { ContainerSpec, ServerData } from "../host/container_spec.ts";
-import type { ContainerInput, Mounted, Variable } from "../images/container_input.ts";
-import { contains } from "../images/mounts.ts";
+import type { ContainerInput, Mounted, Variable } from "../image_settings/container_input.ts";
+import { contains } from "../image_settings/mounts.ts";
 import type { BuildRequest } from "./derived_image.ts";
 import {
   type KnownImage,

@@ -4,13 +4,13 @@ import type { Field } from "../compose_file/field.ts";
 import { type Files, isInside } from "../compose_file/files.ts";
 import { type Project, servicesOf, withBases } from "../compose_file/project.ts";
 import { declared, hostPath, type Mount, readLabels, readMount } from "../compose_file/values.ts";
-import type { Mounted } from "../images/container_input.ts";
+import type { Mounted } from "../image_settings/container_input.ts";
 import {
   type Mount as HostMount,
   type Storage,
   type VolumeMount,
   volumesAmong,
-} from "../images/mounts.ts";
+} from "../image_settings/mounts.ts";
 
 /** The longest chain of `volumes_from`. */
 const MAX_DEPTH = 16;

@@ -1,5 +1,5 @@
 /**
- * The simple commands of a shell script. Unlike the parser of `cloud/exec`, it accepts any text,
+ * The simple commands of a shell script. Unlike the parser of `cloud/programs`, it accepts any text,
  * since these scripts are only compared and quoted, and never run.
  */
 

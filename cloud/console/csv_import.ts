@@ -14,7 +14,7 @@ import { type DatabaseView, quoteName, type Rows, type Structure } from "./datab
 import { cellOf, tableTemplate } from "./grid.ts";
 
 /** SQLite's page needs the engine only for this, so it is not loaded with this file. */
-const ENGINE = new URL("../../orm/engine/mod.ts", import.meta.url);
+const ENGINE = new URL("../../servers/postgres/mod.ts", import.meta.url);
 const PREVIEW_ROWS = 10;
 const BATCH_ROWS = 500;
 const REFUSED_FOR_SQLITE = new RegExp(`^value for domain .*"${HELD_CHECK}"`);
@@ -79,7 +79,7 @@ async function openCsv(
   const filename = join(folder, "upload.csv");
   writeFileSync(filename, upload.bytes);
   const notes: string[] = [];
-  const { Engine }: typeof import("../../orm/engine/mod.ts") = await import(ENGINE.href);
+  const { Engine }: typeof import("../../servers/postgres/mod.ts") = await import(ENGINE.href);
   const engine = parts.use(await Engine.open(undefined, { readableFolders: [folder] }));
   const session = parts.use(engine.session({
     onNotice: ({ message, fields }) => notes.push(inWords(`${message}. ${fields.hint ?? ""}`)),

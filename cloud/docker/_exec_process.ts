@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { ApiProcess, ExecConfig, Sink } from "../container/api/internal.ts";
-import type { Guest } from "../exec/guest.ts";
+import type { Guest } from "../programs/guest.ts";
 import { loadPrograms } from "../host/programs.ts";
 import { Input } from "./_input.ts";
 import { STDERR, STDOUT } from "./_log.ts";

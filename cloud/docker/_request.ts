@@ -11,8 +11,8 @@ import {
   splitPair,
 } from "../container/api/internal.ts";
 import type { ContainerSpec, PublishedPort, Storage } from "../host/container_spec.ts";
-import { Container } from "../images/container.ts";
-import type { ContainerInput, Mounted, Place } from "../images/container_input.ts";
+import { Container } from "../image_settings/container.ts";
+import type { ContainerInput, Mounted, Place } from "../image_settings/container_input.ts";
 import { argumentsAfterWait } from "./_late_file.ts";
 
 /**

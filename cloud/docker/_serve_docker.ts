@@ -16,7 +16,7 @@ export interface DockerAddress {
 }
 
 /** A URL, so that a daemon without installed programs loads none of it. */
-const FOR_DOCKER = new URL("../real/for_docker.ts", import.meta.url);
+const FOR_DOCKER = new URL("../installed/for_docker.ts", import.meta.url);
 
 /**
  * Starts a daemon in this process. Its socket, programs and data are in a private folder, which the caller deletes.

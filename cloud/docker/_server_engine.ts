@@ -24,7 +24,7 @@ import {
 } from "../container/api/internal.ts";
 import type { Host } from "../host/host.ts";
 import type { ContainerAction, HostedContainer, Workload } from "../host/hosted_container.ts";
-import { contains } from "../images/mounts.ts";
+import { contains } from "../image_settings/mounts.ts";
 import { configOf, copyFiles } from "./_image_config.ts";
 import { type Contents, Images } from "./_images.ts";
 import { endpointIn, Networks } from "./_networks.ts";

@@ -5,12 +5,12 @@
  *
  * @module
  */
-import { RedisServer } from "../../cache/redis/mod.ts";
+import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
-import { Engine, EngineServer } from "../../orm/engine/mod.ts";
+import { Engine, EngineServer } from "../../servers/postgres/mod.ts";
 import { DatabaseError, integer, open, table } from "../../orm/mod.ts";
-import { EtcdClient } from "../../raft/etcd/client.ts";
-import { EtcdServer } from "../../raft/etcd/server.ts";
+import { EtcdClient } from "../../servers/etcd/client.ts";
+import { EtcdServer } from "../../servers/etcd/server.ts";
 import { RpcClient, RpcServer } from "../../rpc/mod.ts";
 import {
   App,

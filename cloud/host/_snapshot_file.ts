@@ -12,7 +12,7 @@ import { basename, dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import type { Guest } from "../exec/guest.ts";
+import type { Guest } from "../programs/guest.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { deleteExempt, discard } from "../stack/deletion_gate.ts";
 import { moveTree, removeTree, syncTree } from "../stack/move_tree.ts";

@@ -1,7 +1,7 @@
 /** The description of a container that a host runs. It is JSON, since it is sent to hosts and kept. */
-import type { ServerScript } from "../images/container.ts";
-import type { Mount, Storage, VolumeMount } from "../images/mounts.ts";
-import type { Installed } from "../runtime/installed.ts";
+import type { ServerScript } from "../image_settings/container.ts";
+import type { Mount, Storage, VolumeMount } from "../image_settings/mounts.ts";
+import type { Installed } from "../drivers/installed.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 
 export type { Mount, Storage, VolumeMount };
@@ -124,7 +124,7 @@ export interface ComposeOrigin {
   readonly position: number;
 }
 
-/** A container. It runs a server, or else a command of `cloud/exec`. */
+/** A container. It runs a server, or else a command of `cloud/programs`. */
 export interface ContainerSpec {
   /** Its name, unique in a host. */
   readonly name: string;

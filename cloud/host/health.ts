@@ -1,6 +1,6 @@
 /** Runs a container's health check. */
 import { HealthMonitor, type Probe } from "../../_internal/health_monitor.ts";
-import type { Guest } from "../exec/guest.ts";
+import type { Guest } from "../programs/guest.ts";
 import type { Healthcheck } from "./container_spec.ts";
 import { loadPrograms } from "./programs.ts";
 import type { SetUp } from "./set_up.ts";

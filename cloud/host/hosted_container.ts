@@ -7,7 +7,7 @@ import { PortGate } from "../../_internal/net/port_gate.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { preciseNow } from "../../_internal/time.ts";
-import type { Guest } from "../exec/guest.ts";
+import type { Guest } from "../programs/guest.ts";
 import type { Removal } from "../stack/deletion_gate.ts";
 import { forward, type Serve } from "../stack/forwarder.ts";
 import { ContainerLog } from "./container_log.ts";

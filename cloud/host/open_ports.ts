@@ -1,5 +1,5 @@
 /** The ports on which a stack listens. Its parts open many, so the system is asked for the list. */
-import { listOwnSockets } from "../runtime/socket_owners.ts";
+import { listOwnSockets } from "../drivers/socket_owners.ts";
 import { OWN_BUILD } from "../stack/other_build.ts";
 import { ask, findRunning } from "../stack/running.ts";
 

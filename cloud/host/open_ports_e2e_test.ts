@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { projectWith } from "../compose/_test_project.ts";
-import { testInNamespaces } from "../real/_test_namespaces.ts";
+import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { run, StartedStack } from "../stack/_test_cli.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { askLsof } from "./open_ports.ts";

@@ -1,9 +1,9 @@
-/** The programs of `cloud/exec`, which are loaded when the first of them runs. */
+/** The programs of `cloud/programs`, which are loaded when the first of them runs. */
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
-const EXECUTE = new URL("../exec/execute.ts", import.meta.url);
+const EXECUTE = new URL("../programs/execute.ts", import.meta.url);
 
 /** Loads the module that runs commands. */
-export function loadPrograms(): Promise<typeof import("../exec/execute.ts")> {
+export function loadPrograms(): Promise<typeof import("../programs/execute.ts")> {
   return import(EXECUTE.href);
 }

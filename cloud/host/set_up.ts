@@ -4,16 +4,16 @@ import { dirname } from "node:path";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { deadline, systemClock, timeoutSignal } from "../../_internal/time.ts";
-import type { Endpoint, Guest } from "../exec/guest.ts";
-import type { SetUpScript } from "../exec/set_up_script.ts";
-import type { HookState, ServerScript } from "../images/container.ts";
+import type { Endpoint, Guest } from "../programs/guest.ts";
+import type { SetUpScript } from "../programs/set_up_script.ts";
+import type { HookState, ServerScript } from "../image_settings/container.ts";
 import type { ContainerLog } from "./container_log.ts";
 import type { ContainerSpec } from "./container_spec.ts";
 import type { Surroundings } from "./surroundings.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
-const SET_UP_SCRIPT = new URL("../exec/set_up_script.ts", import.meta.url);
-const DRY_RUN = new URL("../exec/dry_run.ts", import.meta.url);
+const SET_UP_SCRIPT = new URL("../programs/set_up_script.ts", import.meta.url);
+const DRY_RUN = new URL("../programs/dry_run.ts", import.meta.url);
 
 /** How long a start waits for a set-up. */
 export interface Patience {
@@ -91,7 +91,7 @@ export function scriptsOf(
 export async function describeMarkers(spec: ContainerSpec, guest: Guest): Promise<string[]> {
   const sentences: string[] = [];
   for (const { command } of scriptsOf(spec) ?? []) {
-    const { findMarkers }: typeof import("../exec/dry_run.ts") = await import(DRY_RUN.href);
+    const { findMarkers }: typeof import("../programs/dry_run.ts") = await import(DRY_RUN.href);
     for (const { path, creations } of await findMarkers(command, guest)) {
       sentences.push(
         `The set-up in ${spec.service} skips steps while ${path} exists, so ${creations} may be missing. ` +
@@ -220,7 +220,7 @@ export class SetUp {
   }
 
   async #run(source: ServerScript, signal: AbortSignal, onIdle: () => void): Promise<number> {
-    const { SetUpScript }: typeof import("../exec/set_up_script.ts") = await import(
+    const { SetUpScript }: typeof import("../programs/set_up_script.ts") = await import(
       SET_UP_SCRIPT.href
     );
     const { log } = this.#container;

@@ -1,7 +1,7 @@
 /** The things that a program in a container can reach, as JSON, so that the program can run in any process. */
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
-import type { Endpoint, Guest } from "../exec/guest.ts";
+import type { Endpoint, Guest } from "../programs/guest.ts";
 import { OWN_FOLDER } from "./bind_places.ts";
 import { type ContainerSpec, HOSTNAME, type Mount, type PublishedPort } from "./container_spec.ts";
 import type { DataPath } from "./data_copies.ts";

@@ -1,4 +1,4 @@
-import { listSockets } from "../runtime/socket_owners.ts";
+import { listSockets } from "../drivers/socket_owners.ts";
 import { probePort } from "./probe_port.ts";
 
 /** Returns the ports on which a program listens. Linux says so without a probe, which takes a port for a moment. */

@@ -1,7 +1,7 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { preciseNow } from "../../_internal/time.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
-import { type Descriptor, send } from "../runtime/control.ts";
+import { type Descriptor, send } from "../drivers/control.ts";
 import type { DataAnswer, DataRequest } from "./preload/run_folder.ts";
 import { nameOf, type WorkerForks } from "./worker_forks.ts";
 

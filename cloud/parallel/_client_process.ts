@@ -1,7 +1,7 @@
 /** Finds the worker behind a connection that has no preload, through Linux's `/proc`. */
 import { basename } from "node:path";
-import { SERVER_PORT_VARIABLE } from "../runtime/installed.ts";
-import { findHolder, listSockets, readProc } from "../runtime/socket_owners.ts";
+import { SERVER_PORT_VARIABLE } from "../drivers/installed.ts";
+import { findHolder, listSockets, readProc } from "../drivers/socket_owners.ts";
 import { WORKER_VARIABLE } from "./preload/variables.ts";
 
 /** The process at the other end of a connection. */

@@ -1,7 +1,7 @@
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
 import type { Detour } from "./preload/detours.ts";
 import { PIPES_VARIABLE, VARIABLES_FILE } from "./preload/variables.ts";

@@ -3,7 +3,7 @@ import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../_internal/time.ts";
 import { listInvocations, readManifest } from "../compose/package_scripts.ts";
-import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { lightenOptimizer } from "./_lighter_optimizer.ts";
 import { Preload } from "./_preload.ts";
 import { readUnfinished } from "./preload/progress.ts";

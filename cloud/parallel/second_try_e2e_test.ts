@@ -9,7 +9,7 @@ import {
 } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { PROGRAMS } from "../real/_test_programs.ts";
+import { PROGRAMS } from "../installed/_test_programs.ts";
 import { globalSetup } from "../testing/global_setup.ts";
 import { packageOf } from "./_test_leaks.ts";
 import { runProject } from "./_test_project.ts";

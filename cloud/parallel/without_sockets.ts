@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
 import { PIPES_VARIABLE } from "./preload/variables.ts";
 

@@ -3,7 +3,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
-import { tellRun } from "../runtime/refusals.ts";
+import { tellRun } from "../drivers/refusals.ts";
 import type { OriginalVersions } from "./_original_versions.ts";
 import type { RunFolder } from "./preload/run_folder.ts";
 import { SpareForks } from "./_spare_forks.ts";

@@ -1,5 +1,5 @@
 import { authorityOf } from "../../_internal/net/address.ts";
-import type { EtcdClient, Lease, Step } from "../../raft/etcd/client.ts";
+import type { EtcdClient, Lease, Step } from "../../servers/etcd/client.ts";
 import type { Route } from "./contract.ts";
 
 const MAX_STEPS = 100;

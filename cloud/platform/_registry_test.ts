@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import type { EtcdClient } from "../../raft/etcd/client.ts";
+import type { EtcdClient } from "../../servers/etcd/client.ts";
 import { Registry } from "./_registry.ts";
 import type { Endpoint, Route } from "./contract.ts";
 

@@ -1,7 +1,7 @@
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { WaitList } from "../../_internal/sync/wait_list.ts";
 import { immediate, sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
-import type { Comparison, EtcdClient, KeyValue, Step } from "../../raft/etcd/client.ts";
+import type { Comparison, EtcdClient, KeyValue, Step } from "../../servers/etcd/client.ts";
 import type { Member } from "./contract.ts";
 import { type Action, type Change, put, State, STATE_FORMAT } from "./control/state.ts";
 import { PlatformError } from "./platform_error.ts";

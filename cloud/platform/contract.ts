@@ -2,7 +2,7 @@
  * How the parts of a node see each other: `cluster/` provides a {@linkcode Member}, `host/` a {@linkcode Host} and
  * `mesh/` a {@linkcode Mesh}. None of them reads the cluster's state: the node tells them what to do.
  */
-import type { EtcdClient } from "../../raft/etcd/client.ts";
+import type { EtcdClient } from "../../servers/etcd/client.ts";
 import type { Artifact, Networks, PublishedPort, ReleaseSettings, Secret, Source } from "./spec.ts";
 
 export type Driver = "process" | "container";

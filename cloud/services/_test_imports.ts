@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { Engine } from "../../orm/engine/mod.ts";
+import { Engine } from "../../servers/postgres/mod.ts";
 import { sqlite } from "../../orm/mod.ts";
 import { importOrPreview } from "../console/csv_import.ts";
 import { tableSource } from "../console/database_view.ts";

@@ -1,9 +1,9 @@
 // @ts-nocheck: tests need no type annotations
 /** Takes a browser through every view of the console: empty, with data, and after an error. */
 import { formatCommit, formatTree, Repository } from "../../git/mod.ts";
-import { RICH_MESSAGE, sendMail } from "../../kv/mail/_test_client.ts";
-import { AmqpClient } from "../../rpc/broker/_test_internal.ts";
-import { KafkaClient } from "../../rpc/broker/client/mod.ts";
+import { RICH_MESSAGE, sendMail } from "../../servers/mail/_test_client.ts";
+import { AmqpClient } from "../../servers/broker/_test_internal.ts";
+import { KafkaClient } from "../../servers/broker/client/mod.ts";
 
 const hex = (text) => new TextEncoder().encode(text).toHex();
 const LONG_KEY = "long:".repeat(30);

@@ -3,8 +3,8 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeText } from "../../_internal/text_file.ts";
-import { AmqpClient } from "../../rpc/broker/_test_internal.ts";
-import { KafkaClient } from "../../rpc/broker/client/mod.ts";
+import { AmqpClient } from "../../servers/broker/_test_internal.ts";
+import { KafkaClient } from "../../servers/broker/client/mod.ts";
 import { loadServices, type ServiceSettings } from "./load_services.ts";
 import { Stack } from "../stack/stack.ts";
 import {

@@ -6,7 +6,7 @@
  *
  * - `definition.ts`. Every command and every test run loads all of these, also on Node.js, so one imports
  *   only types and does not use `Deno`.
- * - `driver.ts`, which opens the server for every command and helper; see `cloud/runtime/driver.ts`.
+ * - `driver.ts`, which opens the server for every command and helper; see `cloud/drivers/driver.ts`.
  * - `page.ts`, its page in the console.
  * - `service.ts`, the function that joins the two for a stack. One that tests cannot start has no driver,
  *   and is all here.

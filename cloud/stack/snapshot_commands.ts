@@ -3,7 +3,7 @@ import { format as formatBytes } from "@std/fmt/bytes";
 import { printable } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
-import type { TableChange } from "../../orm/engine/internal.ts";
+import type { TableChange } from "../../servers/postgres/internal.ts";
 import { refuseEarlierBuild } from "./other_build.ts";
 import { shellWord } from "./program.ts";
 import { ask, findRunning } from "./running.ts";

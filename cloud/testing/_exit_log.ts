@@ -1,9 +1,9 @@
-/** The command's side of `cloud/runtime/server_exits.ts`. */
+/** The command's side of `cloud/drivers/server_exits.ts`. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { removeAfterKill } from "../runtime/remove_after_kill.ts";
-import { EXITS_VARIABLE } from "../runtime/server_exits.ts";
+import { removeAfterKill } from "../drivers/remove_after_kill.ts";
+import { EXITS_VARIABLE } from "../drivers/server_exits.ts";
 import { override } from "./projects.ts";
 
 /** Collects the reports of servers that end by themselves, and prints them when it is disposed of. */

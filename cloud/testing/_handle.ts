@@ -1,8 +1,8 @@
 import { checkOptions, checkValue, type CustomRule } from "../../_internal/options.ts";
-import { type Descriptor, HOSTNAME, send } from "../runtime/control.ts";
+import { type Descriptor, HOSTNAME, send } from "../drivers/control.ts";
 import { readTime } from "./_read_time.ts";
 import type { RestartOptions, TestService } from "./test_service.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 
 /** A thousand years, which keeps every server's time within what it can store. */
 const MAX_DURATION_MS = 1_000 * 365 * 86_400_000;

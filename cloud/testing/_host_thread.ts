@@ -8,11 +8,11 @@ import type { TestServer } from "../compose/for_tests.ts";
 import type { ContainerSpec } from "../host/container_spec.ts";
 import type { RunSettings } from "../parallel/preload/run_folder.ts";
 import { Channel } from "../stack/thread/channel.ts";
-import type { Response } from "../runtime/control.ts";
+import type { Response } from "../drivers/control.ts";
 import type { Descriptors } from "./shared.ts";
 import { type SharedServices, startShared } from "./_shared_host.ts";
 import { testableNamed } from "./start.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 import type { Wanted } from "./_wanted.ts";
 
 /** A server to start, without what cannot be copied to a thread. */

@@ -1,11 +1,11 @@
 /** `run --real` and `globalSetup({ real })`: installed programs in place of our PostgreSQL and Redis. */
-import { installedDriverOf } from "../real/drivers.ts";
-import { REAL_VARIABLE, wantsInstalled } from "../runtime/installed.ts";
+import { installedDriverOf } from "../installed/drivers.ts";
+import { REAL_VARIABLE, wantsInstalled } from "../drivers/installed.ts";
 import { override } from "./projects.ts";
 import { specOfWanted, type Wanted } from "./_wanted.ts";
 
 /** A URL, so that a run on our own servers looks for no program. */
-const INSTALLATION = new URL("../real/installation.ts", import.meta.url);
+const INSTALLATION = new URL("../installed/installation.ts", import.meta.url);
 
 /** Sets the variable that asks for installed programs, and returns the function that takes that back. */
 export function askForInstalled(versions: true | "any"): () => void {
@@ -36,7 +36,7 @@ export async function chooseInstalled(
 ): Promise<readonly Wanted[]> {
   if (!wantsInstalled()) return wanted;
 
-  const { chooseProgram }: typeof import("../real/installation.ts") = await import(
+  const { chooseProgram }: typeof import("../installed/installation.ts") = await import(
     INSTALLATION.href
   );
   const choices = wanted.map((one) => isReplaceable(one) && chooseProgram(specOfWanted(one)));

@@ -1,5 +1,5 @@
 /** The flags that create a database or a role which the tests expect, or give a server their password. */
-import type { Login, ServerNote } from "../runtime/refusals.ts";
+import type { Login, ServerNote } from "../drivers/refusals.ts";
 import {
   isNamed,
   loginOf,

@@ -1,8 +1,8 @@
 /** The detours and warnings for the known ports that the run's servers do not have. */
 import type { DetourTable } from "../parallel/detour_table.ts";
 import type { Detour } from "../parallel/preload/detours.ts";
-import { ALLOWED_PORTS_VARIABLE } from "../runtime/allowed_ports.ts";
-import { findListener, readProc } from "../runtime/socket_owners.ts";
+import { ALLOWED_PORTS_VARIABLE } from "../drivers/allowed_ports.ts";
+import { findListener, readProc } from "../drivers/socket_owners.ts";
 import { type KnownPort, nameOf } from "./_known_ports.ts";
 import type { Descriptors } from "./shared.ts";
 

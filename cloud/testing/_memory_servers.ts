@@ -5,7 +5,7 @@ import type { Servers } from "../host/host.ts";
 import type { HostedContainer, Run } from "../host/hosted_container.ts";
 import { readyLinesOf } from "../host/ready_lines.ts";
 import { secondPortOf } from "../host/second_port.ts";
-import { type Descriptor, send } from "../runtime/control.ts";
+import { type Descriptor, send } from "../drivers/control.ts";
 import { Handle } from "./_handle.ts";
 import { startService, testableNamed } from "./start.ts";
 

@@ -8,7 +8,7 @@ import type { RunSettings } from "../parallel/preload/run_folder.ts";
 import type { Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
 import { Channel } from "../stack/thread/channel.ts";
-import { unwrap } from "../runtime/control.ts";
+import { unwrap } from "../drivers/control.ts";
 import type { HostThread, PortableWanted, RunnerThread } from "./_host_thread.ts";
 import { hadKnownCause } from "./_refusal_log.ts";
 import type { SharedServices } from "./_shared_host.ts";

@@ -25,8 +25,8 @@ import { listProjectFiles } from "./_project_files.ts";
 import { findRisk, findUnled, hasRestrictedScript, listReplaceable } from "./_step_risks.ts";
 import { listSteps, type Step } from "./_steps.ts";
 import { readShared } from "./shared.ts";
-import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../runtime/allowed_ports.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../drivers/allowed_ports.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 import { portsOf, specOfWanted, type Wanted } from "./_wanted.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.

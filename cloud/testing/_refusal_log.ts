@@ -1,10 +1,10 @@
-/** The command's side of `cloud/runtime/refusals.ts`, which answers "is it my code or groundwork?". */
+/** The command's side of `cloud/drivers/refusals.ts`, which answers "is it my code or groundwork?". */
 import { readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { tryParseJson } from "../../_internal/is_json.ts";
-import { REFUSALS_VARIABLE, type ServerNote } from "../runtime/refusals.ts";
-import { removeAfterKill } from "../runtime/remove_after_kill.ts";
+import { REFUSALS_VARIABLE, type ServerNote } from "../drivers/refusals.ts";
+import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { advisePasswords, hasFailedLogin } from "./_login_advice.ts";
 import { override } from "./projects.ts";
 import type { Wanted } from "./_wanted.ts";

@@ -4,10 +4,10 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { serve } from "../../web/server/mod.ts";
-import { type Descriptor, HOSTNAME, send } from "../runtime/control.ts";
+import { type Descriptor, HOSTNAME, send } from "../drivers/control.ts";
 import { Handle } from "./_handle.ts";
 import { readTime } from "./_read_time.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 
 const MAX_BODY_BYTES = 256;
 

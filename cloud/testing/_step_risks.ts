@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
 import { readManifest, SHELL } from "../compose/package_scripts.ts";
-import { DATABASE_CLIENTS } from "../exec/names.ts";
+import { DATABASE_CLIENTS } from "../programs/names.ts";
 import { mentionsPermission } from "../parallel/preload/variables.ts";
 import type { KnownPort } from "./_known_ports.ts";
 import { withoutUnusedRules } from "./_makefile.ts";

@@ -11,7 +11,7 @@ import { actualPortOf, type ServerPorts } from "../compose/declared_ports.ts";
 import type { TestPlan } from "../compose/for_tests.ts";
 import { PROJECT_OPTIONS, readProjectOptions } from "../compose/options.ts";
 import { exportTreatAs, TREAT_AS_OPTION } from "../compose/treat_as.ts";
-import { addClientsToPath } from "../clients/clients_in_path.ts";
+import { addClientsToPath } from "../path_programs/clients_in_path.ts";
 import { overridingNames } from "../host/variables.ts";
 import type { ParallelOptions, ParallelRun } from "../parallel/parallel_run.ts";
 import type { RunEvent } from "../parallel/preload/run_folder.ts";
@@ -31,10 +31,10 @@ import {
   runLineOf,
 } from "./_advice.ts";
 import { isInterruption, runChild } from "./_child.ts";
-import type { Descriptor } from "../runtime/control.ts";
-import { REAL_PATH_VARIABLE, wantsInstalled } from "../runtime/installed.ts";
-import { waitForGuard } from "../runtime/remove_after_kill.ts";
-import { SERVER_LOG_VARIABLE } from "../runtime/server_log.ts";
+import type { Descriptor } from "../drivers/control.ts";
+import { REAL_PATH_VARIABLE, wantsInstalled } from "../drivers/installed.ts";
+import { waitForGuard } from "../drivers/remove_after_kill.ts";
+import { SERVER_LOG_VARIABLE } from "../drivers/server_log.ts";
 import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";

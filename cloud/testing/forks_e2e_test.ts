@@ -4,7 +4,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
-import { EtcdClient } from "../../raft/etcd/client.ts";
+import { EtcdClient } from "../../servers/etcd/client.ts";
 import { openFolderHost } from "../host/folder_servers.ts";
 import { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";

@@ -8,7 +8,7 @@ import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { useDocker } from "./_docker.ts";
 import { Handle } from "./_handle.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
-import { waitForGuard } from "../runtime/remove_after_kill.ts";
+import { waitForGuard } from "../drivers/remove_after_kill.ts";
 import { explainAtExit } from "./_refusal_log.ts";
 import { guardPorts } from "./_real_servers.ts";
 import { SetUpDetours } from "./_setup_detours.ts";

@@ -11,7 +11,7 @@ import { until } from "../../_internal/testing/until.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { runProject, twoFiles } from "../parallel/_test_project.ts";
-import { needing, PROGRAMS } from "../real/_test_programs.ts";
+import { needing, PROGRAMS } from "../installed/_test_programs.ts";
 import { commandLine } from "../stack/_test_cli.ts";
 import { globalSetup, sharedService } from "./global_setup.ts";
 import { folderWith } from "./_test_folder.ts";

@@ -15,7 +15,7 @@ import { isInstalled } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { runProject, twoFiles } from "../parallel/_test_project.ts";
-import { needing } from "../real/_test_programs.ts";
+import { needing } from "../installed/_test_programs.ts";
 import { commandLine, run } from "../stack/_test_cli.ts";
 import { folderWith } from "./_test_folder.ts";
 

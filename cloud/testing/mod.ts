@@ -56,7 +56,7 @@ export {
   startS3,
 } from "./start.ts";
 export type { RestartOptions, ServiceAlias, ServiceName, TestService } from "./test_service.ts";
-export { TestServiceError, type TestServiceErrorCode } from "../runtime/test_service_error.ts";
+export { TestServiceError, type TestServiceErrorCode } from "../drivers/test_service_error.ts";
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";

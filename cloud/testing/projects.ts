@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { overridingNames } from "../host/variables.ts";
 import { PROJECT_VARIABLE } from "../parallel/preload/variables.ts";
 import { type Descriptors, envOf, readShared, variablesOf } from "./shared.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;

@@ -3,8 +3,8 @@ import { currentDetours } from "../parallel/preload/current_detours.ts";
 import { currentRun } from "../parallel/preload/current_run.ts";
 import { PROJECT_VARIABLE, SERVICES_VARIABLE } from "../parallel/preload/variables.ts";
 import { renamed } from "../stack/renamed.ts";
-import { type Descriptor, send } from "../runtime/control.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { type Descriptor, send } from "../drivers/control.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;

@@ -1,5 +1,5 @@
 import { checkOptions, type Rule } from "../../_internal/options.ts";
-import { installedDriverOf } from "../real/drivers.ts";
+import { installedDriverOf } from "../installed/drivers.ts";
 import type { BrokerSettings } from "../services/broker/definition.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
 import type { ElasticsearchSettings } from "../services/elasticsearch/definition.ts";
@@ -8,12 +8,12 @@ import type { RedisSettings } from "../services/redis/definition.ts";
 import type { S3Settings } from "../services/s3/definition.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
-import { type Descriptor, send } from "../runtime/control.ts";
-import { wantsInstalled } from "../runtime/installed.ts";
-import { ServerThread } from "../runtime/server_thread.ts";
+import { type Descriptor, send } from "../drivers/control.ts";
+import { wantsInstalled } from "../drivers/installed.ts";
+import { ServerThread } from "../drivers/server_thread.ts";
 import { Handle } from "./_handle.ts";
 import type { TestService } from "./test_service.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 
 /** Whether a bundler has merged this module into another file. */
 const IS_BUNDLED = !/\/testing\/start\.[jt]s(?:[?#]|$)/.test(import.meta.url);

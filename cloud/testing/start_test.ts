@@ -5,14 +5,14 @@ import { dial } from "../../_internal/net/dial.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { deadline } from "../../_internal/time.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
-import { Peer } from "../../orm/engine/wire/_test_peer.ts";
+import { Peer } from "../../servers/postgres/wire/_test_peer.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
-import { EtcdClient } from "../../raft/etcd/client.ts";
+import { EtcdClient } from "../../servers/etcd/client.ts";
 import { Handle } from "./_handle.ts";
 import { folderWith } from "./_test_folder.ts";
 import { ConnectClient } from "../../_internal/testing/kv_connect.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { LogClient, LogsError } from "../../kv/logs/mod.ts";
+import { LogClient, LogsError } from "../../servers/loki/mod.ts";
 import {
   startDenoKv,
   startElasticsearch,

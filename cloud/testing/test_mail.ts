@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import { connect } from "node:net";
 import { checkOptions, integer } from "../../_internal/options.ts";
-import { stoppedError } from "../runtime/control.ts";
+import { stoppedError } from "../drivers/control.ts";
 import type { TestService } from "./test_service.ts";
-import { TestServiceError } from "../runtime/test_service_error.ts";
+import { TestServiceError } from "../drivers/test_service_error.ts";
 
 /** A mailbox of a header field. */
 export interface MailAddress {

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
-import { EtcdClient } from "../../raft/etcd/client.ts";
+import { EtcdClient } from "../../servers/etcd/client.ts";
 import { Handle } from "./_handle.ts";
 import { readTime } from "./_read_time.ts";
 import { serveClock } from "./_run_clock.ts";

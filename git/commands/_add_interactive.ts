@@ -7,7 +7,7 @@ import { type ByteString, compareByteStrings, joinLines } from "../_bytes.ts";
 import { diffStats } from "../diff/diff_format.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex } from "../worktree/status.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { makePathspec } from "../verbs/revisions.ts";

@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
-import { currentTime, formatDate, localZone, parseDateStyle } from "../date.ts";
+import { currentTime, formatDate, localZone, parseDateStyle } from "../text/date.ts";
 import type { Lines } from "../diff/lines.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -13,8 +13,8 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { type Commit, isLinkMode, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { displayWidth, subjectOf } from "../pretty.ts";
-import { quotePath } from "../quote.ts";
+import { displayWidth, subjectOf } from "../history/pretty.ts";
+import { quotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Options } from "./_options.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { IgnoreRules } from "../ignore.ts";
-import { relativeToPrefix } from "../quote.ts";
+import { IgnoreRules } from "../worktree/ignore.ts";
+import { relativeToPrefix } from "../text/quote.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
 import { positionsOf, select } from "./_menu.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type ColumnLayout, formatColumns } from "../columns.ts";
+import { type ColumnLayout, formatColumns } from "../text/columns.ts";
 import { terminalColumns } from "../verbs/diff_output.ts";
 import type { Cli } from "./cli.ts";
 

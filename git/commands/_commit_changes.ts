@@ -11,7 +11,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { Pathspec } from "../pathspec.ts";
-import { subjectOf } from "../pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";

@@ -6,21 +6,21 @@
  */
 import { type ByteString, ByteWriter, toByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
-import { currentTime } from "../date.ts";
-import { reencodeCommit } from "../encoding.ts";
+import { currentTime } from "../text/date.ts";
+import { reencodeCommit } from "../text/encoding.ts";
 import { HistoryGraph } from "../graph.ts";
 import { type Mailmap, readMailmap } from "../mailmap.ts";
 import { findNote } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
 import type { Signature } from "../objects/objects.ts";
-import { formatMessage, isMailStyle, type PrettyContext } from "../pretty.ts";
+import { formatMessage, isMailStyle, type PrettyContext } from "../history/pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
-import { appendTrailer } from "../trailers.ts";
+import { appendTrailer } from "../text/trailers.ts";
 import { LogColors } from "../verbs/colors.ts";
 import { type DiffOutput, terminalColumns } from "../verbs/diff_output.ts";
 import { signatureField, type Verification, verifyObject } from "../verbs/signing.ts";
-import { hasWildcard, matchesGlob } from "../glob.ts";
+import { hasWildcard, matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { combinedDiff } from "./_combined_output.ts";
 import {

@@ -12,10 +12,10 @@ import {
   type ConfigSource,
   readConfigText,
 } from "../config.ts";
-import { configPaths, includeFacts, loadConfig } from "../config_files.ts";
+import { configPaths, includeFacts, loadConfig } from "../repository/config_files.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { die } from "../verbs/context.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { listWorktrees } from "../worktree/worktree_list.ts";
 import type { Options } from "./_options.ts";
 import type { Cli } from "./cli.ts";
 

@@ -8,7 +8,7 @@ import { formatCombined } from "../diff/combined_diff.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import type { Cli } from "./cli.ts";
-import { readWorktreeFile, submoduleHead, worktreeMode } from "../status.ts";
+import { readWorktreeFile, submoduleHead, worktreeMode } from "../worktree/status.ts";
 
 export function diffResult(
   cli: Cli,

@@ -7,7 +7,7 @@ import { removeFile, removeTree } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { CommitGraph } from "../objects/commit_graph.ts";
 import type { Repository } from "../repository.ts";
-import { filterShallow } from "../shallow.ts";
+import { filterShallow } from "../history/shallow.ts";
 
 function hasStaleGraph({ objects, algorithm }: Repository): boolean {
   let graph: CommitGraph | undefined;

@@ -12,7 +12,7 @@ import { isGitlinkMode, parseSignature } from "../objects/objects.ts";
 import type { FileRefStore } from "../refs/ref_store.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import type { Repository } from "../repository.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { listWorktrees } from "../worktree/worktree_list.ts";
 import { DAMAGE, failure, type Finding } from "./_fsck_census.ts";
 
 /** A mention of an object that keeps it alive. */

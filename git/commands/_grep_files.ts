@@ -10,7 +10,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readTree } from "../objects/object_store.ts";
 import { isGitlinkMode, isLinkMode, isTreeMode } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
-import { isActiveSubmodule, openSubmodule, readSubmodules } from "../submodules.ts";
+import { isActiveSubmodule, openSubmodule, readSubmodules } from "../worktree/submodules.ts";
 import { die } from "../verbs/context.ts";
 
 /** A file to search. One of a submodule must be read before the iteration goes on. */

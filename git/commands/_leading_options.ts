@@ -7,7 +7,7 @@ import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { canonicalKey } from "../config.ts";
-import { splitAssignment } from "../config_files.ts";
+import { splitAssignment } from "../repository/config_files.ts";
 import { GitError } from "../errors.ts";
 import { die, Exit, type GlobalOptions } from "../verbs/context.ts";
 import { exportSettings } from "../verbs/settings.ts";

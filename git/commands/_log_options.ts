@@ -12,7 +12,7 @@ import { type Commit, parseSignature } from "../objects/objects.ts";
 import type { RevListOptions } from "../rev_list.ts";
 import type { LogColors } from "../verbs/colors.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard, matchesGlob } from "../glob.ts";
+import { hasWildcard, matchesGlob } from "../text/glob.ts";
 import type { Mailmap } from "../mailmap.ts";
 import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";

@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
-import { shellPath } from "../_program.ts";
+import { shellPath } from "../system/program.ts";
 import { parseBool } from "../config.ts";
 import type { Cli } from "./cli.ts";
 

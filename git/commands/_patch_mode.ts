@@ -15,7 +15,7 @@ import {
 } from "../diff/hunk_selection.ts";
 import { GitError } from "../errors.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex } from "../worktree/status.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import { treeArgument } from "../verbs/head_tree.ts";
 import { commentCharacter } from "../verbs/message.ts";

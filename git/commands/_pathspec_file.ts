@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { unquotePath } from "../quote.ts";
+import { unquotePath } from "../text/quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { optionName, type Options } from "./_options.ts";

@@ -6,21 +6,21 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
-import { currentTime, formatDate, parseDateStyle } from "../date.ts";
+import { currentTime, formatDate, parseDateStyle } from "../text/date.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../pretty.ts";
-import { shortenRef } from "../ref_filter.ts";
+import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../history/pretty.ts";
+import { shortenRef } from "../refs/ref_filter.ts";
 import { pushRemote, pushTarget, trackingRef } from "../revision.ts";
 import { aheadBehind } from "../verbs/status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { listWorktrees } from "../worktree/worktree_list.ts";
 import type { Cli } from "./cli.ts";
 import type { OptionSpecs, parseOptions } from "./_options.ts";
 import { compileRefTemplate, type RefTemplate } from "./_ref_template.ts";
-import { parseRefspec, unmapRef } from "../refspec.ts";
+import { parseRefspec, unmapRef } from "../refs/refspec.ts";
 
 /** A ref with what it points at. */
 export interface RefRow {

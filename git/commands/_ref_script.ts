@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { unquotePath } from "../quote.ts";
+import { unquotePath } from "../text/quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
 import { die } from "../verbs/context.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
-import { displayWidth } from "../pretty.ts";
+import { displayWidth } from "../history/pretty.ts";
 import { die } from "../verbs/context.ts";
 
 /** Gives the value of a field, such as `refname:short`. */

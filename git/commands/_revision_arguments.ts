@@ -11,7 +11,7 @@ import {
   isApproximateDate,
   parseDate,
   parseDateStyle,
-} from "../date.ts";
+} from "../text/date.ts";
 import type { RevArguments } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

@@ -5,14 +5,14 @@
  */
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
-import { runChild, shellCommand } from "../_program.ts";
+import { runChild, shellCommand } from "../system/program.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import type { IndexEntry } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { relativeToPrefix } from "../quote.ts";
+import { relativeToPrefix } from "../text/quote.ts";
 import { OTHER_REPOSITORY, Repository } from "../repository.ts";
-import { submoduleHead } from "../status.ts";
+import { submoduleHead } from "../worktree/status.ts";
 import {
   isActiveSubmodule,
   isPopulated,
@@ -24,7 +24,7 @@ import {
   submoduleGitDir,
   submoduleSetting,
   submoduleWorktree,
-} from "../submodules.ts";
+} from "../worktree/submodules.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
 import { nested, type NestedOptions, type Outcome, succeeds } from "../verbs/nested.ts";
 import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";

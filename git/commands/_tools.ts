@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, shellQuote } from "../_bytes.ts";
-import { runChild, shellCommand } from "../_program.ts";
+import { runChild, shellCommand } from "../system/program.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import type { Options } from "./_options.ts";

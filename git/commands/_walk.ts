@@ -6,7 +6,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
-import { simplifyMerges } from "../history_simplification.ts";
+import { simplifyMerges } from "../history/history_simplification.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";

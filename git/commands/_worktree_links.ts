@@ -15,9 +15,9 @@ import {
   realPath,
   writeFile,
 } from "../_files.ts";
-import { holdsRepository } from "../_git_directory.ts";
+import { holdsRepository } from "../repository/git_directory.ts";
 import { editConfig } from "../config.ts";
-import type { WorktreeInfo } from "../worktree_list.ts";
+import type { WorktreeInfo } from "../worktree/worktree_list.ts";
 import type { Cli } from "./cli.ts";
 
 /** A worktree's folder and its Git directory. */

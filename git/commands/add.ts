@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
-import { diffIndexWorktree } from "../status.ts";
+import { diffIndexWorktree } from "../worktree/status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { add, type AddOptions } from "../verbs/add.ts";
 import { die } from "../verbs/context.ts";

@@ -9,15 +9,15 @@
 import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
 import { directoryName, exists, joinPath, lstat, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { splitWords } from "../_program.ts";
-import { currentTime, formatZone, localZone } from "../date.ts";
+import { splitWords } from "../system/program.ts";
+import { currentTime, formatZone, localZone } from "../text/date.ts";
 import { mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import type { IndexEntry } from "../index_file.ts";
-import { type MailedPatch, parseMail, splitMailbox } from "../mail.ts";
+import { type MailedPatch, parseMail, splitMailbox } from "../text/mail.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, parseSignature } from "../objects/objects.ts";
-import { diffTreeIndex, writeIndexTree } from "../status.ts";
+import { diffTreeIndex, writeIndexTree } from "../worktree/status.ts";
 import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
@@ -28,7 +28,7 @@ import { recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
 import { type Context, die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 import type { Cli } from "./cli.ts";
 import {
   type Options,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import {
   type ByteString,
   concatBytes,
@@ -12,10 +12,10 @@ import {
   toByteString,
 } from "../_bytes.ts";
 import { baseName, readFileIfAny } from "../_files.ts";
-import { isExecutable, runProgram, shellCommand } from "../_program.ts";
+import { isExecutable, runProgram, shellCommand } from "../system/program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
-import type { Attributes } from "../attributes.ts";
-import { currentTime } from "../date.ts";
+import type { Attributes } from "../worktree/attributes.ts";
+import { currentTime } from "../text/date.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -28,8 +28,8 @@ import {
   MODE_FILE,
   MODE_TREE,
 } from "../objects/objects.ts";
-import { expandFormat, type PrettyContext } from "../pretty.ts";
-import { unquotePath } from "../quote.ts";
+import { expandFormat, type PrettyContext } from "../history/pretty.ts";
+import { unquotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
@@ -44,7 +44,7 @@ import {
   bigBlobPieces,
   smudgeContent,
   useAttributes,
-} from "../worktree_content.ts";
+} from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { Decorations, parseLogOptions } from "./_log_options.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";

@@ -9,7 +9,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import { cleanWorktreeContent } from "../worktree_content.ts";
+import { cleanWorktreeContent } from "../worktree/worktree_content.ts";
 import { blameFile, formatBlame } from "./_blame.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import type { Cli } from "./cli.ts";

@@ -6,7 +6,7 @@
 import { runtimeName } from "../../_internal/runtime.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } from "../_files.ts";
-import { currentTime, formatDate, parseDateStyle } from "../date.ts";
+import { currentTime, formatDate, parseDateStyle } from "../text/date.ts";
 import { outputOf } from "../verbs/nested.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";

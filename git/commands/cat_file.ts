@@ -17,11 +17,11 @@ import {
   parseTree,
   type TreeEntry,
 } from "../objects/objects.ts";
-import { quotePath } from "../quote.ts";
+import { quotePath } from "../text/quote.ts";
 import { AmbiguousIdError, findInTree, relativeTo, resolveRevision } from "../revision.ts";
 import { diffDrivers } from "../verbs/diff_drivers.ts";
 import { die } from "../verbs/context.ts";
-import { smudgeContent } from "../worktree_content.ts";
+import { smudgeContent } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import {
   optionName,

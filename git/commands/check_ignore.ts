@@ -5,13 +5,13 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { quotePath } from "../quote.ts";
-import { ignoreRulesOf } from "../status.ts";
+import { quotePath } from "../text/quote.ts";
+import { ignoreRulesOf } from "../worktree/status.ts";
 import { refuseIndirectPath } from "../verbs/add_path.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
-import type { IgnoreMatch } from "../ignore.ts";
+import type { IgnoreMatch } from "../worktree/ignore.ts";
 
 /** The command lines that git-check-ignore rules out. */
 const MISUSES: readonly [applies: (o: Options) => boolean, message: string][] = [

@@ -17,14 +17,14 @@ import {
 } from "../_files.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
-import { ensureSafePath } from "../safe_path.ts";
-import { WorktreeComparer } from "../status.ts";
+import { quotePath, relativeToPrefix } from "../text/quote.ts";
+import { ensureSafePath } from "../worktree/safe_path.ts";
+import { WorktreeComparer } from "../worktree/status.ts";
 import { die } from "../verbs/context.ts";
 import { checkoutBelowFolders, checkoutFile, writeBlobTo } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** Writes stages of a path to files of their own, and prints their names. */
 function writeTemporary(

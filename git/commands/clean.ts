@@ -5,20 +5,20 @@
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoriesAbove, listDirectory, stat } from "../_files.ts";
-import { holdsRepository, readGitFile } from "../_git_directory.ts";
+import { holdsRepository, readGitFile } from "../repository/git_directory.ts";
 import { GitError } from "../errors.ts";
-import { IgnoreRules } from "../ignore.ts";
+import { IgnoreRules } from "../worktree/ignore.ts";
 import { reason } from "../lock_file.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
+import { quotePath, relativeToPrefix } from "../text/quote.ts";
 import type { Repository } from "../repository.ts";
-import { ignoreRulesOf, listUntracked, type UntrackedOptions } from "../status.ts";
+import { ignoreRulesOf, listUntracked, type UntrackedOptions } from "../worktree/status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { confirmRemoval } from "./_clean_interactive.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["d"] },

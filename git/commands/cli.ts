@@ -6,7 +6,7 @@
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
 import { writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { unquotePath } from "../quote.ts";
+import { unquotePath } from "../text/quote.ts";
 import { Context, die } from "../verbs/context.ts";
 
 /** The context of a verb, with the input and output that only commands need. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { formatColumns } from "../columns.ts";
+import { formatColumns } from "../text/columns.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
 import { terminalColumns } from "../verbs/diff_output.ts";
 import type { Cli } from "./cli.ts";

@@ -21,10 +21,10 @@ import {
   renameSection,
   updateConfigFile,
 } from "../config.ts";
-import { approximateDate, isApproximateDate } from "../date.ts";
+import { approximateDate, isApproximateDate } from "../text/date.ts";
 import { GitError } from "../errors.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { quotePath } from "../quote.ts";
+import { quotePath } from "../text/quote.ts";
 import { settingsForUrl } from "../transport/url_match.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

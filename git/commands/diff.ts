@@ -18,7 +18,12 @@ import { SHA1 } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, peelTo } from "../objects/object_store.ts";
 import { MODE_FILE } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
-import { diffIndexWorktree, diffTreeIndex, readWorktreeFile, worktreeMode } from "../status.ts";
+import {
+  diffIndexWorktree,
+  diffTreeIndex,
+  readWorktreeFile,
+  worktreeMode,
+} from "../worktree/status.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

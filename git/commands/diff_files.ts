@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { unlessFailing } from "../errors.ts";
-import { diffIndexWorktree } from "../status.ts";
+import { diffIndexWorktree } from "../worktree/status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";

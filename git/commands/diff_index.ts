@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { diffTreeIndex } from "../status.ts";
+import { diffTreeIndex } from "../worktree/status.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

@@ -13,7 +13,7 @@ import {
 } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_FILE } from "../objects/objects.ts";
-import { ensureSafePath } from "../safe_path.ts";
+import { ensureSafePath } from "../worktree/safe_path.ts";
 import { outputOf } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import { writeBlobTo } from "../worktree.ts";

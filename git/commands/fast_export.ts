@@ -17,7 +17,7 @@ import {
 } from "../objects/object_store.ts";
 import { isGitlinkMode, type Tag } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { quoteBody } from "../quote.ts";
+import { quoteBody } from "../text/quote.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { refsCalled } from "../revision.ts";
 import { makePathspec, parseRevs, requireFileName, type RevArguments } from "../verbs/revisions.ts";

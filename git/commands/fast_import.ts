@@ -12,7 +12,7 @@ import {
 } from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { parseDate } from "../date.ts";
+import { parseDate } from "../text/date.ts";
 import { GitError } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -26,7 +26,7 @@ import {
   isTreeMode,
   MODE_TREE,
 } from "../objects/objects.ts";
-import { quotePath, unquotePath } from "../quote.ts";
+import { quotePath, unquotePath } from "../text/quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

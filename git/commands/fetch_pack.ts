@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { findAbbreviated } from "../refspec.ts";
+import { findAbbreviated } from "../refs/refspec.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
 import { connect, protocolVersion, remoteMessages } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";

@@ -5,17 +5,17 @@
  */
 import { type ByteString, decodeText, joinLines, toByteString, trimSpace } from "../_bytes.ts";
 import { makeDirectories, normalisePath, temporaryDirectory, writeFile } from "../_files.ts";
-import { runProgram, shellCommand, splitWords } from "../_program.ts";
+import { runProgram, shellCommand, splitWords } from "../system/program.ts";
 import { independentOf } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { type Commit, formatTag, parseSignature } from "../objects/objects.ts";
 import { repairIdent } from "../objects/write_commit.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
-import { prettyRef } from "../refspec.ts";
+import { prettyRef } from "../refs/refspec.ts";
 import { walkCommits } from "../rev_list.ts";
 import { findInTree, refsCalled } from "../revision.ts";
-import { writeFilesTree } from "../status.ts";
+import { writeFilesTree } from "../worktree/status.ts";
 import { outputOf } from "../verbs/nested.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { storeCommit } from "../verbs/signing.ts";

@@ -6,7 +6,7 @@
 import { type ByteString, shellQuote } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { die } from "../verbs/context.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 import {

@@ -9,7 +9,7 @@ import { GitError } from "../errors.ts";
 import { hashObject, SHA1 } from "../objects/hash_algorithm.ts";
 import { parseCommit, parseTag, parseTree } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
-import { cleanWorktreeContent } from "../worktree_content.ts";
+import { cleanWorktreeContent } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
 

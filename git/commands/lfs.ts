@@ -13,7 +13,7 @@ import {
   trimSpaceEnd,
 } from "../_bytes.ts";
 import { exists, readTextIfAny, removeFile, writeFile } from "../_files.ts";
-import { runChild } from "../_program.ts";
+import { runChild } from "../system/program.ts";
 import { LfsClient } from "../lfs/client.ts";
 import { lfsObjectPath, pointerOfBlob, usesOwnLfs } from "../lfs/pointer.ts";
 import type { LfsLock } from "../lfs/server.ts";
@@ -39,11 +39,11 @@ import {
 } from "./_options.ts";
 import { currentBranch, trackingRef } from "../revision.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
-import { isOwnLfsPath } from "../worktree_content.ts";
-import { prettyRef } from "../refspec.ts";
-import { diffIndexWorktree, diffTreeIndex, flattenTree } from "../status.ts";
+import { isOwnLfsPath } from "../worktree/worktree_content.ts";
+import { prettyRef } from "../refs/refspec.ts";
+import { diffIndexWorktree, diffTreeIndex, flattenTree } from "../worktree/status.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { listWorktrees } from "../worktree/worktree_list.ts";
 import { readIndex } from "../index_file.ts";
 
 const USAGE =

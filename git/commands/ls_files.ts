@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
-import { IgnoreRules } from "../ignore.ts";
+import { IgnoreRules } from "../worktree/ignore.ts";
 import {
   compareEntries,
   type GitIndex,
@@ -15,14 +15,14 @@ import {
 } from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
+import { quotePath, relativeToPrefix } from "../text/quote.ts";
 import type { Repository } from "../repository.ts";
-import { flattenTree, ignoreRulesOf, listUntracked, WorktreeComparer } from "../status.ts";
-import { openSubmodule } from "../submodules.ts";
+import { flattenTree, ignoreRulesOf, listUntracked, WorktreeComparer } from "../worktree/status.ts";
+import { openSubmodule } from "../worktree/submodules.ts";
 import { treeArgument } from "../verbs/head_tree.ts";
 import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import { attributesOf, lineEndings } from "../worktree_content.ts";
+import { attributesOf, lineEndings } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import {
   optionName,

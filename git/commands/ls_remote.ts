@@ -10,7 +10,7 @@ import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, rewriteUrl } from "../transport/remote.ts";
 import { connect, protocolVersion } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, peelTo, readTree } from "../objects/object_store.ts";
 import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
+import { quotePath, relativeToPrefix } from "../text/quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, refuseSeveralModes, usageError } from "./_options.ts";

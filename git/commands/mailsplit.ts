@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { isDirectory, listDirectory, writeFile } from "../_files.ts";
-import { opensMessage, splitMailbox } from "../mail.ts";
+import { opensMessage, splitMailbox } from "../text/mail.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";

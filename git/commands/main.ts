@@ -10,7 +10,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteString, encodeText, joinLines, toByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess, type ProcessOptions, withProcess } from "../_process.ts";
-import { isExecutable, runChild, shellCommand, splitWords } from "../_program.ts";
+import { isExecutable, runChild, shellCommand, splitWords } from "../system/program.ts";
 import { GitError } from "../errors.ts";
 import type { Capture, Outcome } from "../verbs/nested.ts";
 import { checkSettings } from "../verbs/settings.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { runChild } from "../_program.ts";
+import { runChild } from "../system/program.ts";
 import { unmergedPaths } from "../index_file.ts";
 import { succeeds } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";

@@ -7,13 +7,13 @@ import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { mergeTrees } from "../diff/merge_trees.ts";
 import { findInTree } from "../revision.ts";
-import { writeFilesTree } from "../status.ts";
+import { writeFilesTree } from "../worktree/status.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { Exit } from "../verbs/context.ts";
 import { checkoutFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** `git merge-one-file` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { splitWords } from "../_program.ts";
+import { splitWords } from "../system/program.ts";
 import type { Context } from "../verbs/context.ts";
 import type { MergeRevisionsOptions } from "../verbs/merge.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";

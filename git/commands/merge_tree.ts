@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { mergeCommits, type MergeConflict, type MergeTreesResult } from "../diff/merge_trees.ts";
 import { octopusBases } from "../merge_base.ts";
-import { quotePath } from "../quote.ts";
+import { quotePath } from "../text/quote.ts";
 import { shownMessages, warnOfRenameLimit } from "../verbs/merging/apply_merge.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";

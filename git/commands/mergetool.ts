@@ -11,11 +11,11 @@ import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
 import { isContentConflict } from "../verbs/merging/rerere.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { checkoutFile, stageFile } from "../worktree.ts";
-import { smudgeContent } from "../worktree_content.ts";
+import { smudgeContent } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { chooseTool, runTool } from "./_tools.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** A path in conflict, with its versions under the names of a tool's variables. */
 interface Conflict {

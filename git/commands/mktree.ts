@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { formatTree, isGitlinkMode, isTreeMode, type TreeEntry } from "../objects/objects.ts";
-import { unquotePath } from "../quote.ts";
+import { unquotePath } from "../text/quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";

@@ -8,15 +8,15 @@ import { directoryName, joinPath, lstat, makeDirectories } from "../_files.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { reason } from "../lock_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { ensureSafePath } from "../safe_path.ts";
-import { recordSubmoduleMove, refuseUnstagedSubmodules } from "../submodules.ts";
+import { ensureSafePath } from "../worktree/safe_path.ts";
+import { recordSubmoduleMove, refuseUnstagedSubmodules } from "../worktree/submodules.ts";
 import { reportOutsideSparse, sparseLimit } from "../verbs/stage.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { checkoutBelowFolders } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
-import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
-import { FORCE, linkAbove, WorktreeGate } from "../worktree_gate.ts";
+import { type SparseFilter, sparseFilterOf } from "../worktree/sparse_checkout.ts";
+import { FORCE, linkAbove, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["n", "dry-run"] },

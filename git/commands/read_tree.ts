@@ -10,17 +10,17 @@ import { LockFile } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import type { Repository } from "../repository.ts";
-import { ensureSafePath } from "../safe_path.ts";
-import { flattenTree, WorktreeComparer, writeIndexTree } from "../status.ts";
+import { ensureSafePath } from "../worktree/safe_path.ts";
+import { flattenTree, WorktreeComparer, writeIndexTree } from "../worktree/status.ts";
 import { moverIfAsked } from "../verbs/recurse.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { obstacles } from "../verbs/reset.ts";
 import { checkoutFile, SwitchError, switchTree, type TreeFile } from "../worktree.ts";
-import { prepareCheckout } from "../worktree_content.ts";
+import { prepareCheckout } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** A file as trees and the index name it. */
 interface Side {

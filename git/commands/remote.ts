@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import { prettyRef } from "../refspec.ts";
+import { prettyRef } from "../refs/refspec.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

@@ -8,7 +8,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
 import { Exit } from "../verbs/context.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
 import { type Form, performForm } from "./_forms.ts";

@@ -8,7 +8,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { formatMessage } from "../pretty.ts";
+import { formatMessage } from "../history/pretty.ts";
 import { ObjectWalk, parseFilter, type WalkedCommit } from "../rev_list.ts";
 import { LogColors } from "../verbs/colors.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
@@ -21,7 +21,7 @@ import { CommitPrinter, outputEncoding } from "./_commit_printer.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { showGraph } from "./_show_log.ts";
 import { boundaryCommits, childrenOf, formatMarks, leftSide, walkHistory } from "./_walk.ts";
-import { reencodeCommit } from "../encoding.ts";
+import { reencodeCommit } from "../text/encoding.ts";
 import { warnOfIgnored } from "./_ignored_log_options.ts";
 
 const USAGE = "git rev-list [options] REVISION... [-- PATH...]";

@@ -12,19 +12,19 @@ import {
   realPath,
   relativePath,
 } from "../_files.ts";
-import { holdsRepository, readGitFile } from "../_git_directory.ts";
+import { holdsRepository, readGitFile } from "../repository/git_directory.ts";
 import { unlessFailing } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
-import { shortenRef } from "../ref_filter.ts";
-import { prettyRef } from "../refspec.ts";
+import { shortenRef } from "../refs/ref_filter.ts";
+import { prettyRef } from "../refs/refspec.ts";
 import { LOCAL_VARIABLES, Repository } from "../repository.ts";
-import { discoverRepository } from "../discovery.ts";
+import { discoverRepository } from "../repository/discovery.ts";
 import { abbreviate, refsCalled, spellOutBranch } from "../revision.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard } from "../glob.ts";
+import { hasWildcard } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";
 import { timeArgument } from "./_revision_arguments.ts";

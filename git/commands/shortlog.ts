@@ -10,7 +10,7 @@ import { readMailmap } from "../mailmap.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Commit } from "../objects/objects.ts";
-import { expandFormat, subjectOf } from "../pretty.ts";
+import { expandFormat, subjectOf } from "../history/pretty.ts";
 import { type RevListOptions, walkCommits } from "../rev_list.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { optionTable } from "./_option_table.ts";

@@ -4,12 +4,12 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { currentTime, formatDate } from "../date.ts";
+import { currentTime, formatDate } from "../text/date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readBlob, readTag, readTree } from "../objects/object_store.ts";
 import { isTreeMode, MODE_FILE, parseSignature } from "../objects/objects.ts";
-import { quotePath } from "../quote.ts";
+import { quotePath } from "../text/quote.ts";
 import { diffDrivers } from "../verbs/diff_drivers.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec } from "../verbs/revisions.ts";

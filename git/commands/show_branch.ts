@@ -9,11 +9,11 @@ import { type ByteString, joinLines } from "../_bytes.ts";
 import { independentOf, octopusBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../pretty.ts";
-import { prettyRef } from "../refspec.ts";
+import { subjectOf } from "../history/pretty.ts";
+import { prettyRef } from "../refs/refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
-import { hasWildcard, matchesGlob } from "../glob.ts";
+import { hasWildcard, matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
 

@@ -6,18 +6,18 @@
 import { type ByteString, joinLines, trimSpace } from "../_bytes.ts";
 import { directoriesAbove, exists, lstat, readTextIfAny } from "../_files.ts";
 import { parseBool, writeSettings } from "../config.ts";
-import { parseIgnore } from "../ignore.ts";
+import { parseIgnore } from "../worktree/ignore.ts";
 import { LockFile } from "../lock_file.ts";
-import { quotePath } from "../quote.ts";
-import { groupByLeftOutFolder, sparseFilterOf } from "../sparse_checkout.ts";
+import { quotePath } from "../text/quote.ts";
+import { groupByLeftOutFolder, sparseFilterOf } from "../worktree/sparse_checkout.ts";
 import { die } from "../verbs/context.ts";
 import { applySparsity } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
 import type { GitIndex } from "../index_file.ts";
 import { Pathspec } from "../pathspec.ts";
-import { listUntracked } from "../status.ts";
-import { linkAbove, WorktreeGate } from "../worktree_gate.ts";
+import { listUntracked } from "../worktree/status.ts";
+import { linkAbove, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 const USAGE = "git sparse-checkout (set | add) [options] PATH...\n" +
   "       git sparse-checkout (init | reapply | list | disable) [options]";

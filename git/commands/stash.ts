@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { diffTreeIndex, flattenTree, writeFilesTree } from "../status.ts";
+import { diffTreeIndex, flattenTree, writeFilesTree } from "../worktree/status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { makeStash, reportConflicts, stashTrees, storeStash } from "../verbs/stash_commit.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -32,7 +32,7 @@ import { succeeds } from "../verbs/nested.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { checkoutFile } from "../worktree.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 const USAGE = "git stash [push] [options] [-- PATH...]\n" +
   "       git stash (pop | apply) [--index] [STASH]\n" +

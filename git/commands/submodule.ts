@@ -5,12 +5,12 @@
  */
 import { type ByteString, shellQuote, trimSpace } from "../_bytes.ts";
 import { exists, isDirectory, listDirectory, makeDirectories } from "../_files.ts";
-import { runChild, shellCommand } from "../_program.ts";
+import { runChild, shellCommand } from "../system/program.ts";
 import { writeSettings } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
 import { OTHER_REPOSITORY, type Repository } from "../repository.ts";
-import { diffIndexWorktree, diffTreeIndex, submoduleHead } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex, submoduleHead } from "../worktree/status.ts";
 import {
   absorbSubmodule,
   isActiveSubmodule,
@@ -24,8 +24,8 @@ import {
   submoduleGitDir,
   submoduleHasChanges,
   submoduleWorktree,
-} from "../submodules.ts";
-import { ignoreRulesOf } from "../status.ts";
+} from "../worktree/submodules.ts";
+import { ignoreRulesOf } from "../worktree/status.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
 import { treeArgument } from "../verbs/head_tree.ts";
 import { makePathspec } from "../verbs/revisions.ts";
@@ -54,7 +54,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import { isAncestor } from "../merge_base.ts";
 import { unlessFailing } from "../errors.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 const USAGE = "git submodule [--quiet] add [options] URL [PATH]\n" +
   "       git submodule [--quiet] (status | init | update | deinit | sync) [options] " +

@@ -15,7 +15,7 @@ import { type Commit, MODE_TREE } from "../objects/objects.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
 import { walkCommits } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
-import { writeIndexTree } from "../status.ts";
+import { writeIndexTree } from "../worktree/status.ts";
 import { mustRun, outputOf } from "../verbs/nested.ts";
 import { storeCommit } from "../verbs/signing.ts";
 import { requireClean } from "../verbs/stash_commit.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { shortenRef } from "../ref_filter.ts";
+import { shortenRef } from "../refs/ref_filter.ts";
 import { isAddressable, isRefName } from "../refs/ref_name.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

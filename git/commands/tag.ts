@@ -8,7 +8,7 @@ import { columnLayout } from "../verbs/column_layout.ts";
 import { reportSignature } from "../verbs/signing.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { deleteTags, makeTag, type TagOptions } from "../verbs/tag.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
 import {

@@ -15,16 +15,16 @@ import {
   MODE_FILE,
   recordedMode,
 } from "../objects/objects.ts";
-import { unquotePath } from "../quote.ts";
-import { isSafePath } from "../safe_path.ts";
-import { diffTreeIndex, submoduleHead, WorktreeComparer } from "../status.ts";
+import { unquotePath } from "../text/quote.ts";
+import { isSafePath } from "../worktree/safe_path.ts";
+import { diffTreeIndex, submoduleHead, WorktreeComparer } from "../worktree/status.ts";
 import { headTree } from "../verbs/head_tree.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { stageFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
 import { usageError } from "./_options.ts";
-import { linkAbove } from "../worktree_gate.ts";
+import { linkAbove } from "../worktree/worktree_gate.ts";
 
 /** Options that hold for the paths after them. */
 const SWITCHES = [

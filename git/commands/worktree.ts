@@ -29,7 +29,7 @@ import { idAndSubject } from "../verbs/switch_messages.ts";
 import { die, withExitCode } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { guessRemote } from "../verbs/switch.ts";
-import { listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
+import { listWorktrees, type WorktreeInfo } from "../worktree/worktree_list.ts";
 import { Cli } from "./cli.ts";
 import {
   type Options,

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
-import { writeIndexTree } from "../status.ts";
+import { writeIndexTree } from "../worktree/status.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "./_options.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import { type ByteString, concatBytes, joinLines } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { DeltaIndex } from "../objects/delta.ts";

@@ -8,7 +8,7 @@
  */
 import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import { unquotePath } from "../quote.ts";
+import { unquotePath } from "../text/quote.ts";
 import { decodeBlock } from "./_binary_patch.ts";
 import type { BinaryHunk, FilePatch, PatchHunk } from "./apply_patch.ts";
 

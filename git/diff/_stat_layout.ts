@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { displayWidth } from "../pretty.ts";
+import { displayWidth } from "../history/pretty.ts";
 import type { DiffColors } from "./patch_painter.ts";
 
 /** A file in the table of `--stat`. The counts of a binary file are its sizes. */

@@ -7,7 +7,7 @@ import { formatBundleHeader, parseBundleHeader } from "../transport/bundle.ts";
 import { GitError } from "../errors.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
 import { Mailmap } from "../mailmap.ts";
-import { isLeftOut, mapRef, parseRefspec, unmapRef } from "../refspec.ts";
+import { isLeftOut, mapRef, parseRefspec, unmapRef } from "../refs/refspec.ts";
 
 const PATCH = `diff --git a/f b/f
 index 1..2 100644

@@ -9,7 +9,7 @@ import type { ObjectStore } from "../objects/object_store.ts";
 import { bigFileThreshold } from "../objects/object_stream.ts";
 import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { quotePath } from "../quote.ts";
+import { quotePath } from "../text/quote.ts";
 import type { MovedOptions } from "./moved_lines.ts";
 import { directoryShares, renameText, statTable } from "./_stat_layout.ts";
 import { headingsAbove, type Hunk, type HunkOptions, hunkRanges, makeHunks } from "./hunks.ts";

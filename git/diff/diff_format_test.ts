@@ -11,12 +11,12 @@ import {
   formatPatch,
   formatStat,
 } from "./diff_format.ts";
-import { reencode } from "../encoding.ts";
+import { reencode } from "../text/encoding.ts";
 import { GitError } from "../errors.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
 import type { DiffColors } from "./patch_painter.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { expandFormat } from "../pretty.ts";
+import { expandFormat } from "../history/pretty.ts";
 import { type DiffPair, diffTrees, makePair } from "./tree_diff.ts";
 import { headingFinder, languageHeadings, languageWords } from "./userdiff.ts";
 import { diffWords } from "./word_diff.ts";

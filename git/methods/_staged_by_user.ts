@@ -11,7 +11,7 @@
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
-import { splitWords } from "../_program.ts";
+import { splitWords } from "../system/program.ts";
 import {
   mergeCommits,
   mergeTrees,
@@ -24,7 +24,7 @@ import { type GitIndex, unmergedPaths } from "../index_file.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { diffTreeIndex } from "../status.ts";
+import { diffTreeIndex } from "../worktree/status.ts";
 import { type Context, Exit } from "../verbs/context.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { readChange } from "../verbs/merging/merge_state.ts";

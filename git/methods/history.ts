@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
-import { reencodeCommit } from "../encoding.ts";
+import { reencodeCommit } from "../text/encoding.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";

@@ -7,7 +7,7 @@ import { type ByteString, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type Context, refuse } from "../verbs/context.ts";
-import { localZone } from "../date.ts";
+import { localZone } from "../text/date.ts";
 
 /** A name as a byte string. It may not pass for an option of a hook or of `ssh`. */
 export function nameOf(text: string): ByteString {

@@ -9,7 +9,7 @@ import { diffTrees } from "../diff/tree_diff.ts";
 import { GitIndex, type IndexEntry, makeEntry, unmergedPaths } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Repository } from "../repository.ts";
-import { flattenTree, writeIndexTree } from "../status.ts";
+import { flattenTree, writeIndexTree } from "../worktree/status.ts";
 import type { Context } from "../verbs/context.ts";
 import { finishAutostash } from "../verbs/merging/autostash.ts";
 import {

@@ -5,7 +5,7 @@
  * @module
  */
 import { writeU32 } from "../../_internal/bytes/big_endian.ts";
-import { zlib, zlibLoaded } from "../_builtins.ts";
+import { zlib, zlibLoaded } from "../system/builtins.ts";
 import { ByteWriter } from "../_bytes.ts";
 
 const MAX_SMALL_BYTES = 4096;

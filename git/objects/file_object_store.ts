@@ -6,7 +6,7 @@
  * @module
  */
 import { systemClock } from "../../_internal/time.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import { type ByteString, fromByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
 import {
   isAbsolute,

@@ -20,7 +20,7 @@ import {
   parseTree,
 } from "./objects.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import { isDotFile, isDotGit } from "../safe_path.ts";
+import { isDotFile, isDotGit } from "../worktree/safe_path.ts";
 
 /** One finding. */
 export interface FsckProblem {

@@ -4,7 +4,7 @@
  * @module
  */
 import { fromByteString, toHex } from "../_bytes.ts";
-import { cryptoLoaded, nodeCrypto } from "../_builtins.ts";
+import { cryptoLoaded, nodeCrypto } from "../system/builtins.ts";
 import { Sha1, sha1Detecting } from "./_sha1.ts";
 
 /**

@@ -7,7 +7,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { partitionPoint } from "../../_internal/partition_point.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { nodeCrypto, zlib } from "../_builtins.ts";
+import { nodeCrypto, zlib } from "../system/builtins.ts";
 import { equalBytes, fromByteString, toHex } from "../_bytes.ts";
 import { corrupt, GitError } from "../errors.ts";
 import { applyDelta } from "./delta.ts";

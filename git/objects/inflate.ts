@@ -7,7 +7,7 @@
  * @module
  */
 import { corrupt, type GitError } from "../errors.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 
 export const LENGTH_BASE: Uint16Array = new Uint16Array([
   3,

@@ -3,7 +3,7 @@ import { deflateSync } from "node:zlib";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import { concatBytes, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { FileObjectStore } from "./file_object_store.ts";

@@ -11,7 +11,7 @@
 import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
 import { partitionPoint } from "../../_internal/partition_point.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import { type ByteString, fromHex, offsetVarint, toHex } from "../_bytes.ts";
 import {
   directoryName,

@@ -8,7 +8,7 @@
  * @module
  */
 import { readU32 } from "../../_internal/bytes/big_endian.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import {
   type ByteString,
   ByteWriter,

@@ -3,7 +3,7 @@ import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { toByteString } from "../_bytes.ts";
 import { exists, temporaryDirectory } from "../_files.ts";
-import { runProgram } from "../_program.ts";
+import { runProgram } from "../system/program.ts";
 import { ENV, ourGitHere } from "../tests/_test_support.ts";
 import { GitError } from "../errors.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";

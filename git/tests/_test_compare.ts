@@ -9,7 +9,7 @@ import { isInstalled } from "../../_internal/testing/programs.ts";
 import { encodeText, fromByteString, toByteString } from "../_bytes.ts";
 import { makeDirectories, realPath, temporaryDirectory } from "../_files.ts";
 import { withProcess } from "../_process.ts";
-import { runProgram, shellCommand } from "../_program.ts";
+import { runProgram, shellCommand } from "../system/program.ts";
 import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { ENV, type Ran } from "./_test_support.ts";
 import { runCommand } from "../commands/main.ts";

@@ -11,15 +11,15 @@
  */
 import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
 import { writeFileAtomically } from "../_files.ts";
-import { Attributes } from "../attributes.ts";
+import { Attributes } from "../worktree/attributes.ts";
 import { editConfig, readConfigText } from "../config.ts";
-import { approximateDate, parseDate, parseDateStyle } from "../date.ts";
+import { approximateDate, parseDate, parseDateStyle } from "../text/date.ts";
 import { applyHunks } from "../diff/apply_hunks.ts";
 import { parsePatches, patchedBytes, reversePatch } from "../diff/apply_patch.ts";
 import { diffLines } from "../diff/line_diff.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import { GitError } from "../errors.ts";
-import { IgnoreRules } from "../ignore.ts";
+import { IgnoreRules } from "../worktree/ignore.ts";
 import { formatIndex, parseIndex } from "../index_file.ts";
 import { Mailmap } from "../mailmap.ts";
 import { listNotes } from "../notes.ts";
@@ -48,19 +48,19 @@ import { PosixRegex } from "../posix_regex.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { FileRefStore } from "../refs/ref_store.ts";
 import { parseReflog } from "../refs/reflog.ts";
-import { parseRefspec } from "../refspec.ts";
-import { discoverRepository } from "../discovery.ts";
-import { loadConfig } from "../config_files.ts";
-import { readGitFile } from "../_git_directory.ts";
-import { isSafePath } from "../safe_path.ts";
-import { readShallow } from "../shallow.ts";
-import { splitTrailers } from "../trailers.ts";
+import { parseRefspec } from "../refs/refspec.ts";
+import { discoverRepository } from "../repository/discovery.ts";
+import { loadConfig } from "../repository/config_files.ts";
+import { readGitFile } from "../repository/git_directory.ts";
+import { isSafePath } from "../worktree/safe_path.ts";
+import { readShallow } from "../history/shallow.ts";
+import { splitTrailers } from "../text/trailers.ts";
 import { parseBundleHeader } from "../transport/bundle.ts";
 import { readAdvertisement } from "../transport/fetch_pack.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { PacketStream } from "../transport/packet_stream.ts";
 import { PacketReader } from "../transport/pkt_line.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 
 /** How many lines of an input are tried by the parsers of single lines. */
 const MAX_LINES = 200;

@@ -12,7 +12,7 @@ import { scratchFolder } from "./_test_scratch.ts";
 import { runCommand } from "../commands/main.ts";
 import { Git } from "../git.ts";
 import { env } from "../methods/_test_repositories.ts";
-import { readShallow } from "../shallow.ts";
+import { readShallow } from "../history/shallow.ts";
 import { passTime, unsharedPaths } from "./_test_life_files.ts";
 import { type Command, DRAFTS, randomLife, randomTraits, type Step } from "./_test_life_steps.ts";
 import { openShell } from "./_test_open_shell.ts";

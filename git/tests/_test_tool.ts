@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { approximateDate, formatDate, localZone, parseDate, parseDateStyle } from "../date.ts";
+import { approximateDate, formatDate, localZone, parseDate, parseDateStyle } from "../text/date.ts";
 import { Repository } from "../repository.ts";
 
 function out(text: string): void {

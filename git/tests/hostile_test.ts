@@ -43,13 +43,13 @@ import {
 import { MemorySource, PackFile } from "../objects/pack_file.ts";
 import { formatPackIndex, formatPackIndexV1 } from "../objects/pack_index.ts";
 import { writePack } from "../objects/pack_writer.ts";
-import { subjectOf } from "../pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import { FileRefStore } from "../refs/ref_store.ts";
 import { Repository } from "../repository.ts";
-import { discoverRepository } from "../discovery.ts";
-import { loadConfig } from "../config_files.ts";
+import { discoverRepository } from "../repository/discovery.ts";
+import { loadConfig } from "../repository/config_files.ts";
 import { walkObjects } from "../rev_list.ts";
-import { isSafePath } from "../safe_path.ts";
+import { isSafePath } from "../worktree/safe_path.ts";
 import { formatBundleHeader } from "../transport/bundle.ts";
 import { FLUSH, packet } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";

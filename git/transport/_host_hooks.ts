@@ -13,13 +13,13 @@ import {
   realPath,
   temporaryFile,
 } from "../_files.ts";
-import { holdsRepository } from "../_git_directory.ts";
-import { childSettings, environmentWith, shellPath } from "../_program.ts";
-import { ensureSafe } from "../discovery.ts";
+import { holdsRepository } from "../repository/git_directory.ts";
+import { childSettings, environmentWith, shellPath } from "../system/program.ts";
+import { ensureSafe } from "../repository/discovery.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import { OTHER_REPOSITORY, type Repository } from "../repository.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { listWorktrees } from "../worktree/worktree_list.ts";
 import {
   findHook,
   type HookCall,

@@ -3,7 +3,7 @@ import { importOutsideContext } from "../../_internal/async_context.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { listDirectory, nativePath, stat } from "../_files.ts";
-import { configuredSharing } from "../_init.ts";
+import { configuredSharing } from "../repository/init.ts";
 import { isBundled } from "../_process.ts";
 import type { Repository } from "../repository.ts";
 

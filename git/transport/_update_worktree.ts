@@ -8,7 +8,7 @@ import { GitError } from "../errors.ts";
 import type { GitIndex } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { Repository } from "../repository.ts";
-import { diffTreeIndex } from "../status.ts";
+import { diffTreeIndex } from "../worktree/status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import type { PushCommand } from "./receive_pack.ts";
 

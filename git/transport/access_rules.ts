@@ -5,9 +5,9 @@
  */
 import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/secret.ts";
 import { fromHex } from "../_bytes.ts";
-import { splitWords, withoutComment } from "../_program.ts";
+import { splitWords, withoutComment } from "../system/program.ts";
 import { GitError } from "../errors.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { HostAccess } from "./host.ts";
 
 interface Rule {

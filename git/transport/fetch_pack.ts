@@ -12,7 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isHex } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
-import { readShallow, writeShallow } from "../shallow.ts";
+import { readShallow, writeShallow } from "../history/shallow.ts";
 import { Haves, LineDialogue, SectionDialogue } from "./_haves.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { type NegotiationAlgorithm, Negotiator } from "./negotiator.ts";
@@ -22,7 +22,7 @@ import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
 import { newShallowRoots } from "./shallow_roots.ts";
 import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
-import { hasPromisor } from "../config_files.ts";
+import { hasPromisor } from "../repository/config_files.ts";
 
 /**
  * A ref of another repository.

@@ -17,7 +17,7 @@ import { immediate, systemClock } from "../../_internal/time.ts";
 import { toWebStream } from "../../_internal/web_stream.ts";
 import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
 import { absolutePath, isDirectory, listDirectory } from "../_files.ts";
-import { holdsRepository } from "../_git_directory.ts";
+import { holdsRepository } from "../repository/git_directory.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import { serveLfs } from "../lfs/server.ts";

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
-import { runChild, shellCommand } from "../_program.ts";
+import { runChild, shellCommand } from "../system/program.ts";
 import { ENV } from "../tests/_test_support.ts";
 import { runCommand } from "../commands/main.ts";
 import { Repository } from "../repository.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { systemClock } from "../../_internal/time.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";

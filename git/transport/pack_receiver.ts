@@ -7,7 +7,7 @@
 import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
 import type { ObjectCheckerOptions } from "../objects/fsck.ts";
 import { sealPack } from "../objects/pack_writer.ts";
-import { zlib } from "../_builtins.ts";
+import { zlib } from "../system/builtins.ts";
 import { type ByteString, concatBytes, toHex } from "../_bytes.ts";
 import {
   makeDirectories,

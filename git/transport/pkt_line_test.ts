@@ -5,7 +5,7 @@ import { parseConfig } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import { DELIMITER, FLUSH, MAX_PAYLOAD, packet, PacketReader } from "./pkt_line.ts";
-import { readShallow } from "../shallow.ts";
+import { readShallow } from "../history/shallow.ts";
 
 Deno.test("`PacketReader` reads packets and the special ones, and refuses lengths that cannot be", () => {
   const text = `${toByteString(packet("hello\n"))}${toByteString(FLUSH)}${

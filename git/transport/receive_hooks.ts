@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText, joinLines, toByteString } from "../_bytes.ts";
 import { isDirectory, joinPath } from "../_files.ts";
-import { isExecutable, runProgram, type Variables } from "../_program.ts";
+import { isExecutable, runProgram, type Variables } from "../system/program.ts";
 import { expandHome } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { LOCAL_VARIABLES, type Repository } from "../repository.ts";

@@ -23,7 +23,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import type { RefUpdate } from "../refs/ref_store.ts";
 import type { Repository } from "../repository.ts";
-import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
+import { checkedOutAt, listWorktrees } from "../worktree/worktree_list.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { inNamespace, namespacePrefix } from "./namespace.ts";
 import { PackReceiver } from "./pack_receiver.ts";

@@ -9,7 +9,7 @@ import { type ByteString, trimSpace } from "../_bytes.ts";
 import { isAbsolute, readTextIfAny } from "../_files.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
-import { parseRefspec, type Refspec } from "../refspec.ts";
+import { parseRefspec, type Refspec } from "../refs/refspec.ts";
 import type { Repository } from "../repository.ts";
 
 /** A remote repository as configured. */

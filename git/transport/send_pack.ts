@@ -11,7 +11,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { writePack } from "../objects/pack_writer.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";
-import { readShallow } from "../shallow.ts";
+import { readShallow } from "../history/shallow.ts";
 import { readAdvertisement, type RemoteRef } from "./fetch_pack.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet } from "./pkt_line.ts";

@@ -8,7 +8,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readCommit } from "../objects/object_store.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
-import { readShallow, writeShallow } from "../shallow.ts";
+import { readShallow, writeShallow } from "../history/shallow.ts";
 
 /** Whether a commit is here, and one of its parents is not. */
 export function lacksParents(store: ObjectStore, id: ObjectId): boolean {

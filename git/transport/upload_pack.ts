@@ -17,7 +17,7 @@ import { isHex } from "../objects/objects.ts";
 import { packChunks, packChunksAfter } from "../objects/pack_writer.ts";
 import type { FileRefStore } from "../refs/ref_store.ts";
 import { type ObjectFilter, parseFilter, walkObjects } from "../rev_list.ts";
-import { FULL_DEPTH } from "../shallow.ts";
+import { FULL_DEPTH } from "../history/shallow.ts";
 import { cloneObjects, listObjects } from "./_clone_cache.ts";
 import { inNamespace } from "./namespace.ts";
 import { DELIMITER, FLUSH, packet, PacketReader, type PacketSource, sideBand } from "./pkt_line.ts";

@@ -5,12 +5,12 @@
  */
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
-import { formatDate } from "../date.ts";
+import { formatDate } from "../text/date.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { bodyOf, subjectOf } from "../pretty.ts";
+import { bodyOf, subjectOf } from "../history/pretty.ts";
 import type { MakeCommitOptions } from "./commit.ts";
 import type { StatusSettings } from "./status.ts";
 import type { CommitOrigin } from "./merging/merge_state.ts";

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { formatDate } from "../date.ts";
+import { formatDate } from "../text/date.ts";
 import { diffStats, formatShortStat, formatSummary } from "../diff/diff_format.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { subjectOf } from "../pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
 

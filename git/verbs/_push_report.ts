@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { prettyRef } from "../refspec.ts";
+import { prettyRef } from "../refs/refspec.ts";
 import type { Context } from "./context.ts";
 import { isSettled, type PushRef } from "./pushing/review.ts";
 import { kindOf } from "./fetching/ref_changes.ts";

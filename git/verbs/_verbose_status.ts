@@ -4,7 +4,7 @@
  * @module
  */
 import type { GitIndex } from "../index_file.ts";
-import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex } from "../worktree/status.ts";
 import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
 import { headTree, parentTree } from "./head_tree.ts";

@@ -12,9 +12,9 @@ import { GitError } from "../errors.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { isFileMode, MODE_EXECUTABLE, MODE_FILE, MODE_GITLINK } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { ignoreRulesOf, renewStatData, worktreeMode } from "../status.ts";
+import { ignoreRulesOf, renewStatData, worktreeMode } from "../worktree/status.ts";
 import { makePathspec } from "./revisions.ts";
-import { sparseFilterOf } from "../sparse_checkout.ts";
+import { sparseFilterOf } from "../worktree/sparse_checkout.ts";
 
 /** The options of git-add, by their long names. One that is left out follows the settings. */
 export interface AddOptions {

@@ -10,7 +10,7 @@ import { type GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
 import { stageFile } from "../worktree.ts";
 import { type Context, die, Exit } from "./context.ts";
-import { linkAbove } from "../worktree_gate.ts";
+import { linkAbove } from "../worktree/worktree_gate.ts";
 
 /** Adds a file of the worktree to an index. */
 export function addPath(context: Context, index: GitIndex, path: ByteString): void {

@@ -4,10 +4,10 @@
  * @module
  */
 import { type ByteString, joinLines, toByteString, trimSpace } from "../_bytes.ts";
-import { runProgram, shellCommand } from "../_program.ts";
+import { runProgram, shellCommand } from "../system/program.ts";
 import type { Config } from "../config.ts";
 import { OTHER_REPOSITORY } from "../repository.ts";
-import { parseTrailer, splitTrailers, type Trailer } from "../trailers.ts";
+import { parseTrailer, splitTrailers, type Trailer } from "../text/trailers.ts";
 import { commentCharacter } from "./message.ts";
 import type { Context } from "./context.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
-import { runChild, shellPath, splitWords } from "../_program.ts";
+import { runChild, shellPath, splitWords } from "../system/program.ts";
 import { unlessFailing } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { walkCommits } from "../rev_list.ts";

@@ -13,7 +13,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { spellOutBranch, trackingRef } from "../revision.ts";
-import { listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
+import { listWorktrees, type WorktreeInfo } from "../worktree/worktree_list.ts";
 import type { RefValue } from "../refs/ref_store.ts";
 import { type BranchSurvey, demand, surveyBranch, unmetDemand } from "./refs/branch_survey.ts";
 import { isHex } from "../objects/objects.ts";

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
-import { type ColumnLayout, parseColumnLayout } from "../columns.ts";
+import { type ColumnLayout, parseColumnLayout } from "../text/columns.ts";
 import { type Context, Exit } from "./context.ts";
 import { GitError } from "../errors.ts";
 

@@ -21,12 +21,12 @@ import { headTree, parentTree } from "./head_tree.ts";
 import { finishAutostash } from "./merging/autostash.ts";
 import { commentCharacter } from "./message.ts";
 import { nextParents, recordCommit } from "./record_commit.ts";
-import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
+import { approximateDate, isApproximateDate, localZone, parseDate } from "../text/date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
-import { writeIndexTree } from "../status.ts";
+import { writeIndexTree } from "../worktree/status.ts";
 import { mergeTagHeaders } from "./merging/merge_message.ts";
 import {
   printStatus,

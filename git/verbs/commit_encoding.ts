@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, encodeText } from "../_bytes.ts";
-import { areSynonyms, reencode, reencodeCommit, repairUtf8 } from "../encoding.ts";
+import { areSynonyms, reencode, reencodeCommit, repairUtf8 } from "../text/encoding.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Commit } from "../objects/objects.ts";

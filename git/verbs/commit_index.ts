@@ -15,8 +15,8 @@ import {
   unmergedPaths,
 } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
-import { collapseSparseIndex, expandSparseIndex } from "../sparse_checkout.ts";
-import { distrustRecentEntries, flattenTree, writeIndexTree } from "../status.ts";
+import { collapseSparseIndex, expandSparseIndex } from "../worktree/sparse_checkout.ts";
+import { distrustRecentEntries, flattenTree, writeIndexTree } from "../worktree/status.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
 import { addPath } from "./add_path.ts";
 import { type Context, Exit } from "./context.ts";

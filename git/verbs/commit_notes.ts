@@ -7,7 +7,7 @@ import { type ByteString, fromByteString, joinLines, toByteString } from "../_by
 import { listNotes, writeNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
-import { matchesGlob } from "../glob.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { Context } from "./context.ts";
 import { encodingHeader } from "./commit_encoding.ts";
 import { writeCommit } from "../objects/write_commit.ts";

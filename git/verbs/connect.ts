@@ -7,12 +7,12 @@
 import { type ByteString, decodeText, encodeText, shellQuote } from "../_bytes.ts";
 import { isAbsolute, stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { runChild, shellPath } from "../_program.ts";
+import { runChild, shellPath } from "../system/program.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { LOCAL_VARIABLES, Repository } from "../repository.ts";
-import { ensureSafe } from "../discovery.ts";
+import { ensureSafe } from "../repository/discovery.ts";
 import { type BundleHeader, isBundle } from "../transport/bundle.ts";
 import { type FetchRequest, isConnected } from "../transport/fetch_pack.ts";
 import { HttpTransport } from "../transport/http_transport.ts";
@@ -31,7 +31,7 @@ import { type Context, die, Exit } from "./context.ts";
 import { CommandCredentials } from "./credentials.ts";
 import { traced } from "./_packet_trace.ts";
 import { receiveHooks } from "../transport/receive_hooks.ts";
-import { hasPromisor } from "../config_files.ts";
+import { hasPromisor } from "../repository/config_files.ts";
 
 /** The environment of another repository. */
 function foreignEnvironment(context: Context): { get(name: string): ByteString | undefined } {

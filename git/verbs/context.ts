@@ -24,7 +24,7 @@ import {
   stat,
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
+import { isExecutable, runChild, shellPath, type Variables } from "../system/program.ts";
 import { type Config, expandHome, writeSettings } from "../config.ts";
 import { GitError, type GitErrorCode, type GitErrorReason, outsideRepository } from "../errors.ts";
 import {
@@ -38,8 +38,8 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { Repository, type RepositoryPaths } from "../repository.ts";
-import { discoverRepository, prefixWithin } from "../discovery.ts";
-import { loadConfig } from "../config_files.ts";
+import { discoverRepository, prefixWithin } from "../repository/discovery.ts";
+import { loadConfig } from "../repository/config_files.ts";
 import {
   abbreviate,
   AmbiguousIdError,

@@ -10,7 +10,7 @@ import { GitError, unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { parseRefspec, unmapRef } from "../refspec.ts";
+import { parseRefspec, unmapRef } from "../refs/refspec.ts";
 import { refsCalled, spellOutBranch } from "../revision.ts";
 import { demand, surveyBranch } from "./refs/branch_survey.ts";
 

@@ -6,7 +6,7 @@
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { isAbsolute, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { runProgram, shellCommand } from "../_program.ts";
+import { runProgram, shellCommand } from "../system/program.ts";
 import { type Config, parseBool } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { httpSettings } from "../transport/http_client.ts";

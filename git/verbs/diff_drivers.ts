@@ -6,13 +6,13 @@
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { baseName, temporaryFile } from "../_files.ts";
-import { runProgram, shellCommand } from "../_program.ts";
+import { runProgram, shellCommand } from "../system/program.ts";
 import type { DiffDriver } from "../diff/diff_format.ts";
 import { type DiffFile, type DiffPair, fileContent } from "../diff/tree_diff.ts";
 import { headingFinder, languageHeadings, languageWords } from "../diff/userdiff.ts";
 import { GitError } from "../errors.ts";
 import { isLinkMode } from "../objects/objects.ts";
-import { attributesOf } from "../worktree_content.ts";
+import { attributesOf } from "../worktree/worktree_content.ts";
 import { type Context, die } from "./context.ts";
 
 /** Which programs may run. */

@@ -37,9 +37,9 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, type ObjectStore } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { quotePath } from "../quote.ts";
-import { readSubmodules, submoduleSetting } from "../submodules.ts";
-import { matchesGlob } from "../glob.ts";
+import { quotePath } from "../text/quote.ts";
+import { readSubmodules, submoduleSetting } from "../worktree/submodules.ts";
+import { matchesGlob } from "../text/glob.ts";
 
 /** How often an expression matches, one match behind the other. */
 function countMatches(pattern: PosixRegex, text: ByteString): number {

@@ -14,15 +14,15 @@ import {
   realPath,
   stat,
 } from "../_files.ts";
-import { commonDirectory, readGitFile } from "../_git_directory.ts";
-import { type InitOptions, sharedValue } from "../_init.ts";
+import { commonDirectory, readGitFile } from "../repository/git_directory.ts";
+import { type InitOptions, sharedValue } from "../repository/init.ts";
 import { type Context, currentDirectory, die } from "./context.ts";
 import { type Config, expandHome } from "../config.ts";
 import { unlessFailing } from "../errors.ts";
 import { hashAlgorithm } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { initRepository } from "../repository.ts";
-import { loadConfig } from "../config_files.ts";
+import { loadConfig } from "../repository/config_files.ts";
 
 /** The options of git-init, by their long names. One that is left out follows the settings. */
 export interface InitRequest {

@@ -12,8 +12,8 @@ import {
   readPieces,
   readTextIfAny,
 } from "../_files.ts";
-import { commonDirectory } from "../_git_directory.ts";
-import { runProgram } from "../_program.ts";
+import { commonDirectory } from "../repository/git_directory.ts";
+import { runProgram } from "../system/program.ts";
 import { parseBool, parseConfig } from "../config.ts";
 import { type LfsAction, LfsClient, receiveLfsObject } from "../lfs/client.ts";
 import {
@@ -30,16 +30,16 @@ import { readBlob } from "../objects/object_store.ts";
 import { isFileMode } from "../objects/objects.ts";
 import { walkObjects } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
-import { sparseFilterOf } from "../sparse_checkout.ts";
-import { flattenTree } from "../status.ts";
+import { sparseFilterOf } from "../worktree/sparse_checkout.ts";
+import { flattenTree } from "../worktree/status.ts";
 import { defaultRemoteName, parseRemoteAddress, readRemote } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { checkoutFile, type TreeFile } from "../worktree.ts";
-import { attributesFrom, isOwnLfsPath } from "../worktree_content.ts";
+import { attributesFrom, isOwnLfsPath } from "../worktree/worktree_content.ts";
 import { connectHttp, sshCommand } from "./connect.ts";
 import { type Context, die, refuse } from "./context.ts";
 import { treeArgument } from "./head_tree.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 type Operation = "download" | "upload";
 

@@ -6,7 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { splitWords } from "../_program.ts";
+import { splitWords } from "../system/program.ts";
 import { readTag } from "../objects/object_store.ts";
 import { type Context, die, Exit } from "./context.ts";
 import {
@@ -32,7 +32,7 @@ import { diffStats, formatStat, formatSummary } from "../diff/diff_format.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { shortenRef } from "../ref_filter.ts";
+import { shortenRef } from "../refs/ref_filter.ts";
 import { currentBranch, spellOutBranch } from "../revision.ts";
 import { DiffOutput, terminalColumns } from "./diff_output.ts";
 import { makeCommit } from "./commit.ts";

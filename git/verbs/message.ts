@@ -6,7 +6,7 @@
 import { type ByteString, joinLines, trimSpaceEnd } from "../_bytes.ts";
 import type { MergeTreesResult } from "../diff/merge_trees.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { appendTrailer } from "../trailers.ts";
+import { appendTrailer } from "../text/trailers.ts";
 import { type Context, Exit } from "./context.ts";
 
 /** The character before comments, `core.commentChar`. Fails when it is not one character. */

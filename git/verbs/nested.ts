@@ -6,7 +6,7 @@
 import { type ByteString, fromByteString } from "../_bytes.ts";
 import { absolutePath, nativePath } from "../_files.ts";
 import type { ProcessOptions } from "../_process.ts";
-import { environmentWith, type Variables } from "../_program.ts";
+import { environmentWith, type Variables } from "../system/program.ts";
 import { OTHER_REPOSITORY } from "../repository.ts";
 import { type Context, Exit } from "./context.ts";
 

@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText, encodeText, joinLines } from "../_bytes.ts";
 import { currentProcess, ownCommand } from "../_process.ts";
-import { runChild, type Variables } from "../_program.ts";
+import { runChild, type Variables } from "../system/program.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Context } from "./context.ts";
 

@@ -7,7 +7,7 @@ import { type ByteString, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { usesOwnLfs } from "../lfs/pointer.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { parseRefspec, prettyRef, type Refspec } from "../refspec.ts";
+import { parseRefspec, prettyRef, type Refspec } from "../refs/refspec.ts";
 import type { Repository } from "../repository.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
 import {

@@ -17,7 +17,7 @@ import {
   prettyRef,
   type Refspec,
   unmapRef,
-} from "../refspec.ts";
+} from "../refs/refspec.ts";
 import type { Remote } from "../transport/remote.ts";
 import { type Context, die } from "./context.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny, removeFile } from "../_files.ts";
-import { runChild, shellPath } from "../_program.ts";
+import { runChild, shellPath } from "../system/program.ts";
 import { GitError } from "../errors.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";

@@ -12,7 +12,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { isGitlinkMode, MODE_GITLINK } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
-import { isSafePath } from "../safe_path.ts";
+import { isSafePath } from "../worktree/safe_path.ts";
 import {
   isPopulated,
   openSubmodule,
@@ -20,7 +20,7 @@ import {
   type Submodule,
   submoduleMover,
   submoduleSetting,
-} from "../submodules.ts";
+} from "../worktree/submodules.ts";
 import { defaultRemoteName, readRemote } from "../transport/remote.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { PushRequest } from "./push.ts";

@@ -8,12 +8,16 @@ import { type Context, decline, die, Exit } from "./context.ts";
 import { headTree } from "./head_tree.ts";
 import { reportOutsideSparse, sparseLimit } from "./stage.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { flattenTree, WorktreeComparer } from "../status.ts";
-import { refuseUnstagedSubmodules, removeSubmodule, submoduleHasChanges } from "../submodules.ts";
+import { flattenTree, WorktreeComparer } from "../worktree/status.ts";
+import {
+  refuseUnstagedSubmodules,
+  removeSubmodule,
+  submoduleHasChanges,
+} from "../worktree/submodules.ts";
 import { makePathspec } from "./revisions.ts";
 import type { Repository } from "../repository.ts";
 import { GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** The options of git-rm, by their long names. One that is left out follows the settings. */
 export interface RemoveOptions {

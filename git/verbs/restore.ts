@@ -20,11 +20,11 @@ import {
 import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { diffTreeIndex, flattenTree, WorktreeComparer } from "../status.ts";
+import { diffTreeIndex, flattenTree, WorktreeComparer } from "../worktree/status.ts";
 import { checkoutFile, type TreeFile } from "../worktree.ts";
-import { prepareCheckout } from "../worktree_content.ts";
+import { prepareCheckout } from "../worktree/worktree_content.ts";
 import { makePathspec, refuseUnmatched } from "./revisions.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** Where files go. */
 export interface RestoreRequest {

@@ -13,8 +13,8 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { Pathspec, type PathspecSettings } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
-import { hasWildcard, matchesGlob } from "../glob.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { hasWildcard, matchesGlob } from "../text/glob.ts";
+import { listWorktrees } from "../worktree/worktree_list.ts";
 
 const PATHSPEC_MAGIC = /^:(?:[/!^(:]|$)/;
 

@@ -5,9 +5,9 @@
  */
 import { type ByteString, splitLines, toByteString } from "../_bytes.ts";
 import { readTextIfAny, temporaryFile } from "../_files.ts";
-import { runProgram, splitWords } from "../_program.ts";
+import { runProgram, splitWords } from "../system/program.ts";
 import { expandHome } from "../config.ts";
-import { formatDate, parseDateStyle } from "../date.ts";
+import { formatDate, parseDateStyle } from "../text/date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { mustRead } from "../objects/object_store.ts";
 import { type Commit, formatCommit, type GitObject, parseSignature } from "../objects/objects.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { NO_ENVIRONMENT } from "../_git_directory.ts";
+import { NO_ENVIRONMENT } from "../repository/git_directory.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import type { Repository } from "../repository.ts";

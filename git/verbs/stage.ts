@@ -9,8 +9,8 @@ import type { GitIndex } from "../index_file.ts";
 import { ObjectBatch } from "../objects/object_batch.ts";
 import type { Pathspec } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
-import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
-import { diffIndexWorktree, listUntracked, submoduleHead } from "../status.ts";
+import { type SparseFilter, sparseFilterOf } from "../worktree/sparse_checkout.ts";
+import { diffIndexWorktree, listUntracked, submoduleHead } from "../worktree/status.ts";
 import { stageFile } from "../worktree.ts";
 import type { Context } from "./context.ts";
 

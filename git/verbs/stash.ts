@@ -9,7 +9,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { flattenTree, listUntracked, WorktreeComparer } from "../status.ts";
+import { flattenTree, listUntracked, WorktreeComparer } from "../worktree/status.ts";
 import { checkoutFile } from "../worktree.ts";
 import { makePathspec } from "./revisions.ts";
 import {
@@ -26,7 +26,7 @@ import { showStatus } from "./status.ts";
 import { restore } from "./restore.ts";
 import { headTree } from "./head_tree.ts";
 import { sparseLimit } from "./stage.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** The options of git-stash, by their long names. One that is left out follows the settings. */
 export interface StashOptions {

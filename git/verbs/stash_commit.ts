@@ -19,7 +19,7 @@ import {
   listUntracked,
   WorktreeComparer,
   writeIndexTree,
-} from "../status.ts";
+} from "../worktree/status.ts";
 import { checkoutFile, SwitchError } from "../worktree.ts";
 import { addPath } from "./add_path.ts";
 import { applyMerge, showMerge } from "./merging/apply_merge.ts";
@@ -31,7 +31,7 @@ import { idAndSubject, switchMessage } from "./switch_messages.ts";
 import { type Context, Exit } from "./context.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { directoriesAbove, exists } from "../_files.ts";
-import { FORCE, WorktreeGate } from "../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 import { encodingHeader, withValidText } from "./commit_encoding.ts";
 import { writeCommit } from "../objects/write_commit.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import type { ColumnLayout } from "../columns.ts";
+import type { ColumnLayout } from "../text/columns.ts";
 import { type Context, die } from "./context.ts";
 import { headTree } from "./head_tree.ts";
 import { commentCharacter } from "./message.ts";
@@ -25,8 +25,8 @@ import type { DiffPair } from "../diff/tree_diff.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
-import { hasRacyEntries, worktreeMode } from "../status.ts";
+import { quotePath, relativeToPrefix } from "../text/quote.ts";
+import { hasRacyEntries, worktreeMode } from "../worktree/status.ts";
 import { columnLayout } from "./column_layout.ts";
 import { detectRenames } from "../diff/rename.ts";
 

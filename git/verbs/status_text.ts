@@ -4,17 +4,17 @@
  * @module
  */
 import { type ByteString, splitLines } from "../_bytes.ts";
-import { StatThread } from "../_stat_thread.ts";
+import { StatThread } from "../worktree/stat_thread.ts";
 import { stat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
-import { type ColumnLayout, formatColumns } from "../columns.ts";
+import { type ColumnLayout, formatColumns } from "../text/columns.ts";
 import { detectRenames } from "../diff/rename.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
-import { shortenRef } from "../ref_filter.ts";
+import { quotePath, relativeToPrefix } from "../text/quote.ts";
+import { shortenRef } from "../refs/ref_filter.ts";
 import { walkCommits } from "../rev_list.ts";
 import { trackingRef } from "../revision.ts";
 import {
@@ -22,8 +22,8 @@ import {
   diffTreeIndex,
   listUntracked,
   type SubmoduleIgnore,
-} from "../status.ts";
-import { readSubmodules, submoduleSetting } from "../submodules.ts";
+} from "../worktree/status.ts";
+import { readSubmodules, submoduleSetting } from "../worktree/submodules.ts";
 import { terminalColumns } from "./diff_output.ts";
 import { makePathspec } from "./revisions.ts";
 import type { Context } from "./context.ts";

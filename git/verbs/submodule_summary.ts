@@ -10,10 +10,10 @@ import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readCommit } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { subjectOf } from "../pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
-import { openSubmodule } from "../submodules.ts";
+import { openSubmodule } from "../worktree/submodules.ts";
 import type { Context } from "./context.ts";
 
 const SHORT_ID_LENGTH = 7;

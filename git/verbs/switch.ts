@@ -15,7 +15,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { mapRefspec, spellOutBranch } from "../revision.ts";
-import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
+import { checkedOutAt, listWorktrees } from "../worktree/worktree_list.ts";
 import { branchWriter, configuredTrack, type Tracking } from "./create_branch.ts";
 import { finishAutostash } from "./merging/autostash.ts";
 import { moveFiles } from "./switching/files.ts";

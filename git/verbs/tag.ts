@@ -10,11 +10,11 @@ import { deleteRef } from "./branch.ts";
 import { type Context, decline, die, Exit } from "./context.ts";
 import { cleanupMessage, commentCharacter } from "./message.ts";
 import { signText } from "./signing.ts";
-import { formatDate } from "../date.ts";
+import { formatDate } from "../text/date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { formatTag, isObjectType, parseSignature, type Tag } from "../objects/objects.ts";
-import { subjectOf } from "../pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import { isShortName } from "../refs/ref_name.ts";
 
 /** The options of git-tag, by their long names. One that is left out follows the settings. */

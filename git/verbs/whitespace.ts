@@ -16,7 +16,7 @@ import {
   whitespaceErrors,
   type WhitespaceRule,
 } from "../diff/whitespace.ts";
-import { attributesOf } from "../worktree_content.ts";
+import { attributesOf } from "../worktree/worktree_content.ts";
 import { type Context, die } from "./context.ts";
 
 /** The rule for a path. */

@@ -4,9 +4,9 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const SERVERS = [
-  ["LogServer", "../logs/mod.ts", { port: 0 }],
-  ["SearchServer", "../search/mod.ts", { port: 0 }],
-  ["TimeSeriesServer", "../tsdb/mod.ts", { port: 0, config: {} }],
+  ["LogServer", "../../servers/loki/mod.ts", { port: 0 }],
+  ["SearchServer", "../../servers/elasticsearch/mod.ts", { port: 0 }],
+  ["TimeSeriesServer", "../../servers/prometheus/mod.ts", { port: 0, config: {} }],
 ] as const;
 
 for (const [name, path, options] of SERVERS) {
@@ -19,7 +19,9 @@ for (const [name, path, options] of SERVERS) {
 
 ifAllowed.test("`LogAgent.start()` leaves its caller's async context to no later request (Deno)", async () => {
   using folder = temporaryFolder();
-  const setUp = `import { LogAgent } from "${import.meta.resolve("../logs/agent/mod.ts")}";
+  const setUp = `import { LogAgent } from "${
+    import.meta.resolve("../../servers/loki/agent/mod.ts")
+  }";
     const folder = ${JSON.stringify(folder.path)};`;
   const configs = [
     `{ state_dir: folder, aggregators: ["127.0.0.1:" + port], sources: [{ syslog: 0 }] }`,

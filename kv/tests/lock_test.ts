@@ -1,8 +1,8 @@
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
-import { encodeEdit, LEVELDB_COMPARATOR } from "../_version.ts";
-import { LogWriter } from "../_log.ts";
+import { encodeEdit, LEVELDB_COMPARATOR } from "../recovery/version.ts";
+import { LogWriter } from "../write_ahead_log/log.ts";
 import {
   ComparatorError,
   Database,

@@ -11,9 +11,9 @@ import { Life } from "../../_internal/testing/life/life.ts";
 import { observeFiles } from "../../_internal/testing/life/observe_files.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Database } from "../database.ts";
-import { TestS3 } from "../s3/_test_client.ts";
-import { SearchIndex } from "../search/mod.ts";
-import { TimeSeries } from "../tsdb/mod.ts";
+import { TestS3 } from "../../servers/s3/_test_client.ts";
+import { SearchIndex } from "../../servers/elasticsearch/mod.ts";
+import { TimeSeries } from "../../servers/prometheus/mod.ts";
 
 const KEY = Uint8Array.of(1);
 const BODY = "x".repeat(70_000);

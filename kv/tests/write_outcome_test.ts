@@ -4,10 +4,10 @@ import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { serve } from "../../web/server/mod.ts";
-import { LogClient, LogStore } from "../logs/mod.ts";
+import { LogClient, LogStore } from "../../servers/loki/mod.ts";
 import { Database, MemoryFileSystem } from "../mod.ts";
-import { TestS3 } from "../s3/_test_client.ts";
-import { SearchIndex } from "../search/mod.ts";
+import { TestS3 } from "../../servers/s3/_test_client.ts";
+import { SearchIndex } from "../../servers/elasticsearch/mod.ts";
 
 /** Starts overlapping writes on a failing disk. Returns what each was told, by its key. */
 async function writeWithFailures(db, fileSystem, random) {

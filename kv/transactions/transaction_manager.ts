@@ -23,7 +23,7 @@ import {
   type TransactionOptions,
   type TransactionUse,
 } from "../transaction.ts";
-import { bytesOf, holding, type TextRange } from "../_range.ts";
+import { bytesOf, holding, type TextRange } from "../reads/range.ts";
 
 const MAX_RECORDS = 65_536;
 const MAX_RECORD_BYTES = 16 * 2 ** 20;

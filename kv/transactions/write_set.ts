@@ -1,11 +1,11 @@
 /** A transaction's own writes, and reading them merged with its snapshot. */
 import { textOf } from "../_bytes.ts";
-import { Slab } from "../_scan.ts";
-import { type SortedCursor, SortedList } from "../_sorted_list.ts";
+import { Slab } from "../reads/scan.ts";
+import { type SortedCursor, SortedList } from "../engine/sorted_list.ts";
 import { LimitError } from "../errors.ts";
 import type { DatabaseIterator, IteratorSource } from "../iterator.ts";
 import type { Operation } from "../operation.ts";
-import { addRange, bytesOf, holding, type TextRange } from "../_range.ts";
+import { addRange, bytesOf, holding, type TextRange } from "../reads/range.ts";
 
 type Entry = [Uint8Array, Uint8Array];
 

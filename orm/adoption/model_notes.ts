@@ -1,6 +1,6 @@
 /** Says what introspection has guessed, and what it cannot see of the previous ORM's models. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { builderOf, chosenKind, postgresType, sqliteType } from "../_column_sources.ts";
+import { builderOf, chosenKind, postgresType, sqliteType } from "../columns/column_sources.ts";
 import type { ModelSourceOptions } from "../migrations/model_source.ts";
 import { isText } from "../migrations/postgres_diff.ts";
 import type {

@@ -5,7 +5,7 @@
  * @module
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { MOMENTS, readMoment } from "../_times.ts";
+import { MOMENTS, readMoment } from "../values/times.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { inline } from "../migrations/schema_sql.ts";
 import { Sql } from "../sql.ts";

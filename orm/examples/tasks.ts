@@ -10,7 +10,7 @@
 import { parseArgs } from "@std/cli";
 import { dirname, join, resolve } from "@std/path";
 import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
-import { drawBox, printable } from "../_box.ts";
+import { drawBox, printable } from "../shell/box.ts";
 import {
   asc,
   type ColumnBuilder,

@@ -1,7 +1,7 @@
 /** The functions that compute one value from many rows. */
 import { checkOptions } from "../../_internal/options.ts";
-import { refuseExtra } from "../_conditions.ts";
-import { markFraction, markSum, withAllDigits } from "../_integer_sums.ts";
+import { refuseExtra } from "../statements/conditions.ts";
+import { markFraction, markSum, withAllDigits } from "../values/integer_sums.ts";
 import { BAD_QUERY } from "../_options.ts";
 import type { ValueKind } from "../dialect.ts";
 import { expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";

@@ -1,6 +1,6 @@
 /** Comparisons, tests and their combinations. */
-import { conditionOf, isNothing, negated, nothing, refuseExtra } from "../_conditions.ts";
-import { isFractionFor } from "../_integer_sums.ts";
+import { conditionOf, isNothing, negated, nothing, refuseExtra } from "../statements/conditions.ts";
+import { isFractionFor } from "../values/integer_sums.ts";
 import { converted, expressionOf, join, Sql, sql, type SqlSource, value } from "../sql.ts";
 import { EQUALITY_KEY, keyForEquality, SORT_KEY } from "../values/keys.ts";
 import { typed } from "../values/kinds.ts";

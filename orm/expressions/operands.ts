@@ -1,6 +1,6 @@
 /** Brings the sides of a comparison into the form in which the database compares them. */
-import { isNothing } from "../_conditions.ts";
-import { isFractionFor } from "../_integer_sums.ts";
+import { isNothing } from "../statements/conditions.ts";
+import { isFractionFor } from "../values/integer_sums.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import {

@@ -1,5 +1,5 @@
 /** Choices among values, casts and the clock. */
-import { isFractionFor, showsDigits, withAllDigits } from "../_integer_sums.ts";
+import { isFractionFor, showsDigits, withAllDigits } from "../values/integer_sums.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { join, Sql, sql, value, valueFor } from "../sql.ts";

@@ -1,6 +1,6 @@
 /** Patterns and letter case. */
 import { checkOptions } from "../../_internal/options.ts";
-import { refuseExtra } from "../_conditions.ts";
+import { refuseExtra } from "../statements/conditions.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { type Derived, expressionOf, Sql, sql, value } from "../sql.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";

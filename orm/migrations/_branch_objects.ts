@@ -3,7 +3,7 @@ import { AUTOMATIC_CHECK_NAME, readDrop, readRename } from "./_definitions.ts";
 import { schemaParts } from "./_schema_parts.ts";
 import { statementsOf, stepOf } from "./_step.ts";
 import { describeHistory, describeSteps } from "./_trial.ts";
-import { namesIn } from "../_sql_tokens.ts";
+import { namesIn } from "../sql_text/sql_tokens.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import type { Migration } from "./migrate.ts";
 import type { SchemaDescription, TableDescription } from "./schema_description.ts";

@@ -5,11 +5,11 @@ import { joinsIn, type RebasedStep, type Step } from "./_step.ts";
 import { trialTexts } from "./_trial.ts";
 import { findVanished } from "./_vanished.ts";
 import { read } from "./schema_diff.ts";
-import { quote } from "../_sql_tokens.ts";
+import { quote } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
 /**
  * Two migrations of different branches that disagree.

@@ -1,5 +1,5 @@
 /** Reads what a generated statement does. Statements in any other form are not interpreted. */
-import { itemsOf, namesIn, normalize, tokensOf, unquote } from "../_sql_tokens.ts";
+import { itemsOf, namesIn, normalize, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 
 const QUOTED = String.raw`"(?:[^"]|"")+"`;
 const WORD = String.raw`(?:${QUOTED}|[\p{Ll}_][\p{Ll}\d_$]*)`;

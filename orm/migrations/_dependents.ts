@@ -2,10 +2,10 @@
 import { readDefinition, readDrop, readRename } from "./_definitions.ts";
 import { statementsOf, type Step } from "./_step.ts";
 import { lossesOf } from "./schema_diff.ts";
-import { namesIn } from "../_sql_tokens.ts";
+import { namesIn } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
 /** The columns that a generated step drops, by the keys that their tables have before it. */
 function droppedColumns({ text, inverse }: Step): Map<string, string[]> {

@@ -1,4 +1,4 @@
-import { splitStatements, statementsIn } from "../_statements.ts";
+import { splitStatements, statementsIn } from "../sql_text/statements.ts";
 
 /**
  * Replaces each statement of a script for which `edit` returns a text. The comments between the

@@ -1,4 +1,4 @@
-import { allTokensOf } from "../_sql_tokens.ts";
+import { allTokensOf } from "../sql_text/sql_tokens.ts";
 
 /** The text within a pair of parentheses, and the operator that joins its conditions. */
 interface Group {

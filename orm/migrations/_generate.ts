@@ -6,7 +6,7 @@ import { stepOf } from "./_step.ts";
 import { describeHistory, describeSteps, diffDescriptions } from "./_trial.ts";
 import { invert, migrationText } from "./schema_diff.ts";
 import { withKinds } from "./sqlite_kinds.ts";
-import { declaredIn, diffWithViews } from "../_views.ts";
+import { declaredIn, diffWithViews } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
 import type { TrialSite } from "./_trial_site.ts";

@@ -1,7 +1,7 @@
 /** A three-way merge of the definitions of a SQLite table. */
 import type { Versions } from "./_shared_changes.ts";
 import { mergeLabels, type StepConflict } from "./_step.ts";
-import { tokensOf, unquote } from "../_sql_tokens.ts";
+import { tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import {
   type Clause,
   columnNamed,

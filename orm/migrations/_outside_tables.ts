@@ -7,8 +7,8 @@
 import { editStatements } from "./_edit_statements.ts";
 import { createdIn, FULL_NAME, IF, NAME, objectNameOf } from "./_postgres_names.ts";
 import { keyOf, read } from "./schema_diff.ts";
-import { namesIn, quote, tokensOf, unquote } from "../_sql_tokens.ts";
-import { statementsIn } from "../_statements.ts";
+import { namesIn, quote, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 import type { DriverConnection } from "../driver.ts";
 
 const CHANGE = new RegExp(

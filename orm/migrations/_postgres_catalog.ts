@@ -5,7 +5,7 @@
  */
 import { columnDefinition, stableText } from "./postgres_diff.ts";
 import { read } from "./schema_diff.ts";
-import { qualified } from "../_sql_tokens.ts";
+import { qualified } from "../sql_text/sql_tokens.ts";
 import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
 import type { DriverConnection } from "../driver.ts";
 import type {

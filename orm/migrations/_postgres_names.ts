@@ -1,6 +1,6 @@
 /** Finds names in PostgreSQL's statements without parsing them. */
-import { unquote } from "../_sql_tokens.ts";
-import { commentEnd, tokenPattern } from "../_statements.ts";
+import { unquote } from "../sql_text/sql_tokens.ts";
+import { commentEnd, tokenPattern } from "../sql_text/statements.ts";
 
 /** The source of a pattern for one name, with or without quotes. */
 export const NAME = String.raw`(?:"(?:[^"]|"")+"|(?<![\p{L}\w$])[\p{L}_][\p{L}\w$]*)`;

@@ -2,7 +2,7 @@
 import { type OutsideTables, readTableChange } from "./_outside_tables.ts";
 import { introspect } from "./_postgres_catalog.ts";
 import { keyOf } from "./schema_diff.ts";
-import { namesIn } from "../_sql_tokens.ts";
+import { namesIn } from "../sql_text/sql_tokens.ts";
 import type { DatabaseError } from "../errors.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";
 import type { CompiledQuery } from "../sql.ts";

@@ -17,7 +17,14 @@ import {
   yieldsTo,
 } from "./_step.ts";
 import { COPY, lossesOf, read, REBASED, REBUILD, UNLESS_PRESENT } from "./schema_diff.ts";
-import { allTokensOf, itemsOf, normalize, quote, tokensOf, unquote } from "../_sql_tokens.ts";
+import {
+  allTokensOf,
+  itemsOf,
+  normalize,
+  quote,
+  tokensOf,
+  unquote,
+} from "../sql_text/sql_tokens.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import {

@@ -28,7 +28,7 @@ import {
   yieldsTo,
 } from "./_step.ts";
 import { lossesOf } from "./schema_diff.ts";
-import { namesIn, quote, quoteText } from "../_sql_tokens.ts";
+import { namesIn, quote, quoteText } from "../sql_text/sql_tokens.ts";
 
 /** The definition that something has now. */
 interface Current {

@@ -13,8 +13,8 @@ import { isProgressOf, progressMarks, type StateTable } from "./_state_table.ts"
 import type { Step } from "./_step.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
-import { unquote } from "../_sql_tokens.ts";
-import { type ScriptStatement, statementsIn } from "../_statements.ts";
+import { unquote } from "../sql_text/sql_tokens.ts";
+import { type ScriptStatement, statementsIn } from "../sql_text/statements.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { ScriptStatement } from "../_statements.ts";
+import type { ScriptStatement } from "../sql_text/statements.ts";
 import type { DriverConnection } from "../driver.ts";
 import { copyInOf } from "../postgres/copy_in.ts";
 

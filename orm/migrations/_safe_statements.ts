@@ -5,7 +5,7 @@
  * @module
  */
 import { FULL_NAME, IF, KIND, masked, NAME, nameOf } from "./_postgres_names.ts";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 
 const anyOf = (...sources: string[]) => new RegExp(`^(?:${sources.join("|")})`, "iu");
 

@@ -1,6 +1,6 @@
 /** A schema as a flat list of the things that a migration can add or drop. */
-import { namesIn, normalize } from "../_sql_tokens.ts";
-import { ownerOf } from "../_views.ts";
+import { namesIn, normalize } from "../sql_text/sql_tokens.ts";
+import { ownerOf } from "./views.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
 import type { SchemaDescription, TableDescription } from "./schema_description.ts";
 

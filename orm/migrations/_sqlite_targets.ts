@@ -7,8 +7,8 @@
 import { readDefinition, readDrop, readRename } from "./_definitions.ts";
 import { type RebasedStep, statementsOf, type StepConflict } from "./_step.ts";
 import { lossesOf } from "./schema_diff.ts";
-import { quote } from "../_sql_tokens.ts";
-import { declaredIn } from "../_views.ts";
+import { quote } from "../sql_text/sql_tokens.ts";
+import { declaredIn } from "./views.ts";
 
 const QUOTED = '"(?:[^"]|"")+"';
 const DEFINES_TABLE = new RegExp(`^(?:CREATE|ALTER) TABLE (?<table>${QUOTED}) (?:\\(|ADD COLUMN )`);

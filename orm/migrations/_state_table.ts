@@ -1,8 +1,8 @@
 /** The table `_migrations`, in which a database records the migrations that it has applied. */
 import { createHash } from "node:crypto";
 import { callerClock } from "../../_internal/time.ts";
-import { qualified } from "../_sql_tokens.ts";
-import type { ScriptStatement } from "../_statements.ts";
+import { qualified } from "../sql_text/sql_tokens.ts";
+import type { ScriptStatement } from "../sql_text/statements.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /** A migration in one direction, and what rebasing finds out about it. */
 import { compareNames } from "./_order.ts";
 import { NO_DOWN_FILE } from "./schema_diff.ts";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 
 /** Marks a migration that joins branches: the names of their migrations, separated by commas. */
 export const JOINS = "-- joins: ";

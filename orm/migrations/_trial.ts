@@ -11,7 +11,7 @@ import type { Migration } from "./migrate.ts";
 import { memory } from "../sqlite/open_sqlite.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
 /** Runs a function on a connection of the database that is given, or of an empty SQLite database. */
 export async function onConnection<T>(

@@ -1,5 +1,5 @@
 /** Makes the guards of a trial in the live database see the stand-ins, and not the real schemas. */
-import { quoteText } from "../_sql_tokens.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
 
 /** The catalogs that guards read, each with the column that names or numbers a row's schema. */
 const SCHEMA_COLUMNS: Readonly<Record<string, string>> = {

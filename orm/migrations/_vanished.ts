@@ -10,11 +10,11 @@ import { keyOfPart, type SchemaPart, schemaParts } from "./_schema_parts.ts";
 import { joinsIn, statementsOf, type Step } from "./_step.ts";
 import { trialTexts } from "./_trial.ts";
 import { COPY, lossesOf, REBUILD } from "./schema_diff.ts";
-import { namesIn, normalize, unquote } from "../_sql_tokens.ts";
+import { namesIn, normalize, unquote } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
 const DROPS_TABLE = /^DROP\s+TABLE\b/i;
 const RENAMES = /^ALTER\s+TABLE\b.*\bRENAME\b/is;

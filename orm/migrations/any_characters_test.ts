@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { quote, quoteText } from "../_sql_tokens.ts";
+import { quote, quoteText } from "../sql_text/sql_tokens.ts";
 import { adoptDatabase, checkSchema, type Database, generateMigration } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { modelsIn, sourceOf } from "../testdata/round_trip.ts";

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { EngineServer } from "../engine/mod.ts";
+import { EngineServer } from "../../servers/postgres/mod.ts";
 import {
   adoptDatabase,
   checkSchema,

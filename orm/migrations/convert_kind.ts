@@ -4,10 +4,17 @@
  *
  * @module
  */
-import { roundDecimal, writeDecimal } from "../_decimal.ts";
-import { check, elementOf, safeInteger } from "../_encode.ts";
-import { quote, quoteText } from "../_sql_tokens.ts";
-import { MOMENTS, readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
+import { roundDecimal, writeDecimal } from "../values/decimal.ts";
+import { check, elementOf, safeInteger } from "../values/encode.ts";
+import { quote, quoteText } from "../sql_text/sql_tokens.ts";
+import {
+  MOMENTS,
+  readBoolean,
+  readDay,
+  readInstant,
+  readMoment,
+  writeMoment,
+} from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { type SizedKind, writeLabel } from "./sqlite_sizes.ts";
 

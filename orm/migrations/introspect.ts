@@ -6,8 +6,8 @@ import { checkRenames } from "./_rename_spelling.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
 import { TRIAL_RULES, withModelSite, withTrialSite } from "./_trial_site.ts";
 import { schemasOf } from "./schema_diff.ts";
-import { normalize, qualified } from "../_sql_tokens.ts";
-import { diffWithViews } from "../_views.ts";
+import { normalize, qualified } from "../sql_text/sql_tokens.ts";
+import { diffWithViews } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { unmanagedTables, within, withoutTables } from "../adoption/unmanaged_tables.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
@@ -15,7 +15,7 @@ import type { Database } from "../database.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
 /**
  * Options of {@linkcode introspect}.

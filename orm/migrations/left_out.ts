@@ -1,6 +1,6 @@
 import { keyOf, read } from "./schema_diff.ts";
 import { introspect } from "./introspect.ts";
-import { quoteText } from "../_sql_tokens.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
 import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
 import { infoOf, type TableBase } from "../table.ts";
 import type { Database } from "../database.ts";

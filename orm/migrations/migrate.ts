@@ -36,7 +36,7 @@ import {
   splitNewLabels,
 } from "./schema_diff.ts";
 import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 import { within } from "../adoption/unmanaged_tables.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
@@ -45,7 +45,7 @@ import { DatabaseError } from "../errors.ts";
 import { checkSchema, fingerprint, introspect, type IntrospectOptions } from "./introspect.ts";
 import type { Renames } from "./schema_description.ts";
 import type { TableBase } from "../table.ts";
-import { schemaDialectOf } from "../postgres_dialect.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
 /**
  * One migration, as it is kept in two files.

@@ -6,12 +6,12 @@ import {
   type RelatedTable,
   relationSource,
 } from "../adoption/relation_source.ts";
-import { TIMESTAMP_FORMATS } from "../_times.ts";
+import { TIMESTAMP_FORMATS } from "../values/times.ts";
 import type { TimestampOptions } from "../column.ts";
-import { postgresType, sqliteType, type TypeSource } from "../_column_sources.ts";
+import { postgresType, sqliteType, type TypeSource } from "../columns/column_sources.ts";
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./postgres_diff.ts";
-import { allTokensOf, tokensOf, unquote } from "../_sql_tokens.ts";
+import { allTokensOf, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import { type ParsedColumn, parseTable } from "../sqlite/sqlite_table.ts";
 import type {
   ColumnDescription,

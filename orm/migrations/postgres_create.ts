@@ -1,6 +1,6 @@
 /** The statements that create models on PostgreSQL. */
 import { createTableSql, indexSql, referenceSql, tablesAmong, viewSql } from "./schema_sql.ts";
-import { quote, quoteText } from "../_sql_tokens.ts";
+import { quote, quoteText } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import { TABLE, type TableBase } from "../table.ts";
 

@@ -8,8 +8,8 @@ import {
   quoteText,
   tokensOf,
   unquote,
-} from "../_sql_tokens.ts";
-import { dropView, ownerOf, reads, RECREATES, withDependents } from "../_views.ts";
+} from "../sql_text/sql_tokens.ts";
+import { dropView, ownerOf, reads, RECREATES, withDependents } from "./views.ts";
 import type { Dialect } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import type {

@@ -1,7 +1,7 @@
 /** Differences between schemas as PostgreSQL's catalog describes them. No server takes part. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
-import { postgresDialect } from "../postgres_dialect.ts";
+import { postgresDialect } from "../drivers/postgres_dialect.ts";
 import { diff } from "./postgres_diff.ts";
 import { modelSource } from "./model_source.ts";
 import type {

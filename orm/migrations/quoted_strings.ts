@@ -1,5 +1,5 @@
 /** Respells the parts of SQLite's stored definitions that it would refuse in a rebuilt table. */
-import { allTokensOf, quoteText, unquote } from "../_sql_tokens.ts";
+import { allTokensOf, quoteText, unquote } from "../sql_text/sql_tokens.ts";
 
 /** The words after which a table's or an index's definition has an expression. */
 const STARTS_EXPRESSION = /^(?:CHECK|AS|WHERE)$/i;

@@ -1,4 +1,4 @@
-import { qualified } from "../_sql_tokens.ts";
+import { qualified } from "../sql_text/sql_tokens.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import type { TableName } from "../sql.ts";

@@ -1,5 +1,5 @@
-import { fit } from "../_assignments.ts";
-import { namesIn, qualified } from "../_sql_tokens.ts";
+import { fit } from "../statements/assignments.ts";
+import { namesIn, qualified } from "../sql_text/sql_tokens.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

@@ -10,7 +10,7 @@
  *
  * @module
  */
-import { allTokensOf, unquote } from "../_sql_tokens.ts";
+import { allTokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import type { ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Renames, SchemaDescription } from "./schema_description.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { decimalKey, fitWritten } from "../_decimal.ts";
-import { elementOf } from "../_encode.ts";
+import { decimalKey, fitWritten } from "../values/decimal.ts";
+import { elementOf } from "../values/encode.ts";
 import type { ColumnDefinition } from "../column.ts";
 import type { ValueKind } from "../dialect.ts";
 

@@ -2,7 +2,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { editStatements } from "./_edit_statements.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
-import { quote, tokensOf, unquote } from "../_sql_tokens.ts";
+import { quote, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 
 const NEEDS_CARE = /\b(?:ATTACH|VACUUM|BEGIN|COMMIT|END|ROLLBACK)\b/i;
 const CREATES = /^CREATE\s+(?:UNIQUE\s+|VIRTUAL\s+)?\w+\s+/i;

@@ -212,9 +212,9 @@ export { view, type ViewBuilder } from "../view.ts";
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { LogEntry as BaseLogEntry } from "../../_internal/log.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
-export type { Executor, Hook, HookEvent, HookMoment } from "../_executor.ts";
-export type { SelectionFields } from "../_mapper.ts";
-export type { Outcome } from "../_outcome.ts";
+export type { Executor, Hook, HookEvent, HookMoment } from "../execution/executor.ts";
+export type { SelectionFields } from "../statements/mapper.ts";
+export type { Outcome } from "../statements/outcome.ts";
 export type { Change, ChangeResult, ChangeState, PreparedChange, RowChange } from "../change.ts";
 export type { Delete } from "../delete.ts";
 export type {
@@ -261,4 +261,4 @@ export type {
 export type { DatabaseOptions, LogEntry, Session, TransactionOptions } from "../session.ts";
 export type { Transaction } from "../transaction.ts";
 export type { Update } from "../update.ts";
-export type { DeadlineOptions } from "../_deadline.ts";
+export type { DeadlineOptions } from "../execution/deadline.ts";

@@ -1,7 +1,7 @@
 import { bindContext } from "../../_internal/async_context.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
-import { outsideTransaction } from "../_enclosing.ts";
+import { outsideTransaction } from "../execution/enclosing.ts";
 
 /** Calls a program's listener. Its failure is printed, and ends neither the connection nor the process. */
 export function callListener(name: string, call: () => unknown): void {

@@ -4,8 +4,8 @@
  * that stands outside transactions gets them for the session, and a trailer resets them.
  */
 import { warnOnce } from "../../_internal/warn_once.ts";
-import type { DeadlineOptions } from "../_deadline.ts";
-import { quoteText } from "../_sql_tokens.ts";
+import type { DeadlineOptions } from "../execution/deadline.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
 import { effectsOf } from "./_effects.ts";

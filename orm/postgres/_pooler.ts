@@ -1,5 +1,5 @@
 /** Recognizes a pooler, and the settings that it may keep from the server. */
-import { quoteText } from "../_sql_tokens.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
 import type { Session } from "./_startup.ts";
 import { PostgresError } from "./errors.ts";
 

@@ -5,7 +5,7 @@
  * folder named after the process. A watcher outside the process ends the server and removes the
  * folder once the process is gone, however it ended.
  *
- * With `GROUNDWORK_POSTGRES=engine` the server is the SQL engine of `orm/engine` instead.
+ * With `GROUNDWORK_POSTGRES=engine` the server is the SQL engine of `servers/postgres` instead.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
-import type { Engine, EngineServerOptions } from "../engine/mod.ts";
+import type { Engine, EngineServerOptions } from "../../servers/postgres/mod.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
 import { identityOf } from "./_test_process.ts";
@@ -427,7 +427,7 @@ export function engineTest(
   { needsPrivate = false } = {},
 ): void {
   ifAllowed.test(`${name} (engine)`, async (test) => {
-    const { Engine, EngineServer } = await import("../engine/mod.ts");
+    const { Engine, EngineServer } = await import("../../servers/postgres/mod.ts");
     using folder = needsPrivate ? temporaryFolder() : undefined;
     await using engine = await Engine.open(undefined, {
       settings: { timezone: "UTC", wal_level: "logical" },

@@ -5,9 +5,9 @@ import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts
 import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
-import { abortedError, startDeadline, streamWithDeadline } from "../_deadline.ts";
+import { abortedError, startDeadline, streamWithDeadline } from "../execution/deadline.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "../_options.ts";
-import { inStatementSpan, withStatementSpan } from "../_spans.ts";
+import { inStatementSpan, withStatementSpan } from "../execution/spans.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindListener, callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";

@@ -1,7 +1,7 @@
 import { dial } from "../../_internal/net/dial.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { activeSpan } from "../../_internal/trace/active_trace.ts";
-import { checkDeadline, type DeadlineOptions } from "../_deadline.ts";
+import { checkDeadline, type DeadlineOptions } from "../execution/deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { ensureSettings } from "./_local_settings.ts";

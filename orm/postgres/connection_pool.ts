@@ -2,7 +2,7 @@ import { Deque } from "@std/data-structures/deque";
 import { integer, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
-import { abortedError } from "../_deadline.ts";
+import { abortedError } from "../execution/deadline.ts";
 import { AMOUNT } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";

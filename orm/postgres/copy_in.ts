@@ -1,5 +1,5 @@
 /** `COPY … FROM STDIN`, apart from the connection so that a program without it does not bundle it. */
-import type { DeadlineOptions } from "../_deadline.ts";
+import type { DeadlineOptions } from "../execution/deadline.ts";
 import type { DriverConnection } from "../driver.ts";
 import { Settle } from "./_operations.ts";
 import { CopyInOperation } from "./_streams.ts";

@@ -1,4 +1,4 @@
-import { quote } from "../_sql_tokens.ts";
+import { quote } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 
 /**

@@ -4,7 +4,7 @@ import { checkOptions, numeric } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { AMOUNT, BAD_QUERY } from "../_options.ts";
-import { quote } from "../_sql_tokens.ts";
+import { quote } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";
 import { RECONNECT_BACKOFF } from "./_hosts.ts";

@@ -63,4 +63,4 @@ export * from "./values.ts";
 // The types that the signatures above refer to.
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { BasicConnection } from "./basic_connection.ts";
-export type { DeadlineOptions } from "../_deadline.ts";
+export type { DeadlineOptions } from "../execution/deadline.ts";

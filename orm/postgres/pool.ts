@@ -5,7 +5,7 @@ import {
   startDeadline,
   streamWithDeadline,
   withDeadline,
-} from "../_deadline.ts";
+} from "../execution/deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { checkQuery, CURSOR_RULES, QUERY_RULES } from "./basic_connection.ts";
 import {

@@ -1,7 +1,7 @@
-import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.ts";
+import { check, checkStep, elementOf, readJson, safeInteger } from "../values/encode.ts";
 import { hasMilliseconds } from "../values/kinds.ts";
-import { qualified, quote } from "../_sql_tokens.ts";
-import { writeInstant, writeInterval } from "../_times.ts";
+import { qualified, quote } from "../sql_text/sql_tokens.ts";
+import { writeInstant, writeInterval } from "../values/times.ts";
 import { readArrayText } from "./array_text.ts";
 import type { Dialect, DriverValue, ScalarKind, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

@@ -3,7 +3,7 @@ import { checkOptions, numeric } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { guarding } from "../_options.ts";
-import { quote, quoteText } from "../_sql_tokens.ts";
+import { quote, quoteText } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import { callListener } from "./_call_listener.ts";
 import { bytesOf, malformed, MessageReader } from "./_bytes.ts";

@@ -1,6 +1,11 @@
 import { checkOptions, oneOf, truthy } from "../../_internal/options.ts";
-import { abortedError, streamWithDeadline, untilAborted, withDeadline } from "../_deadline.ts";
-import { refuseWithin, runEnclosed } from "../_enclosing.ts";
+import {
+  abortedError,
+  streamWithDeadline,
+  untilAborted,
+  withDeadline,
+} from "../execution/deadline.ts";
+import { refuseWithin, runEnclosed } from "../execution/enclosing.ts";
 import { DEADLINE_RULES, GUARDS_TRANSACTION } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import type {

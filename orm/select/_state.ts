@@ -1,6 +1,6 @@
 /** The clauses that the builder collects, and from which the statement is written. */
-import { DETACHED, type Executor } from "../_executor.ts";
-import type { SelectionFields } from "../_mapper.ts";
+import { DETACHED, type Executor } from "../execution/executor.ts";
+import type { SelectionFields } from "../statements/mapper.ts";
 import type { Order } from "../expressions.ts";
 import type { Sql, SqlSource } from "../sql.ts";
 import type { TableInfo } from "../table.ts";

@@ -1,9 +1,9 @@
 /** Writes the SQL of a select, with its subqueries and set operations. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { DETACHED } from "../_executor.ts";
-import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../_integer_sums.ts";
-import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../_mapper.ts";
-import { noteSubquery } from "../_select_hooks.ts";
+import { DETACHED } from "../execution/executor.ts";
+import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../values/integer_sums.ts";
+import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../statements/mapper.ts";
+import { noteSubquery } from "../statements/select_hooks.ts";
 import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { and, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";

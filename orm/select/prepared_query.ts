@@ -1,18 +1,18 @@
 /** Runs a compiled select. */
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import type { DeadlineOptions } from "../_deadline.ts";
-import { bounded, type Executor } from "../_executor.ts";
-import type { CheckedTemplate } from "../_foreign_values.ts";
-import type { Selection } from "../_mapper.ts";
-import { MISSING_IN_PREPARED } from "../_missing_members.ts";
+import type { DeadlineOptions } from "../execution/deadline.ts";
+import { bounded, type Executor } from "../execution/executor.ts";
+import type { CheckedTemplate } from "../values/foreign_values.ts";
+import type { Selection } from "../statements/mapper.ts";
+import { MISSING_IN_PREPARED } from "../statements/missing_members.ts";
 import { withBatchRows } from "../_options.ts";
-import { requireRow } from "../_outcome.ts";
+import { requireRow } from "../statements/outcome.ts";
 import {
   hasSelectHooks,
   runAfterSelect,
   runBeforeSelect,
   type SelectShape,
-} from "../_select_hooks.ts";
+} from "../statements/select_hooks.ts";
 import type { DriverValue } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
 

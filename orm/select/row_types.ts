@@ -1,5 +1,5 @@
 /** The types of a select's rows. */
-import type { SelectionFields } from "../_mapper.ts";
+import type { SelectionFields } from "../statements/mapper.ts";
 import type { Column } from "../column.ts";
 import type { Sql, TablesOf } from "../sql.ts";
 import type { ColumnsOf, InferSelect, NameOf, TABLE, TableBase } from "../table.ts";

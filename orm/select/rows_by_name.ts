@@ -1,5 +1,5 @@
 /** The rows of plain SQL. */
-import { layOut, narrow } from "../_mapper.ts";
+import { layOut, narrow } from "../statements/mapper.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";

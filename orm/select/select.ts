@@ -1,15 +1,15 @@
 /** The builder of selects. */
 import { checkOptions, truthy } from "../../_internal/options.ts";
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import { conditionOf, refuseAllButOptions, refuseExtra } from "../_conditions.ts";
-import type { DeadlineOptions } from "../_deadline.ts";
-import { bounded, type Executor } from "../_executor.ts";
-import { CheckedTemplate } from "../_foreign_values.ts";
-import { readCount } from "../_mapper.ts";
-import { MISSING_IN_SELECT } from "../_missing_members.ts";
+import { conditionOf, refuseAllButOptions, refuseExtra } from "../statements/conditions.ts";
+import type { DeadlineOptions } from "../execution/deadline.ts";
+import { bounded, type Executor } from "../execution/executor.ts";
+import { CheckedTemplate } from "../values/foreign_values.ts";
+import { readCount } from "../statements/mapper.ts";
+import { MISSING_IN_SELECT } from "../statements/missing_members.ts";
 import { BAD_QUERY } from "../_options.ts";
-import { requireRow } from "../_outcome.ts";
-import { hasSelectHooks, runBeforeSelect } from "../_select_hooks.ts";
+import { requireRow } from "../statements/outcome.ts";
+import { hasSelectHooks, runBeforeSelect } from "../statements/select_hooks.ts";
 import { DatabaseError } from "../errors.ts";
 import { and, count, type Order } from "../expressions.ts";
 import { type Page, type PageOptions, Paging } from "../paging/page.ts";

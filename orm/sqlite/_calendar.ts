@@ -1,7 +1,7 @@
 /** PostgreSQL's arithmetic with days, moments and intervals, on the values that SQLite stores. */
 import { DAY_MS, daysInMonth, findTimeZone, toInstant } from "../../_internal/time_zone.ts";
-import { withoutKey } from "../_decimal.ts";
-import { readInstant, readMoment, readStoredDay, writeMoment } from "../_times.ts";
+import { withoutKey } from "../values/decimal.ts";
+import { readInstant, readMoment, readStoredDay, writeMoment } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { readInterval } from "../postgres/interval_text.ts";
 import { Interval } from "../postgres/values.ts";

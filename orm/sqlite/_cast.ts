@@ -1,7 +1,7 @@
 /** PostgreSQL's casts, on the values that SQLite stores. */
-import { DOUBLE_DIGITS, withoutKey, writeDecimal } from "../_decimal.ts";
-import { elementOf } from "../_encode.ts";
-import { isDated, readBoolean, writeTime } from "../_times.ts";
+import { DOUBLE_DIGITS, withoutKey, writeDecimal } from "../values/decimal.ts";
+import { elementOf } from "../values/encode.ts";
+import { isDated, readBoolean, writeTime } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { convertKind } from "../migrations/convert_kind.ts";
 import type { Interval } from "../postgres/values.ts";

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { DOUBLE_DIGITS } from "../_decimal.ts";
-import { tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
+import { DOUBLE_DIGITS } from "../values/decimal.ts";
+import { tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Term, TermReader } from "./_decimal_terms.ts";

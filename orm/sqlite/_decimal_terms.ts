@@ -1,6 +1,6 @@
 /** Reads the arithmetic within an expression of a table's definition. */
-import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
-import { unquote, writeTokens } from "../_sql_tokens.ts";
+import { DOUBLE_DIGITS, writeDecimal } from "../values/decimal.ts";
+import { unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import {
   aligned,

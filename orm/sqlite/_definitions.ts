@@ -1,7 +1,7 @@
 /** Prepares a model's checks, defaults and generated columns for SQLite's CREATE TABLE. */
 import { inKind, NOW } from "../values/kinds.ts";
-import { tokensOf } from "../_sql_tokens.ts";
-import { isDated } from "../_times.ts";
+import { tokensOf } from "../sql_text/sql_tokens.ts";
+import { isDated } from "../values/times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

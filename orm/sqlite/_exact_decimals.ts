@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { DOUBLE_DIGITS } from "../_decimal.ts";
-import { quoteText } from "../_sql_tokens.ts";
+import { DOUBLE_DIGITS } from "../values/decimal.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
 
 /** The value `units / divisor / 10 ** scale`, of which the first two are SQL for integers. */
 export interface Exact {

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { decimalKey, writeDecimal } from "../_decimal.ts";
-import { intervalLength } from "../_times.ts";
+import { decimalKey, writeDecimal } from "../values/decimal.ts";
+import { intervalLength } from "../values/times.ts";
 
 /** Parsed JSON in which each string and key starts with `s`, and a number is `n` and its digits. */
 export type Tagged = null | boolean | string | Tagged[] | { [key: string]: Tagged };

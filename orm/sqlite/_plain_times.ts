@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
-import { intervalLength, writeInterval } from "../_times.ts";
+import { tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
+import { intervalLength, writeInterval } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
 import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";

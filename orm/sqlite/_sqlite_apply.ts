@@ -13,7 +13,7 @@ import {
   REBUILD,
   UNLESS_PRESENT,
 } from "../migrations/schema_diff.ts";
-import { allTokensOf, quote, tokensOf, unquote } from "../_sql_tokens.ts";
+import { allTokensOf, quote, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import {
   columnNamed,
   isGenerated,
@@ -21,8 +21,8 @@ import {
   parseTable,
   withDrift,
 } from "./sqlite_table.ts";
-import { statementsIn } from "../_statements.ts";
-import { RECREATES } from "../_views.ts";
+import { statementsIn } from "../sql_text/statements.ts";
+import { RECREATES } from "../migrations/views.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { SchemaDescription, TableDescription } from "../migrations/schema_description.ts";

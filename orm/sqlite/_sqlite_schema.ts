@@ -9,7 +9,7 @@ import { withoutQualifiers, withSingleQuotes } from "../migrations/quoted_string
 import { sqliteTrialScript } from "../migrations/sqlite_trial_script.ts";
 import { withKinds } from "../migrations/sqlite_kinds.ts";
 import { isLimited, isWiderSize, writeLabel } from "../migrations/sqlite_sizes.ts";
-import { normalize, quote, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
+import { normalize, quote, tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import { portable } from "./sqlite_portable.ts";
 import {
   affinityOf,

@@ -7,8 +7,8 @@
  *
  * @module
  */
-import { quoteText } from "../_sql_tokens.ts";
-import { isDated, readInstant, writeInterval, writeMoment, writeTime } from "../_times.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
+import { isDated, readInstant, writeInterval, writeMoment, writeTime } from "../values/times.ts";
 import type { ValueKind, Wrapping } from "../dialect.ts";
 
 /** Goes around `day, (+ count` to add days. */

@@ -1,5 +1,5 @@
 /** SQLite's unique keys compare the stored texts, of which equal values may have several. */
-import { elementOf } from "../_encode.ts";
+import { elementOf } from "../values/encode.ts";
 import type { Column } from "../column.ts";
 import { primaryKeyOf, type TableInfo } from "../table.ts";
 import { refuseDifference } from "./_differences.ts";

@@ -1,7 +1,13 @@
 /** The functions by which SQLite casts, sorts and calculates with dates, intervals and JSON. */
 import { messageOf } from "../../_internal/message_of.ts";
-import { decimalKey, roundToDigits, SEPARATOR, withoutKey, writeDecimal } from "../_decimal.ts";
-import { intervalLength } from "../_times.ts";
+import {
+  decimalKey,
+  roundToDigits,
+  SEPARATOR,
+  withoutKey,
+  writeDecimal,
+} from "../values/decimal.ts";
+import { intervalLength } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { Interval } from "../postgres/values.ts";
 import {

@@ -1,5 +1,5 @@
 /** Guards against SQL of which SQLite would skip a part without an error. */
-import { allTokensOf } from "../_sql_tokens.ts";
+import { allTokensOf } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 
 /** A line that follows a bare CR, and is neither empty nor a comment. */

@@ -1,4 +1,4 @@
-import { quote } from "../_sql_tokens.ts";
+import { quote } from "../sql_text/sql_tokens.ts";
 import type { DriverConnection } from "../driver.ts";
 import type { ValueKind } from "../dialect.ts";
 import type {

@@ -5,9 +5,9 @@
  * @module
  */
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import { MISSING_IN_TAG } from "../_missing_members.ts";
-import { tokensOf } from "../_sql_tokens.ts";
-import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../_times.ts";
+import { MISSING_IN_TAG } from "../statements/missing_members.ts";
+import { tokensOf } from "../sql_text/sql_tokens.ts";
+import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../values/times.ts";
 import { Column } from "../column.ts";
 import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
 import {

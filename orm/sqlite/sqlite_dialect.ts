@@ -1,5 +1,5 @@
-import { withoutKey, withScale, writeDecimal } from "../_decimal.ts";
-import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.ts";
+import { withoutKey, withScale, writeDecimal } from "../values/decimal.ts";
+import { check, checkStep, elementOf, readJson, safeInteger } from "../values/encode.ts";
 import {
   isFar,
   readBoolean,
@@ -8,8 +8,8 @@ import {
   readStoredDay,
   readTime,
   writeMoment,
-} from "../_times.ts";
-import { quote } from "../_sql_tokens.ts";
+} from "../values/times.ts";
+import { quote } from "../sql_text/sql_tokens.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
 import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";

@@ -1,9 +1,9 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import { abortError, Lane } from "../_lane.ts";
+import { abortError, Lane } from "../execution/lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";

@@ -9,7 +9,7 @@ import {
   withoutKey,
   withScale,
   writeDecimal,
-} from "../_decimal.ts";
+} from "../values/decimal.ts";
 import {
   intervalLength,
   readBoolean,
@@ -18,7 +18,7 @@ import {
   readStoredDay,
   readTime,
   writeMoment,
-} from "../_times.ts";
+} from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import { convertKind } from "../migrations/convert_kind.ts";
 import { fitSize, readLabel } from "../migrations/sqlite_sizes.ts";

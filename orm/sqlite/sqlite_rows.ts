@@ -5,7 +5,7 @@
  * @module
  */
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 import type { DriverValue } from "../dialect.ts";
 import type { StreamQueryOptions } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";

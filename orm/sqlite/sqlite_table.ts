@@ -1,4 +1,4 @@
-import { itemsOf, normalize, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
+import { itemsOf, normalize, tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import type { ValueKind } from "../dialect.ts";
 import {
   commentedKinds,

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { checkOptions, integer } from "../../_internal/options.ts";
 import { IS_BUNDLED } from "../_bundled.ts";
-import { abortError, Lane } from "../_lane.ts";
+import { abortError, Lane } from "../execution/lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
 import type { WorkerAnswer, WorkerRequest } from "./_sqlite_worker.ts";
 import type { DriverValue } from "../dialect.ts";

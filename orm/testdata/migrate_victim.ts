@@ -6,7 +6,7 @@
 import type { Driver, DriverConnection } from "../driver.ts";
 import { migrateUp, type Migration } from "../migrations/migrate.ts";
 import { Database } from "../database.ts";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 import { SqliteDriver } from "../sqlite/sqlite_driver.ts";
 import { denoRun } from "./deno_run.ts";
 

@@ -40,7 +40,7 @@ ifAllowed.test("`deno check` of the ORM does not read the SQL engine", async () 
   const map = JSON.parse(Deno.readTextFileSync(new URL("../../.ci/std_npm.json", import.meta.url)));
   const std = Object.keys(map.imports).filter((name) => name.startsWith("@std/"));
   const imports = Object.fromEntries(std.map((name) => [name, import.meta.resolve(name)]));
-  imports[import.meta.resolve("../engine/mod.ts")] = toFileUrl(illTyped).href;
+  imports[import.meta.resolve("../../servers/postgres/mod.ts")] = toFileUrl(illTyped).href;
   Deno.writeTextFileSync(`${folder.path}/map.json`, JSON.stringify({ imports }));
   await deno("check", `--import-map=${folder.path}/map.json`, import.meta.resolve("../mod.ts"));
 });

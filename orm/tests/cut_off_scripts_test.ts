@@ -1,6 +1,6 @@
 // @ts-nocheck Tests need no types.
 import { assertEquals, assertRejects } from "@std/assert";
-import { statementsIn } from "../_statements.ts";
+import { statementsIn } from "../sql_text/statements.ts";
 import { DatabaseError, memory, migrateUp, raw } from "../mod.ts";
 
 const CUT_OFF = [

@@ -13,7 +13,7 @@ import {
   table,
 } from "../mod.ts";
 import * as orm from "../mod.ts";
-import { EngineServer } from "../engine/mod.ts";
+import { EngineServer } from "../../servers/postgres/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const prices = table("prices", { cents: integer() });

@@ -2,8 +2,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { PassThrough } from "node:stream";
 import type { ReadStream } from "node:tty";
-import { inputLines } from "../_input_lines.ts";
-import { TypeAhead } from "../_type_ahead.ts";
+import { inputLines } from "../shell/input_lines.ts";
+import { TypeAhead } from "../shell/type_ahead.ts";
 
 /** Each character of the chunks is a byte. */
 async function read(chunks: string[], encoding?: "latin1"): Promise<string[]> {

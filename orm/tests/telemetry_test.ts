@@ -3,7 +3,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { formatTextLog, type Log, type LogEntry } from "../../_internal/log.ts";
 import type { FinishedSpan } from "../../_internal/trace/span.ts";
 import { activeSpan, Tracer } from "../../_internal/trace/tracer.ts";
-import { Engine, EngineServer } from "../engine/mod.ts";
+import { Engine, EngineServer } from "../../servers/postgres/mod.ts";
 import { integer, memory, open, sql, table } from "../mod.ts";
 import { PostgresConnection, PostgresPool } from "../postgres/mod.ts";
 

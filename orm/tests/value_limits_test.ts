@@ -1,11 +1,11 @@
 /** The values on both sides of each limit, from a model's columns down to SQLite's functions. */
 import { assertEquals, assertThrows } from "@std/assert";
-import { calculateDecimals } from "../_decimal.ts";
-import { check, checkStep, fitDecimal } from "../_encode.ts";
-import { intervalLength, readMoment, writeInstant, writeTime } from "../_times.ts";
+import { calculateDecimals } from "../values/decimal.ts";
+import { check, checkStep, fitDecimal } from "../values/encode.ts";
+import { intervalLength, readMoment, writeInstant, writeTime } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import * as orm from "../mod.ts";
-import { postgresDialect } from "../postgres_dialect.ts";
+import { postgresDialect } from "../drivers/postgres_dialect.ts";
 import { portable } from "../sqlite/sqlite_portable.ts";
 import { sqliteDialect } from "../sqlite/sqlite_dialect.ts";
 

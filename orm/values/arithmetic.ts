@@ -1,15 +1,15 @@
-import { DOUBLE_DIGITS, writeDecimal } from "../_decimal.ts";
+import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
 import {
   containsSum,
   DECIMAL_FRACTIONS,
   isFractionFor,
   isInteger,
   withAllDigits,
-} from "../_integer_sums.ts";
+} from "./integer_sums.ts";
 import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./kinds.ts";
 import { asOperand, asPostgresOperand, BINDING } from "./precedence.ts";
 import { fixedScale, SCALES } from "./scales.ts";
-import { isDated } from "../_times.ts";
+import { isDated } from "./times.ts";
 import { Column } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

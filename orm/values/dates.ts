@@ -1,10 +1,10 @@
 import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { findTimeZone } from "../../_internal/time_zone.ts";
-import { check } from "../_encode.ts";
+import { check } from "./encode.ts";
 import { adapted, spelled, typed, withNow } from "./kinds.ts";
 import { asPostgresOperand } from "./precedence.ts";
 import { BAD_QUERY } from "../_options.ts";
-import { isDated } from "../_times.ts";
+import { isDated } from "./times.ts";
 import { subtract } from "./arithmetic.ts";
 import type { ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

@@ -6,9 +6,9 @@
  */
 import { EQUALITY_KEY, keyed } from "./keys.ts";
 import { fixedScale, storedScale } from "./scales.ts";
-import type { Selection } from "../_mapper.ts";
-import { isInteger } from "../_integer_sums.ts";
-import { isDated } from "../_times.ts";
+import type { Selection } from "../statements/mapper.ts";
+import { isInteger } from "./integer_sums.ts";
+import { isDated } from "./times.ts";
 import { Column } from "../column.ts";
 import { identifier, join, raw, type Sql, sql } from "../sql.ts";
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { DECIMAL_FRACTIONS, markFraction, withAllDigits } from "../_integer_sums.ts";
-import { isDated, MOMENTS } from "../_times.ts";
+import { DECIMAL_FRACTIONS, markFraction, withAllDigits } from "./integer_sums.ts";
+import { isDated, MOMENTS } from "./times.ts";
 import type { ValueKind } from "../dialect.ts";
 import {
   type DialectText,

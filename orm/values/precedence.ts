@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { tokensOf } from "../_sql_tokens.ts";
+import { tokensOf } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import { type DialectText, Sql, type SqlChunk } from "../sql.ts";
 

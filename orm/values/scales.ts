@@ -1,5 +1,5 @@
 /** The digits after the point that a decimal is known to have. */
-import { isInteger } from "../_integer_sums.ts";
+import { isInteger } from "./integer_sums.ts";
 import type { Sql, TableName } from "../sql.ts";
 
 /** The views that are declared by their columns. PostgreSQL does not round to the scales of those. */

@@ -1,10 +1,10 @@
 /** A simulated process: a replica with its disk and its own clock, which can be killed and held up. */
-import { Identity, type IdentityHost } from "../_identity.ts";
-import { IdentityFile } from "../_identity_file.ts";
-import { Roster } from "../_roster.ts";
-import { WriteAheadLog } from "../_wal.ts";
+import { Identity, type IdentityHost } from "../replica/identity.ts";
+import { IdentityFile } from "../storage/identity_file.ts";
+import { Roster } from "../replica/roster.ts";
+import { WriteAheadLog } from "../storage/wal.ts";
 import { RaftError } from "../errors.ts";
-import { Replica, type ReplicaOptions } from "../_replica.ts";
+import { Replica, type ReplicaOptions } from "../replica/replica.ts";
 import type { Clock } from "./_clock.ts";
 import { SimulatedDisk } from "./disk.ts";
 import type { Envelope } from "./_network.ts";

@@ -3,7 +3,7 @@
  *
  * {@linkcode simulate} runs the members' real code through a seeded storm of faults.
  * {@linkcode checkLinearizability} judges any history of concurrent operations.
- * Not simulated: sockets, and the store of `raft/etcd`; the state machine is a set of registers.
+ * Not simulated: sockets, and the store of `servers/etcd`; the state machine is a set of registers.
  *
  * @example
  * ```ts

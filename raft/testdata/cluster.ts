@@ -1,7 +1,7 @@
 /** Servers of one process on real ports, and what tests do with them. */
 import { eventually } from "../../_internal/testing/until.ts";
-import { EtcdClient, type EtcdClientOptions } from "../etcd/client.ts";
-import { EtcdServer, type EtcdServerOptions } from "../etcd/mod.ts";
+import { EtcdClient, type EtcdClientOptions } from "../../servers/etcd/client.ts";
+import { EtcdServer, type EtcdServerOptions } from "../../servers/etcd/mod.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,32 +1,34 @@
-/** Loads modules of `raft/` with a bug planted in one file. */
+/** Loads modules with a bug planted in one file. */
 import { dirname } from "@std/path";
 
 export interface Mutant {
   name: string;
-  /** Relative to `raft/`. */
+  /** The path from the project's root. */
   file: string;
   from: string;
   to: string;
 }
 
-export const SOURCES = new URL("..", import.meta.url);
+export const SOURCES = new URL("../..", import.meta.url);
+/** No bug is planted there, and it imports nothing else. */
+const FLOOR = new URL("_internal/", SOURCES);
 const RELATIVE_IMPORT = /(?<=from ")\.[^"]+/g;
 
-/** Returns the files of `raft/` that a module needs at run time, each with those that import it. */
+/** Returns the files that a module needs at run time, each with those that import it. */
 function importersIn(entry: string): Map<string, string[]> {
   const importers = new Map<string, string[]>([[entry, []]]);
   for (const file of importers.keys()) {
     const text = Deno.readTextFileSync(new URL(file)).replaceAll(/^(im|ex)port type [^;]*;/gm, "");
     for (const path of text.match(RELATIVE_IMPORT) ?? []) {
       const { href } = new URL(path, file);
-      if (href.startsWith(SOURCES.href)) importers.set(href, [...importers.get(href) ?? [], file]);
+      if (!href.startsWith(FLOOR.href)) importers.set(href, [...importers.get(href) ?? [], file]);
     }
   }
   return importers;
 }
 
 /**
- * Imports a module by its path in `raft/`. Only the changed file and those that lead to it are copied
+ * Imports a module by its path from the project's root. Only the changed file and those that lead to it are copied
  * into the folder, since the others are compiled already.
  */
 export function importMutant(path: string, mutant: Mutant, folder: string) {

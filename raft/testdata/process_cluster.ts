@@ -1,6 +1,6 @@
 /** Three members as processes of `raft etcd`. */
 import { eventually } from "../../_internal/testing/until.ts";
-import { EtcdClient } from "../etcd/client.ts";
+import { EtcdClient } from "../../servers/etcd/client.ts";
 import { temporaryFolder } from "./cluster.ts";
 import { RAFT_COMMAND, spawn } from "./processes.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";

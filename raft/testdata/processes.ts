@@ -1,5 +1,6 @@
 /** Nodes as processes of their own. */
 import { fromFileUrl } from "@std/path";
+import { fileIn } from "../../_internal/testing/moved_paths.ts";
 
 const pathOf = (relative: string) => fromFileUrl(new URL(relative, import.meta.url));
 const isFromJsr = !import.meta.resolve("@std/path").startsWith("file:");
@@ -15,12 +16,12 @@ export const RAFT_COMMAND: readonly string[] = [
     `--config=${pathOf("../../deno.json")}`,
   ],
   ...(isFromJsr ? [] : [`--import-map=${pathOf("../../.ci/std_npm.json")}`]),
-  pathOf("../cli.ts"),
+  pathOf("../../servers/etcd/raft_cli.ts"),
 ];
 
 /** The same command line in a checkout of another release. */
 export function raftCommandIn(checkout: string): readonly string[] {
-  return [...RAFT_COMMAND.slice(0, -1), `${checkout}/raft/cli.ts`];
+  return [...RAFT_COMMAND.slice(0, -1), fileIn(checkout, "servers/etcd/raft_cli.ts")];
 }
 
 export function spawn([program, ...args]: readonly string[]): Deno.ChildProcess {

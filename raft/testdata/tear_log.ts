@@ -1,5 +1,5 @@
 import * as fs from "node:fs";
-import { WalReader } from "../_wal_reader.ts";
+import { WalReader } from "../storage/wal_reader.ts";
 import { RealDisk } from "../disk.ts";
 
 /** Puts the beginning of a record behind the last one in a data directory's log. */

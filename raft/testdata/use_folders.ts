@@ -2,14 +2,15 @@
  * Adds a round of data to the folders of a broker, an etcd member and a sharded store, with the copy of
  * the package at a path, and prints what they held before. Arguments: PACKAGE FOLDER ROUND.
  */
-import { join, toFileUrl } from "@std/path";
+import { toFileUrl } from "@std/path";
+import { fileIn } from "../../_internal/testing/moved_paths.ts";
 
 const [root, folder, round] = Deno.args as [string, string, string];
-const load = (path: string) => import(toFileUrl(join(root, path)).href);
-const { Broker } = await load("rpc/broker/mod.ts");
+const load = (path: string) => import(toFileUrl(fileIn(root, path)).href);
+const { Broker } = await load("servers/broker/mod.ts");
 const { ManualClock } = await load("_internal/manual_clock.ts");
-const { EtcdMember } = await load("raft/etcd/mod.ts");
-const { ShardedClient, ShardedNode } = await load("raft/sharded/mod.ts");
+const { EtcdMember } = await load("servers/etcd/mod.ts");
+const { ShardedClient, ShardedNode } = await load("servers/denokv/mod.ts");
 const key = new TextEncoder().encode(round);
 
 const clock = new ManualClock();

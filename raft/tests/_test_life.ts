@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { Members } from "../../_internal/testing/life/members.ts";
 import { replaceMethods } from "../../_internal/testing/life/observe_files.ts";
-import * as logStore from "../_log_store.ts";
+import * as logStore from "../storage/log_store.ts";
 import * as raft from "../mod.ts";
 
 const SEGMENT_BYTES = 4_096;
@@ -50,7 +50,7 @@ export async function observeRaftDisk(disk, life) {
 
 /** Gives small segments to the logs that are opened until the result is disposed of. */
 export async function useSmallSegments(life) {
-  const { DurableLogStore } = await life.load("raft/_log_store.ts", logStore);
+  const { DurableLogStore } = await life.load("raft/storage/log_store.ts", logStore);
   return replaceMethods(DurableLogStore, (real) => ({
     open: (options, ...rest) => real.open({ ...options, segmentBytes: SEGMENT_BYTES }, ...rest),
   }));

@@ -7,11 +7,11 @@ import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
-import { readAll } from "../../rpc/broker/kafka/_test_broker.ts";
-import { Broker } from "../../rpc/broker/mod.ts";
-import { EtcdMember, repairEtcd } from "../etcd/mod.ts";
+import { readAll } from "../../servers/broker/kafka/_test_broker.ts";
+import { Broker } from "../../servers/broker/mod.ts";
+import { EtcdMember, repairEtcd } from "../../servers/etcd/mod.ts";
 import { repairLog } from "../mod.ts";
-import { repairStore, ShardedClient, ShardedNode } from "../sharded/mod.ts";
+import { repairStore, ShardedClient, ShardedNode } from "../../servers/denokv/mod.ts";
 import { encode, Group } from "../testdata/group.ts";
 
 /** `use` starts the store, writes each value under its index, and reads everything. */

@@ -2,6 +2,6 @@
  * The server, and a client that dials nothing itself, for units that bring their own connections.
  * `../mod.ts` would also load the registry's web framework, the balancers and an HTTP client.
  */
-export type { RpcStream } from "../_channel.ts";
+export type { RpcStream } from "../connection/channel.ts";
 export { RpcServer } from "../server.ts";
 export { StreamRpcClient } from "./stream_client.ts";

@@ -2,7 +2,7 @@
 import type { LogEntry } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
-import type { MethodStats } from "../_latencies.ts";
+import type { MethodStats } from "../calls/latencies.ts";
 import { CODECS, FUNCTIONS, NON_NEGATIVE, TRACER } from "../_options.ts";
 import type { RpcCodec } from "../codec.ts";
 import type { RpcContext } from "../context.ts";

@@ -3,16 +3,16 @@ import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
-import type { BoundMethod, ServerHost } from "../_call_runner.ts";
-import type { DeadlineKeeper } from "../_deadlines.ts";
-import { Latencies, type MethodStats } from "../_latencies.ts";
+import type { BoundMethod, ServerHost } from "../calls/call_runner.ts";
+import type { DeadlineKeeper } from "../calls/deadlines.ts";
+import { Latencies, type MethodStats } from "../calls/latencies.ts";
 import {
   checkRegisterOptions,
   type Offer,
   offerOf,
   type RegisterOptions,
   schemaOf,
-} from "../_methods.ts";
+} from "../calls/methods.ts";
 import { limitsOf } from "../_options.ts";
 import { DEFAULT_CODECS } from "../codec.ts";
 import type { RpcServerInterceptor } from "../interceptors.ts";

@@ -1,5 +1,5 @@
-import type { RpcStream } from "../_channel.ts";
-import { BaseRpcClient, type BaseRpcClientOptions } from "../base_client.ts";
+import type { RpcStream } from "../connection/channel.ts";
+import { BaseRpcClient, type BaseRpcClientOptions } from "../calls/base_client.ts";
 
 /** A client like that of `RpcClient.over()`, without the code that opens URLs. */
 export class StreamRpcClient extends BaseRpcClient {

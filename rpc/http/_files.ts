@@ -1,6 +1,6 @@
 /** Takes the files out of a call's arguments, which no codec can write, and puts them back. */
 import { defineMember, isPlainObject } from "../../_internal/records.ts";
-import { MAX_DEPTH, tooDeep } from "../_byte_reader.ts";
+import { MAX_DEPTH, tooDeep } from "../codecs/byte_reader.ts";
 import { RpcError } from "../rpc_error.ts";
 
 /** The most files of one call. */

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../_internal/time.ts";
-import type { Deadline, DeadlineKeeper } from "../_deadlines.ts";
+import type { Deadline, DeadlineKeeper } from "../calls/deadlines.ts";
 
 /** A timer for each deadline. On workerd, a shared timer would end with the request that started it. */
 export class RequestDeadlines implements DeadlineKeeper {

@@ -1,6 +1,6 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { deadline } from "../../_internal/time.ts";
-import type { RegisterOptions } from "../_methods.ts";
+import type { RegisterOptions } from "../calls/methods.ts";
 import type { Fitting, MethodSchemas } from "../_types.ts";
 import { CLOSE_RULES, type RpcServerOptions, type RpcServerStats } from "../core/server_options.ts";
 import { ServiceHost } from "../core/service_host.ts";

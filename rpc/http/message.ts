@@ -9,9 +9,9 @@
  * origin can read no other header. A response of any other type comes from a proxy or middleware.
  */
 import { concat } from "@std/bytes";
-import { ByteReader, MAX_DEPTH } from "../_byte_reader.ts";
-import { FIELD } from "../_call_frame.ts";
-import { encodeWith } from "../_value_writer.ts";
+import { ByteReader, MAX_DEPTH } from "../codecs/byte_reader.ts";
+import { FIELD } from "../connection/call_frame.ts";
+import { encodeWith } from "../codecs/value_writer.ts";
 import { type CodecMessage, readValue, type RpcCodec, writeValue } from "../codec.ts";
 import type { FileEntry } from "./_files.ts";
 

@@ -1,5 +1,5 @@
 /** The server's side of calls that each come as one request. */
-import { isStream } from "../_call_frame.ts";
+import { isStream } from "../connection/call_frame.ts";
 import {
   CallRunner,
   checkMetadata,
@@ -9,9 +9,9 @@ import {
   ServerCall,
   type ServerHost,
   unreadable,
-} from "../_call_runner.ts";
-import { describeError, type ErrorData } from "../_errors.ts";
-import { encodeWith } from "../_value_writer.ts";
+} from "../calls/call_runner.ts";
+import { describeError, type ErrorData } from "../calls/errors.ts";
+import { encodeWith } from "../codecs/value_writer.ts";
 import { type RpcCodec, withVersions } from "../codec.ts";
 import { decodeMessagePack, encodeMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";

@@ -2,8 +2,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { KafkaClient } from "../broker/client/mod.ts";
-import { Broker } from "../broker/mod.ts";
+import { KafkaClient } from "../../servers/broker/client/mod.ts";
+import { Broker } from "../../servers/broker/mod.ts";
 
 const USERS = ["ada", "bob"];
 const user = new AsyncLocalStorage();

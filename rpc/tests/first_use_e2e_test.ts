@@ -3,7 +3,7 @@ import { userAfterFirstUse } from "../../_internal/testing/first_use.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 ifAllowed.test("`Broker.fetch()` leaves its caller's async context to no later request (Deno)", async () => {
-  const setUp = `import { Broker } from "${import.meta.resolve("../broker/mod.ts")}";
+  const setUp = `import { Broker } from "${import.meta.resolve("../../servers/broker/mod.ts")}";
     await using broker = await Broker.start({ port: 0 });`;
   const use = `await broker.fetch(new Request("http://127.0.0.1/api/overview"));`;
   assertEquals(await userAfterFirstUse(setUp, use), "nobody");

@@ -1,10 +1,10 @@
 import { captureContext } from "../../_internal/async_context.ts";
-import { reportCallback } from "../_callbacks.ts";
+import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { PATH_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { type Chain, checkResponse, compose, responseOf } from "../_compose.ts";
-import { linkToMount } from "../_mount.ts";
+import { type Chain, checkResponse, compose, responseOf } from "../routing/compose.ts";
+import { linkToMount } from "../routing/mount.ts";
 import {
   checkMiddleware,
   checkNotJoined,
@@ -14,9 +14,9 @@ import {
   pathMatcher,
   type RouteTable,
   withPath,
-} from "../_route_table.ts";
+} from "../routing/route_table.ts";
 import { describeError, escapeControls } from "../../_internal/log_text.ts";
-import { MalformedPathError, normalizePath, pathOf } from "../_path.ts";
+import { MalformedPathError, normalizePath, pathOf } from "../routing/path.ts";
 import { Context, type ContextHost, type Middleware, type RouteHandler } from "../context.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
@@ -28,9 +28,9 @@ import type {
   ProvidedBy,
   UnlessGeneric,
   VariablesBehind,
-} from "../route_types.ts";
-import { toBodyError } from "../_body_error.ts";
-import { RouteSet } from "../_route_set.ts";
+} from "../routing/route_types.ts";
+import { toBodyError } from "../request/body_error.ts";
+import { RouteSet } from "../routing/route_set.ts";
 import type { Features } from "../features/features.ts";
 import { connectionOf, testConnection } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";

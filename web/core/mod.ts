@@ -10,8 +10,8 @@ export type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
 
 // Types that the signatures above name.
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
-export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
-export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
+export type { BodyWriter, StreamSource } from "../response/body_writer.ts";
 export type {
   ContextHost,
   HeaderMode,
@@ -33,7 +33,7 @@ export type {
   SegmentParams,
   SegmentsParams,
   WithoutConstraints,
-} from "../path_params.ts";
+} from "../routing/path_params.ts";
 export type { RouteGroup } from "../route_group.ts";
 export type {
   EitherMiddleware,
@@ -44,7 +44,7 @@ export type {
   RouteRecord,
   TypedHandler,
   WithRoute,
-} from "../route_types.ts";
+} from "../routing/route_types.ts";
 export type { RouterOptions } from "../router.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
 export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";

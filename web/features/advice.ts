@@ -1,10 +1,10 @@
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import { RequestMembers } from "../_request_members.ts";
+import { RequestMembers } from "../request/request_members.ts";
 import { Context } from "../context.ts";
 import { CoreApp } from "../core/core_app.ts";
 import { RouteGroup } from "../route_group.ts";
 import { SseStream } from "../sse.ts";
-import { BodyWriter } from "../body_writer.ts";
+import { BodyWriter } from "../response/body_writer.ts";
 
 const NO_RENDERER = "write c.html(templates.render(name, data)) with a TemplateSet";
 

@@ -1,10 +1,10 @@
 /** The features of an `App`. */
-import { compilerFor } from "../_compiled_matcher.ts";
-import { isEventStream, isStreaming } from "../_headers.ts";
-import { isMounted } from "../_mount.ts";
-import { peekBody } from "../_peek_body.ts";
-import { markReplacement } from "../_request_origin.ts";
-import { entered } from "../_route_table.ts";
+import { compilerFor } from "../routing/compiled_matcher.ts";
+import { isEventStream, isStreaming } from "../request/headers.ts";
+import { isMounted } from "../routing/mount.ts";
+import { peekBody } from "../request/peek_body.ts";
+import { markReplacement } from "../request/request_origin.ts";
+import { entered } from "../routing/route_table.ts";
 import { asLazyRequest, withUrl } from "../server/http1_request.ts";
 import { serveFile } from "../static/serve_file.ts";
 import { WebSocketAcceptor } from "../websocket/accept.ts";

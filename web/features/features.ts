@@ -2,11 +2,11 @@
  * The optional parts of an application. An `App` has all of them. A `CoreApp` imports none, and gets some
  * from middleware, so that its bundle holds only what the program uses.
  */
-import type { DisconnectWatch } from "../_disconnect.ts";
-import type { Compile } from "../_route_set.ts";
-import type { RouteTable, UsedMiddleware } from "../_route_table.ts";
-import type { ParseBodyOptions, ParsedBody } from "../app_request.ts";
-import type { StreamSource } from "../body_writer.ts";
+import type { DisconnectWatch } from "../request/disconnect.ts";
+import type { Compile } from "../routing/route_set.ts";
+import type { RouteTable, UsedMiddleware } from "../routing/route_table.ts";
+import type { ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
+import type { StreamSource } from "../response/body_writer.ts";
 import type { Context, ContextHost, Middleware, RouteHandler } from "../context.ts";
 import type { CookieOptions } from "../cookies.ts";
 import type { ConnectionInfo } from "../handler.ts";

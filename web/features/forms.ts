@@ -1,6 +1,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import type { ParseBodyOptions, ParsedBody } from "../app_request.ts";
+import type { ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 import type { Middleware } from "../context.ts";
 import { adding, type Features } from "./features.ts";
 

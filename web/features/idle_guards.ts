@@ -1,7 +1,12 @@
 /** Finds middleware that is accepted, but does not run for the routes that it seems to guard. */
 import { warnOnce } from "../../_internal/warn_once.ts";
-import { type RouteTable, type Scope, scopes, type UsedMiddleware } from "../_route_table.ts";
-import { readsRest } from "../_wildcard_path.ts";
+import {
+  type RouteTable,
+  type Scope,
+  scopes,
+  type UsedMiddleware,
+} from "../routing/route_table.ts";
+import { readsRest } from "../routing/wildcard_path.ts";
 import { effectsOf } from "../middleware/effects.ts";
 
 type Route = RouteTable["router"]["routes"][number];

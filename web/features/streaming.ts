@@ -1,8 +1,8 @@
-import { DisconnectWatch, isOfDenoServe } from "../_disconnect.ts";
-import { markStreaming } from "../_headers.ts";
-import { markReported } from "../_logged_errors.ts";
-import { bodyFromSource } from "../body_writer.ts";
-import { contentDisposition } from "../content_disposition.ts";
+import { DisconnectWatch, isOfDenoServe } from "../request/disconnect.ts";
+import { markStreaming } from "../request/headers.ts";
+import { markReported } from "../failures/logged_errors.ts";
+import { bodyFromSource } from "../response/body_writer.ts";
+import { contentDisposition } from "../response/content_disposition.ts";
 import type { Middleware } from "../context.ts";
 import { decodeLastEventId, sseBody } from "../sse.ts";
 import { adding, type Exchange, type Features } from "./features.ts";

@@ -11,7 +11,7 @@ import type { Addresses, ExchangeLimits, ExchangeStream } from "./exchange_strea
 import { hasValidUrl } from "./message.ts";
 import type { Http2Request } from "./stream.ts";
 import { Tunnel } from "./tunnel.ts";
-import { markUpgrade } from "../request/copy_response.ts";
+import { markUpgrade } from "../response/copy_response.ts";
 import { mayHideWholeBody, recoverWholeBody } from "../server/hidden_body.ts";
 
 const encoder = new TextEncoder();

@@ -1,6 +1,6 @@
 import { decodeBase64Url } from "@std/encoding";
 import { captureContext } from "../../_internal/async_context.ts";
-import { reportCallback, unawaited } from "../_callbacks.ts";
+import { reportCallback, unawaited } from "../failures/callbacks.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { ProtocolHost, UpgradedConnection, UpgradedRequest } from "../handler.ts";

@@ -1,6 +1,6 @@
 /** The head of an HTTP/1 response, read as strictly as the server reads requests: RFC 9112. */
 import { Buffer } from "node:buffer";
-import { listOf } from "../_headers.ts";
+import { listOf } from "../request/headers.ts";
 import { type ByteBuffer, FieldScanner, readLength } from "../server/http1_parser.ts";
 import type { HttpClientLimits } from "./_limits.ts";
 import type { Field } from "./message.ts";

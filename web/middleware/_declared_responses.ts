@@ -14,8 +14,8 @@ import {
 import { messageOf } from "../../_internal/message_of.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
-import { type DeclaredJson, jsonText } from "../_json_text.ts";
-import { copyResponse, withWholeBody } from "../request/copy_response.ts";
+import { type DeclaredJson, jsonText } from "../response/json_text.ts";
+import { copyResponse, withWholeBody } from "../response/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
 import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
@@ -23,7 +23,7 @@ import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { type TransformMode, Transforms } from "./schemas/transforms.ts";
 import { withholderOf } from "./schemas/write_only.ts";
-import { fieldsOf } from "../request/text_response.ts";
+import { fieldsOf } from "../response/text_response.ts";
 
 /** Returns the declared part of a parsed body, or throws if that cannot be told. */
 type Filter = (body: unknown) => unknown;

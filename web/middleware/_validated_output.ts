@@ -7,7 +7,7 @@ import {
   type SchemaResult,
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
-import { jsonText } from "../_json_text.ts";
+import { jsonText } from "../response/json_text.ts";
 import { isContainer } from "./_response_shapes.ts";
 
 /** An issue, with what zod adds to some. */

@@ -1,6 +1,6 @@
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
-import { quote } from "../_headers.ts";
+import { quote } from "../request/headers.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";

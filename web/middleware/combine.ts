@@ -1,7 +1,7 @@
-import { withSlashesDecoded } from "../_route_table.ts";
+import { withSlashesDecoded } from "../routing/route_table.ts";
 import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
-import type { ProvidedBy } from "../route_types.ts";
+import type { ProvidedBy } from "../routing/route_types.ts";
 import { Router } from "../router.ts";
 import { withEffects } from "./effects.ts";
 

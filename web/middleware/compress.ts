@@ -16,14 +16,14 @@ import {
   markFinite,
   markStreaming,
   withBody,
-} from "../_headers.ts";
-import { peekBody } from "../_peek_body.ts";
+} from "../request/headers.ts";
+import { peekBody } from "../request/peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { markBound } from "../request/bound_stream.ts";
-import { withWholeBody } from "../request/copy_response.ts";
+import { withWholeBody } from "../response/copy_response.ts";
 import { requestField } from "../request/request_field.ts";
-import { fieldsOf } from "../request/text_response.ts";
+import { fieldsOf } from "../response/text_response.ts";
 
 const ENCODING = oneOf("br", "gzip", "deflate");
 

@@ -7,7 +7,7 @@ import {
   truthy,
 } from "../../_internal/options.ts";
 import type { Context, Middleware, Next } from "../context.ts";
-import { addVary } from "../_headers.ts";
+import { addVary } from "../request/headers.ts";
 import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<CorsOptions> = {

@@ -8,13 +8,13 @@ import {
   isStreaming,
   trimBlanks,
   withBody,
-} from "../_headers.ts";
-import { peekBody } from "../_peek_body.ts";
+} from "../request/headers.ts";
+import { peekBody } from "../request/peek_body.ts";
 import type { Middleware } from "../context.ts";
 import { type Effects, withEffects } from "./effects.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { requestField } from "../request/request_field.ts";
-import { fieldsOf, TextResponse } from "../request/text_response.ts";
+import { fieldsOf, TextResponse } from "../response/text_response.ts";
 
 /** The most bytes of UTF-8 for one code unit of a string. */
 const MAX_BYTES_PER_UNIT = 3;

@@ -1,7 +1,7 @@
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { IpRanges } from "../_ip_ranges.ts";
+import { IpRanges } from "../request/ip_ranges.ts";
 import type { Middleware } from "../context.ts";
 import { UNKNOWN_ADDRESS } from "../request/connection_of.ts";
 import { HttpError } from "../http_error.ts";

@@ -1,5 +1,5 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { trimBlanks } from "../_headers.ts";
+import { trimBlanks } from "../request/headers.ts";
 import type { MiddlewareWith } from "../context.ts";
 import { withCookies } from "../features/cookies.ts";
 import { requestField } from "../request/request_field.ts";

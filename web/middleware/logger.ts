@@ -1,14 +1,14 @@
-import { reportCallback } from "../_callbacks.ts";
+import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { escapeControls, formatTime } from "../../_internal/log_text.ts";
 import { writeLine } from "../../_internal/line_writer.ts";
-import { finalResponse, requestIds } from "../_request_labels.ts";
+import { finalResponse, requestIds } from "../request/request_labels.ts";
 import type { Middleware } from "../context.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
-import { fieldsOf } from "../request/text_response.ts";
+import { fieldsOf } from "../response/text_response.ts";
 
 const RULES: OptionRules<LoggerOptions> = { write: "function", log: "log" };
 

@@ -1,5 +1,5 @@
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
-import { peekBody } from "../_peek_body.ts";
+import { peekBody } from "../request/peek_body.ts";
 import { connectionOf } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { callHandler } from "../request/hand_over.ts";

@@ -1,4 +1,4 @@
-import { unawaited } from "../_callbacks.ts";
+import { unawaited } from "../failures/callbacks.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
 import { requestField } from "../request/request_field.ts";

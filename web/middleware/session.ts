@@ -14,7 +14,7 @@ import {
   type SessionDatabase,
   type SessionRedisClient,
 } from "./_session_stores.ts";
-import { fieldsOf } from "../request/text_response.ts";
+import { fieldsOf } from "../response/text_response.ts";
 
 export type { SessionCache, SessionDatabase, SessionRedisClient };
 

@@ -1,5 +1,5 @@
 import { callerClock } from "../../_internal/time.ts";
-import { quote } from "../_headers.ts";
+import { quote } from "../request/headers.ts";
 import type { MiddlewareWith } from "../context.ts";
 
 /**

@@ -6,10 +6,10 @@ import {
   type SchemaResult,
   type StandardSchema,
 } from "../../_internal/standard_schema.ts";
-import { toBodyError } from "../_body_error.ts";
-import { responseOf } from "../_compose.ts";
+import { toBodyError } from "../request/body_error.ts";
+import { responseOf } from "../routing/compose.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
-import type { DeclaredJson } from "../_json_text.ts";
+import type { DeclaredJson } from "../response/json_text.ts";
 import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";

@@ -1,5 +1,5 @@
 /** Compares the pattern of a middleware with that of a route. */
-import { parsePattern, type PatternSegment } from "../_pattern.ts";
+import { parsePattern, type PatternSegment } from "../routing/pattern.ts";
 
 /** How many of a route's paths a pattern matches. */
 export type Coverage = "all" | "some" | "none";

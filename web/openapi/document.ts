@@ -2,8 +2,8 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import { parsePattern, type PatternSegment } from "../_pattern.ts";
-import { type RouteTable, tables } from "../_route_table.ts";
+import { parsePattern, type PatternSegment } from "../routing/pattern.ts";
+import { type RouteTable, tables } from "../routing/route_table.ts";
 import type { Middleware } from "../context.ts";
 import type { RouteDescription } from "../middleware/mod.ts";
 import { Guards, SecuritySchemes } from "./guards.ts";

@@ -1,7 +1,7 @@
 /** The logins and the statuses of refusals that the middleware of a route adds to its operation. */
 import { warnOnce } from "../../_internal/warn_once.ts";
-import type { PatternSegment } from "../_pattern.ts";
-import { includesMethod, scopes } from "../_route_table.ts";
+import type { PatternSegment } from "../routing/pattern.ts";
+import { includesMethod, scopes } from "../routing/route_table.ts";
 import type { Middleware } from "../context.ts";
 import { type Effects, effectsOf } from "../middleware/effects.ts";
 import { coverageOf } from "./coverage.ts";

@@ -1,8 +1,8 @@
 /** The Operation Object for the routes of one method and path. */
-import type { PatternSegment } from "../_pattern.ts";
+import type { PatternSegment } from "../routing/pattern.ts";
 import type { RouteDescription, Validator } from "../middleware/mod.ts";
 import { mayBeOptional } from "../middleware/optional_body.ts";
-import { statusText } from "../status_text.ts";
+import { statusText } from "../response/status_text.ts";
 import { either, type Guards, hasLogin } from "./guards.ts";
 import { anyOf, type Json } from "./json.ts";
 import type { SchemaComponents } from "./schema_components.ts";

@@ -7,7 +7,7 @@ import {
   UsageError,
 } from "../../_internal/cli/command_line.ts";
 import type { Given, LazyCommand } from "../../_internal/cli/commands.ts";
-import { asUsage } from "../_command_options.ts";
+import { asUsage } from "../commands/command_options.ts";
 import { RATE_LIMITERS } from "./rate_limit.ts";
 
 const OPTIONS = {

@@ -40,8 +40,8 @@ export { LoadShedder, type LoadShedderOptions, type Priority } from "./load_shed
 
 // Types that the signatures above name.
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
-export type { AppRequest, ParseBodyOptions, ParsedBody } from "../app_request.ts";
-export type { BodyWriter, StreamSource } from "../body_writer.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
+export type { BodyWriter, StreamSource } from "../response/body_writer.ts";
 export type {
   Context,
   HeaderMode,

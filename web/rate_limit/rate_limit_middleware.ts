@@ -1,7 +1,7 @@
 import { digestOf } from "../../_internal/net/secret.ts";
-import { unawaited } from "../_callbacks.ts";
+import { unawaited } from "../failures/callbacks.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { quote } from "../_headers.ts";
+import { quote } from "../request/headers.ts";
 import { parseIp } from "../../_internal/net/parse_ip.ts";
 import type { Context, Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";

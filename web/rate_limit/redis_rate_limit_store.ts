@@ -61,7 +61,7 @@ const MAX_ATTEMPTS = 50;
  *
  * @example
  * ```ts
- * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisServer } from "@groundwork/std/servers/redis";
  * import { RedisClient } from "@groundwork/std/cache/redis_client";
  * import { FixedWindow, RedisRateLimitStore, SharedRateLimiter } from "@groundwork/std/web";
  * import { assertEquals } from "@std/assert";

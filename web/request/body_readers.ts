@@ -1,5 +1,5 @@
 /** Reading a request's body any number of times, in any form. */
-import { invalidBody } from "../_body_error.ts";
+import { invalidBody } from "./body_error.ts";
 
 /** The method that resolves to the whole body, the same bytes each time. */
 export const CONTENT = Symbol("content");

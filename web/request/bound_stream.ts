@@ -1,7 +1,7 @@
 /** A stream's callbacks run in the async context of its reader, such as the server. */
 import { bindContext } from "../../_internal/async_context.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
-import { isStreaming, markStreaming } from "../_headers.ts";
+import { isStreaming, markStreaming } from "./headers.ts";
 
 /** These hosts send their own streams with a length, which a wrapper would lose. */
 const KEEPS_STREAMS = /* @__PURE__ */ (() => "Bun" in globalThis || isWorkerd())();

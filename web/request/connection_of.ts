@@ -1,7 +1,7 @@
 /** The connection of a request, from whatever its host passes to a fetch handler. */
 import { isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
-import { servedConnectionOf } from "../_request_link.ts";
+import { servedConnectionOf } from "./request_link.ts";
 
 /** The address of a client whose host does not tell it. It must not pass for a local one. */
 export const UNKNOWN_ADDRESS = "0.0.0.0";

@@ -3,7 +3,7 @@
  * converts and checks its arguments at every call, and sorts a copy to be read.
  */
 import { isDeno } from "../../_internal/runtime.ts";
-import type { Fields } from "../_headers.ts";
+import type { Fields } from "./headers.ts";
 
 type Field = readonly [name: string, value: string];
 

@@ -1,7 +1,7 @@
 /** Passing a request to other people's code, which needs one that the platform accepts. */
 import { forOthers, isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
-import { linkConnection } from "../_request_link.ts";
+import { linkConnection } from "./request_link.ts";
 
 /** Calls a handler. One that is not ours gets the platform's request, and the host's own arguments. */
 export function callHandler(

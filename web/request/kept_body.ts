@@ -1,5 +1,5 @@
 /** Lets the body of the platform's own request be read again. */
-import { invalidBody } from "../_body_error.ts";
+import { invalidBody } from "./body_error.ts";
 import { BodyReaders, CONTENT } from "./body_readers.ts";
 import { copyRequest } from "./copy_request.ts";
 import { mixerOf } from "./mix_in.ts";

@@ -6,7 +6,7 @@ import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { Handler, ProtocolHandler, ProtocolHost } from "../handler.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
-import { dropBody, listOf } from "../_headers.ts";
+import { dropBody, listOf } from "../request/headers.ts";
 import { borrowFrom } from "./body_source.ts";
 import { Exchange, ExchangeInfo, fieldLines, type Wire } from "./_http1_exchange.ts";
 import { Framing, makeHead, MAX_LENGTH_BYTES, rememberedHead, statusLine } from "./_http1_head.ts";
@@ -16,11 +16,11 @@ import { type ByteBuffer, HeadParser, isValidHost, type RequestHead } from "./ht
 import { LazyRequest } from "./http1_request.ts";
 import { type Outgoing, readResponse, statedLength } from "./http1_response.ts";
 import { batchIo } from "./io_batch.ts";
-import { isReported } from "../_logged_errors.ts";
+import { isReported } from "../failures/logged_errors.ts";
 import { type CoarseClock, TICK_MS } from "./_server_clock.ts";
 import { TakenStream } from "./taken_stream.ts";
 import { settlesSoon, Turns } from "./turn.ts";
-import type { TrustedProxies } from "../_trusted_proxies.ts";
+import type { TrustedProxies } from "../request/trusted_proxies.ts";
 import { mayHideWholeBody, recoverWholeBody } from "./hidden_body.ts";
 
 /** The server, as a connection sees it. */

@@ -9,8 +9,8 @@ import type { Input } from "./http1_input.ts";
 import { ChunkDecoder, type RequestHead } from "./http1_parser.ts";
 import type { RequestSource } from "./http1_request.ts";
 import { LazySignal } from "./lazy_signal.ts";
-import type { Forwarded, TrustedProxies } from "../_trusted_proxies.ts";
-import { markUpgrade } from "../request/copy_response.ts";
+import type { Forwarded, TrustedProxies } from "../request/trusted_proxies.ts";
+import { markUpgrade } from "../response/copy_response.ts";
 
 /** The connection as an exchange sees it: the bytes that have arrived, and a way to wait for more. */
 export interface Wire {

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { STATUS_TEXT } from "@std/http";
 import type { RequestHead } from "./http1_parser.ts";
 import type { HeadMemo, Outgoing } from "./http1_response.ts";
-import { listOf } from "../_headers.ts";
+import { listOf } from "../request/headers.ts";
 
 /** How the end of a response's body is marked. */
 export const enum Framing {

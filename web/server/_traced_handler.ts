@@ -1,8 +1,8 @@
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../../_internal/trace/tracer.ts";
 import type { Handler } from "../handler.ts";
-import { failWithStatus, methodAttributes, spanNameOf } from "../_http_spans.ts";
-import { pathOf } from "../_path.ts";
+import { failWithStatus, methodAttributes, spanNameOf } from "../telemetry/http_spans.ts";
+import { pathOf } from "../routing/path.ts";
 
 /** Runs each request in a server span that continues the caller's trace. */
 export function traced(tracer: Tracer | undefined, handler: Handler): Handler {

@@ -3,8 +3,8 @@
  * at once, so reading it first lets the response have a `Content-Length`.
  */
 import { concat } from "@std/bytes";
-import { isStreaming } from "../_headers.ts";
-import { resume } from "../_peek_body.ts";
+import { isStreaming } from "../request/headers.ts";
+import { resume } from "../request/peek_body.ts";
 import { isByteStream } from "../request/bound_stream.ts";
 import { borrowFrom } from "./body_source.ts";
 import { hidesWholeBodies, type Outgoing } from "./http1_response.ts";

@@ -1,4 +1,4 @@
-import { reportCallback } from "../_callbacks.ts";
+import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { type Clock, microtask } from "../../_internal/time.ts";

@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { Http1Limits } from "./http1_limits.ts";
-import { hexDigit, trimBlanks } from "../_headers.ts";
+import { hexDigit, trimBlanks } from "../request/headers.ts";
 import { HttpError } from "../http_error.ts";
 
 /** A Node buffer, with the exact and fast one-byte decoding that its types leave out. */

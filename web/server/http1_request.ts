@@ -7,14 +7,14 @@
  * Its body can be read again, in another form too: a webhook's signature covers the text, and its
  * content is JSON. The platform's own requests throw at the second reading.
  */
-import { GIVEN } from "../_request_origin.ts";
+import { GIVEN } from "../request/request_origin.ts";
 import { readForm } from "../multipart.ts";
 import { BodyReaders, bytesOf, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
-import { TAKES_TEXT } from "../request/text_response.ts";
+import { TAKES_TEXT } from "../response/text_response.ts";
 import type { LazySignal } from "./lazy_signal.ts";
 import { mirrorHeaders } from "./_mirror_headers.ts";
 import { nativeRequest } from "./_native_request.ts";

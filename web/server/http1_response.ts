@@ -5,8 +5,8 @@
  * sorted copy. Deno keeps a static body and the list of fields behind symbols; they are used where
  * a check at first use shows that they say what the public interface says, and only then.
  */
-import { isDecoded, isOfCodedBody } from "../_decoded_response.ts";
-import { TextResponse, type UnreadText } from "../request/text_response.ts";
+import { isDecoded, isOfCodedBody } from "../response/decoded_response.ts";
+import { TextResponse, type UnreadText } from "../response/text_response.ts";
 import { FieldList } from "../request/field_list.ts";
 
 /** A response as it goes out. */

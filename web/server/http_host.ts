@@ -17,18 +17,18 @@ import { HttpError } from "../http_error.ts";
 import { DEFAULT_HTTP1_LIMITS, type Http1Limits } from "./http1_limits.ts";
 import type { HttpServerStats, ServeConnectionOptions } from "./http1.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
-import { toBodyError } from "../_body_error.ts";
-import { forwarded } from "../_forwarded.ts";
+import { toBodyError } from "../request/body_error.ts";
+import { forwarded } from "../request/forwarded.ts";
 import { type ConnectionHost, Http1Connection } from "./_http1_connection.ts";
 import type { ByteBuffer } from "./http1_parser.ts";
 import { LazyRequest } from "./http1_request.ts";
 import { describeError, escapeControls, formatTime } from "../../_internal/log_text.ts";
-import { pathOf } from "../_path.ts";
-import { isReported } from "../_logged_errors.ts";
+import { pathOf } from "../routing/path.ts";
+import { isReported } from "../failures/logged_errors.ts";
 import { CoarseClock, TICK_MS } from "./_server_clock.ts";
 import { TakenStream } from "./taken_stream.ts";
-import { TrustedProxies } from "../_trusted_proxies.ts";
-import { reportCallback } from "../_callbacks.ts";
+import { TrustedProxies } from "../request/trusted_proxies.ts";
+import { reportCallback } from "../failures/callbacks.ts";
 
 /** The rules of `ServeConnectionOptions`. */
 export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {

@@ -1,4 +1,4 @@
-import { reportCallback } from "../_callbacks.ts";
+import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { urlOf } from "../../_internal/net/address.ts";

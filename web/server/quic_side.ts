@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { loadCertificates, type ServerTls } from "../../_internal/net/server_tls.ts";
 import type { Handler, QuicHost, QuicListener, QuicProtocol } from "../handler.ts";
-import { copyResponse } from "../request/copy_response.ts";
+import { copyResponse } from "../response/copy_response.ts";
 
 const MAX_KNOWN_HOSTS = 1_024;
 

@@ -6,7 +6,7 @@
  */
 
 import { systemClock } from "../../_internal/time.ts";
-import { trimBlanks } from "../_headers.ts";
+import { trimBlanks } from "../request/headers.ts";
 
 /** A validator pair of one representation. */
 export interface Validators {

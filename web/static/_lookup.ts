@@ -1,6 +1,6 @@
 /** From the path of a request to names on disk, and whether a file is asked for by its own name. */
 import { basename, join, SEPARATOR } from "@std/path";
-import { unawaited } from "../_callbacks.ts";
+import { unawaited } from "../failures/callbacks.ts";
 
 const MAX_PATH_SEGMENTS = 256;
 

@@ -1,6 +1,6 @@
 /** The Range header of RFC 9110, section 14, for the unit `bytes`. */
 
-import { trimBlanks } from "../_headers.ts";
+import { trimBlanks } from "../request/headers.ts";
 
 /** Both ends included, as in Content-Range. */
 export interface ByteRange {

@@ -2,7 +2,7 @@
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { basename, extname } from "@std/path";
-import { unawaited } from "../_callbacks.ts";
+import { unawaited } from "../failures/callbacks.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {
   acceptedCodings,

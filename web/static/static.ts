@@ -19,9 +19,9 @@ import {
 } from "../../_internal/options.ts";
 import { FILE_RULES } from "./_file_rules.ts";
 import { absolutePath } from "../../_internal/platform.ts";
-import { dropBody } from "../_headers.ts";
-import { encodeLocation, pathOf } from "../_path.ts";
-import { markReadsRest, restOf } from "../_wildcard_path.ts";
+import { dropBody } from "../request/headers.ts";
+import { encodeLocation, pathOf } from "../routing/path.ts";
+import { markReadsRest, restOf } from "../routing/wildcard_path.ts";
 import {
   type Listing,
   type ListingEntry,

@@ -1,7 +1,7 @@
 /** One request to a collector, and the meaning of its response: OTLP, section "OTLP/HTTP Response". */
 import { concat } from "@std/bytes";
 import { tryParseJson } from "../../_internal/is_json.ts";
-import { dropBody } from "../_headers.ts";
+import { dropBody } from "../request/headers.ts";
 
 const MAX_REDIRECTS = 5;
 const MAX_REPLY_BYTES = 65_536;

@@ -1,8 +1,8 @@
 import { systemClock } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import { fullPatternOf } from "../_mount.ts";
-import { finalResponse, methodLabel } from "../_request_labels.ts";
+import { fullPatternOf } from "../routing/mount.ts";
+import { finalResponse, methodLabel } from "../request/request_labels.ts";
 import type { Middleware } from "../context.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Span } from "../../_internal/trace/span.ts";

@@ -1,6 +1,6 @@
 import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
-import { listOf } from "../_headers.ts";
+import { listOf } from "../request/headers.ts";
 import { formatMetrics } from "./_metrics_text.ts";
 import { ExponentialHistogram } from "./exponential_histogram.ts";
 import { Counter, Gauge, Histogram } from "./instruments.ts";

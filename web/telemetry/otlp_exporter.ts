@@ -5,7 +5,7 @@ import { HEADERS, whole } from "../_options.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import { encodeMetrics, encodeSpans } from "./_otlp_json.ts";
 import { type OtlpReply, postBatch } from "./_otlp_reply.ts";
-import { retryDelayMs } from "../_retry_delay.ts";
+import { retryDelayMs } from "../http_client/retry_delay.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Attributes, FinishedSpan, SpanExporter } from "../../_internal/trace/span.ts";

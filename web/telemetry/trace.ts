@@ -8,8 +8,8 @@ import {
   serverParent,
   type Tracer,
 } from "../../_internal/trace/tracer.ts";
-import { failWithStatus, methodAttributes, spanNameOf } from "../_http_spans.ts";
-import { fullPatternOf, isMounted } from "../_mount.ts";
+import { failWithStatus, methodAttributes, spanNameOf } from "./http_spans.ts";
+import { fullPatternOf, isMounted } from "../routing/mount.ts";
 import type { MiddlewareWith } from "../context.ts";
 
 const RULES = { acceptIncoming: truthy } as const;

@@ -4,7 +4,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import * as web from "../mod.ts";
 import { requestField } from "../request/request_field.ts";
-import { TextResponse } from "../request/text_response.ts";
+import { TextResponse } from "../response/text_response.ts";
 
 const JWT = { algorithm: "HS256", key: "a secret of more than sixteen bytes" };
 const STRICT = { responses: { 200: JsonSchema.strict({ type: "string" }) } };

@@ -1,6 +1,6 @@
 /** One end of an open WebSocket: what each frame means, the heartbeat, and the closing handshake. */
 import { messageOf } from "../../_internal/message_of.ts";
-import { reportCallback } from "../_callbacks.ts";
+import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { sleep, systemClock, type Timer } from "../../_internal/time.ts";

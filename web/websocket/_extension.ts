@@ -6,7 +6,7 @@ import {
   type OptionRules,
   truthy,
 } from "../../_internal/options.ts";
-import { trimBlanks } from "../_headers.ts";
+import { trimBlanks } from "../request/headers.ts";
 
 const RULES: OptionRules<WebSocketCompression> = {
   serverNoContextTakeover: truthy,

@@ -1,6 +1,6 @@
 /** The server's half of the opening handshake: RFC 6455, section 4.2. */
 import { bindContext } from "../../_internal/async_context.ts";
-import { unawaited } from "../_callbacks.ts";
+import { unawaited } from "../failures/callbacks.ts";
 import { LIMITS } from "../_options.ts";
 import {
   checkLimits,
@@ -12,7 +12,7 @@ import {
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
-import { listOf, trimBlanks } from "../_headers.ts";
+import { listOf, trimBlanks } from "../request/headers.ts";
 import { acceptInDeno, canUpgradeInDeno } from "./deno_upgrade.ts";
 import { Endpoint, type Terms } from "./_endpoint.ts";
 import {

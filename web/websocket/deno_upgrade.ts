@@ -4,9 +4,9 @@
  * That function cannot be undone: if the handler then returns another response, Deno closes the whole
  * server. So inside an `App` the request is upgraded only when the 101 has passed all middleware.
  */
-import { isLinked } from "../_request_link.ts";
+import { isLinked } from "../request/request_link.ts";
 import type { ConnectionInfo } from "../handler.ts";
-import { originOf } from "../_request_origin.ts";
+import { originOf } from "../request/request_origin.ts";
 import { DenoSocket } from "./_deno_socket.ts";
 import type { Terms } from "./_endpoint.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";

@@ -1,4 +1,4 @@
-import { unawaited } from "../_callbacks.ts";
+import { unawaited } from "../failures/callbacks.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";

@@ -2,7 +2,7 @@
 import { join } from "@std/path";
 import { statSync } from "node:fs";
 import { ROOT } from "../../_project.ts";
-import { DEADLINES_MS, SEEDED_MARK, SOAK_MARK } from "../_kinds.ts";
+import { DEADLINES_MS, SEEDED_MARK, SOAK_MARK } from "../kinds.ts";
 import { hasMark, testsAmong } from "../_plan.ts";
 import { type Case, count, line } from "../_report.ts";
 import { type BatchResults, type Results, runBatch, type RunOptions } from "../_run_batches.ts";

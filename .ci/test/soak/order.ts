@@ -1,6 +1,6 @@
 /** What a soak tells the process that runs a file. */
 import type { Replay } from "../../../_internal/testing/seeds.ts";
-import { SEEDED_MARK } from "../_kinds.ts";
+import { SEEDED_MARK } from "../kinds.ts";
 
 export interface Order {
   /** `list` registers the generators, and runs none of them. */

@@ -1,6 +1,6 @@
 /** What a soak prints at its end. */
 import type { Progress } from "../../../_internal/testing/seeds.ts";
-import { SEEDED_MARK } from "../_kinds.ts";
+import { SEEDED_MARK } from "../kinds.ts";
 import { ENDED_EARLY } from "../_report.ts";
 import type { Result } from "./record.ts";
 

@@ -2,8 +2,8 @@
 
 /** The tests of what keeps data. */
 const STORES: readonly RegExp[] = [
-  /^(?:kv\/(?!ml\/)|raft\/|cache\/redis\/|rpc\/broker\/)/,
-  /^orm\/engine\/(?:replication|session|storage)\//,
+  /^(?:kv\/|raft\/|servers\/(?!postgres\/))/,
+  /^servers\/postgres\/(?:replication|session|storage)\//,
   /(?:contract|crash|life|nothing_lost)(?:_e2e)?_test\.ts$/,
 ];
 const STORE_WEIGHT = 3;

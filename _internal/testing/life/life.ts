@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Random } from "../../random.ts";
 import { temporaryFolder } from "../folders.ts";
+import { fileIn } from "../moved_paths.ts";
 import { setting } from "../settings.ts";
 import { JumpingClock } from "./clock.ts";
 
@@ -29,10 +30,10 @@ export class Life<Store, Model> implements Disposable {
     mkdirSync(this.folder, { mode: 0o700 });
   }
 
-  /** Returns `current`, or the module at that path from the root of the release that must run. */
+  /** Returns `current`, or the same module of the release that must run. `path` is the current one. */
   async load<Module>(path: string, current: Module): Promise<Module> {
     const root = setting(this.isPrevious ? "GROUNDWORK_V0_4_0" : "GROUNDWORK_LIFE_SOURCE");
-    return root ? await import(pathToFileURL(join(root, path)).href) : current;
+    return root ? await import(pathToFileURL(fileIn(root, path)).href) : current;
   }
 
   /** Adds a line to the history that a failure shows. */

@@ -2,7 +2,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { RedisServer } from "../../redis/mod.ts";
+import { RedisServer } from "../../../servers/redis/mod.ts";
 import { RedisClient, RedisConnectionError, RedisUsageError } from "../mod.ts";
 import { Proxy } from "../servers_test.ts";
 

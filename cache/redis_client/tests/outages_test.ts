@@ -5,8 +5,8 @@ import { startRelay } from "../../../_internal/testing/relay.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { collectWarnings } from "../../../_internal/testing/warnings.ts";
 import { RedisRateLimitStore, SharedRateLimiter, SlidingLog } from "../../../web/mod.ts";
-import { ask, tell } from "../../redis/cluster/_test_cluster.ts";
-import { RedisServer } from "../../redis/mod.ts";
+import { ask, tell } from "../../../servers/redis/cluster/_test_cluster.ts";
+import { RedisServer } from "../../../servers/redis/mod.ts";
 import { RedisClient, RedisCluster, RedisConnectionError, RedisTimeoutError } from "../mod.ts";
 import { Proxy, ScriptedServer } from "../servers_test.ts";
 

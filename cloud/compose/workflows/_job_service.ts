@@ -3,7 +3,7 @@ import { leniently } from "../../compose_file/compose_error.ts";
 import { Field } from "../../compose_file/field.ts";
 import { Files } from "../../compose_file/files.ts";
 import { parseMount, parsePort, type PortMapping, splitWords } from "../../compose_file/values.ts";
-import type { Mounted } from "../../images/container_input.ts";
+import type { Mounted } from "../../image_settings/container_input.ts";
 import type { DeclaredInput, Service, ServiceSet } from "../service.ts";
 import { mountOf } from "../service_mounts.ts";
 import type { CiService, Variables } from "./ci_job.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import type { EtcdClient } from "../../../raft/etcd/client.ts";
-import type { EtcdServer } from "../../../raft/etcd/server.ts";
+import type { EtcdClient } from "../../../servers/etcd/client.ts";
+import type { EtcdServer } from "../../../servers/etcd/server.ts";
 import { GrpcError, status } from "../../../rpc/grpc/mod.ts";
 import { VirtualTime } from "../_test_stubs.ts";
 import { addUser, enlist, type EtcdHome, expel, moveEtcd, promote } from "./_etcd_member.ts";

@@ -6,7 +6,7 @@ import { PlatformError } from "../platform_error.ts";
 import { readNodeFile } from "./folder.ts";
 import { askToStop, detachNode, runNode, stopNode } from "./_node_process.ts";
 import { localConnection } from "./connection.ts";
-import { EtcdServer } from "../../../raft/etcd/server.ts";
+import { EtcdServer } from "../../../servers/etcd/server.ts";
 
 ifAllowed.test("`runNode()` leaves the replicas after a failure, unless the node was removed or told to stop them", async () => {
   await using etcd = await EtcdServer.start({ port: 0 });

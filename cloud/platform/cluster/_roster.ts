@@ -3,7 +3,7 @@
  * `<prefix>members/` itself, whose revision orders concurrent changes.
  */
 import { isLoopback } from "../../../_internal/net/address.ts";
-import type { EtcdClient, RequestOptions } from "../../../raft/etcd/client.ts";
+import type { EtcdClient, RequestOptions } from "../../../servers/etcd/client.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { MemberRecord } from "./folder.ts";

@@ -17,7 +17,7 @@ import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { replaceFile, syncFolder } from "../../../_internal/platform.ts";
 import { tarEnd, TarError, tarHeader, tarPadding, TarReader } from "../../../_internal/tar.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import type { EtcdClient } from "../../../raft/etcd/client.ts";
+import type { EtcdClient } from "../../../servers/etcd/client.ts";
 import type { Member } from "../contract.ts";
 import { artifactsOf, type Release, type SealedSecret, type Volume } from "../control/state.ts";
 import { PlatformError } from "../platform_error.ts";

@@ -5,7 +5,7 @@ import { isAnyAddress, isLoopback } from "../../../_internal/net/address.ts";
 import { checkOptions, type OptionRules } from "../../../_internal/options.ts";
 import type { Log } from "../../../_internal/log.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
-import type { EtcdClient } from "../../../raft/etcd/client.ts";
+import type { EtcdClient } from "../../../servers/etcd/client.ts";
 import { PlatformError } from "../platform_error.ts";
 import { createAuthority } from "../../../_internal/net/private_authority.ts";
 import { callNode, connectNode, DEFAULT_PORT, fetchAuthority } from "./dial.ts";

@@ -7,7 +7,7 @@ import type { Log } from "../../../_internal/log.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import type { LogStore } from "../../../kv/logs/mod.ts";
+import type { LogStore } from "../../../servers/loki/mod.ts";
 import type { LogQuery, ReplicaLine } from "../contract.ts";
 import type { OutputFiles } from "./driver.ts";
 import { removeTree, statOf, textOf } from "./files.ts";
@@ -147,7 +147,7 @@ export class Logs {
   }
 
   readonly #open = (): Promise<LogStore> =>
-    this.#store ??= import("../../../kv/logs/mod.ts").then(({ LogStore }) => {
+    this.#store ??= import("../../../servers/loki/mod.ts").then(({ LogStore }) => {
       this.#checkFolder();
       return LogStore.open(this.#folder, {
         ...RETENTION,

@@ -7,7 +7,7 @@ import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { EtcdServer } from "../../../raft/etcd/server.ts";
+import { EtcdServer } from "../../../servers/etcd/server.ts";
 import { writeTree } from "./_test_projects.ts";
 import { CASES, exportOf, ODD_TEXTS } from "./_test_releases.ts";
 

@@ -17,7 +17,7 @@ import { type Log, logEntry } from "../../../_internal/log.ts";
 import type { TlsCertificate } from "../../../_internal/net/server_tls.ts";
 import { pemCertificates } from "../../../_internal/pem.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import type { KeyValue } from "../../../raft/etcd/client.ts";
+import type { KeyValue } from "../../../servers/etcd/client.ts";
 import { AcmeClient, AcmeError, type AcmeOptions } from "../../../web/http2/mod.ts";
 import type { Member } from "../contract.ts";
 import { decrypt, deriveKey, encrypt, NONCE_BYTES } from "../sealing.ts";

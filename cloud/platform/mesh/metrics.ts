@@ -79,7 +79,9 @@ export function openMetrics(options: MetricsOptions): PlatformMetrics {
     return history ??= (async () => {
       const vanished = options.vanished?.();
       if (vanished) throw vanished;
-      const { createHandler, recordMetrics, TimeSeries } = await import("../../../kv/tsdb/mod.ts");
+      const { createHandler, recordMetrics, TimeSeries } = await import(
+        "../../../servers/prometheus/mod.ts"
+      );
       const db = await TimeSeries.open(join(folder, "metrics"), { ...RETENTION, log });
       const recorder = recordMetrics(db, registry, { intervalMs: INTERVAL_MS }),
         handler = createHandler(db);

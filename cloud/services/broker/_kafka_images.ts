@@ -1,9 +1,14 @@
 /** The images of Kafka by Apache, Confluent and Bitnami, and Redpanda's. */
 import { KAFKA_VERSIONS } from "../../../_internal/versions.ts";
-import { CHECKED_BROKER_CONFIGS } from "../../../rpc/broker/internal.ts";
-import { type Container, type Image, readFlags, type Reading } from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { readYamlSettings } from "../../images/yaml_settings.ts";
+import { CHECKED_BROKER_CONFIGS } from "../../../servers/broker/internal.ts";
+import {
+  type Container,
+  type Image,
+  readFlags,
+  type Reading,
+} from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 import { REDPANDA_ADMIN } from "./definition.ts";
 import {
   idleListeners,

@@ -1,5 +1,5 @@
 /** Kafka's listeners: which of a container's ports speak its protocol, and with which logins. */
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 
 /** A broker's configs, by Kafka's names. */
 export type KafkaConfigs = ReadonlyMap<string, string>;

@@ -1,8 +1,8 @@
 /** The images of RabbitMQ: the official one, and Bitnami's. */
 import { RABBITMQ_VERSIONS } from "../../../_internal/versions.ts";
-import type { Container, Image, Reading } from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { isKnownPlugin } from "../../exec/broker/plugins.ts";
+import type { Container, Image, Reading } from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { isKnownPlugin } from "../../programs/broker/plugins.ts";
 
 const AMQP_PORT = 5_672;
 const MANAGEMENT_PORT = 15_672;

@@ -1,7 +1,7 @@
 /** The service's settings as options of the broker. */
-import { type BorrowedPorts, startBrokerBehind } from "../../../rpc/broker/internal.ts";
+import { type BorrowedPorts, startBrokerBehind } from "../../../servers/broker/internal.ts";
 import { checkOptions } from "../../../_internal/options.ts";
-import { type Broker, type BrokerOptions, DefinitionsError } from "../../../rpc/broker/mod.ts";
+import { type Broker, type BrokerOptions, DefinitionsError } from "../../../servers/broker/mod.ts";
 import { JsonFile } from "../../stack/json_file.ts";
 import { type BrokerSettings, usersOf } from "./definition.ts";
 

@@ -4,17 +4,17 @@ import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts"
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type ByteStream, closeStream, unread } from "../../../_internal/net/byte_stream.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import type { BorrowedPorts, BrokerSnapshot } from "../../../rpc/broker/internal.ts";
-import { LogStore, standalone } from "../../../rpc/broker/log/mod.ts";
-import type { Broker } from "../../../rpc/broker/mod.ts";
-import { HOSTNAME } from "../../runtime/control.ts";
+import type { BorrowedPorts, BrokerSnapshot } from "../../../servers/broker/internal.ts";
+import { LogStore, standalone } from "../../../servers/broker/log/mod.ts";
+import type { Broker } from "../../../servers/broker/mod.ts";
+import { HOSTNAME } from "../../drivers/control.ts";
 import {
   type Driver,
   type DriverContext,
   requireNothingAfter,
   type Server,
   settingsReader,
-} from "../../runtime/driver.ts";
+} from "../../drivers/driver.ts";
 import { BROKER, type BrokerSettings } from "./definition.ts";
 import { brokerStarter } from "./_settings.ts";
 

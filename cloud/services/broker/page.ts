@@ -1,8 +1,8 @@
 /** The console's page of the broker: queues, topics and groups, their messages, and dead letters. */
 import { activityOf } from "../../../_internal/activity.ts";
 import { isJson } from "../../../_internal/is_json.ts";
-import { KafkaError, type TopicInfo } from "../../../rpc/broker/client/mod.ts";
-import { AmqpError, type Broker, type QueueInfo } from "../../../rpc/broker/mod.ts";
+import { KafkaError, type TopicInfo } from "../../../servers/broker/client/mod.ts";
+import { AmqpError, type Broker, type QueueInfo } from "../../../servers/broker/mod.ts";
 import { BROKER, type BrokerSettings } from "./definition.ts";
 import type { ConsolePage, Endpoint } from "../../stack/service.ts";
 import { cellOf, tableTemplate, textOf, valueOfBytes } from "../../console/grid.ts";

@@ -5,7 +5,7 @@ import amqp from "npm:amqplib@2.0.1";
 import { Kafka, logLevel, Partitioners } from "npm:kafkajs@2.2.4";
 import { until } from "../../../_internal/testing/until.ts";
 import { deadline } from "../../../_internal/time.ts";
-import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
+import { KafkaClient } from "../../../servers/broker/client/mod.ts";
 import { startBroker, type TestService } from "../../testing/mod.ts";
 
 async function connect(url: string) {

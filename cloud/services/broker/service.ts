@@ -1,5 +1,5 @@
-import type { BrokerSnapshot } from "../../../rpc/broker/internal.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
+import type { BrokerSnapshot } from "../../../servers/broker/internal.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import type { BrokerSettings } from "./definition.ts";
 import { driver, type OpenBroker } from "./driver.ts";

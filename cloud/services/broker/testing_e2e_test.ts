@@ -1,8 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { startBroker, TestServiceError } from "../../testing/mod.ts";
-import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
-import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
+import { AmqpClient } from "../../../servers/broker/_test_internal.ts";
+import { KafkaClient } from "../../../servers/broker/client/mod.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { codecs } from "../../../kv/mod.ts";
-import { KafkaClient, KafkaError } from "../../../rpc/broker/client/mod.ts";
+import { KafkaClient, KafkaError } from "../../../servers/broker/client/mod.ts";
 import { startBroker } from "../../testing/mod.ts";
 
 const TEXT = { value: codecs.json };

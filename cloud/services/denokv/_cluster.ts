@@ -1,7 +1,7 @@
 /** The store of a folder: a sharded one of four nodes. */
 import { existsSync, rmSync } from "node:fs";
 import { join } from "@std/path";
-import { ShardedCluster } from "../../../raft/sharded/mod.ts";
+import { ShardedCluster } from "../../../servers/denokv/mod.ts";
 import type { KvStore } from "./driver.ts";
 
 export const CLUSTER_SHAPE = {

@@ -2,9 +2,14 @@
 import { Buffer } from "node:buffer";
 import { inspect, isDeepStrictEqual } from "node:util";
 import { deserialize, serialize } from "node:v8";
-import { clientKey, decodeKey, encodeKey, storedKey } from "../../../kv/connect/internal.ts";
-import { databasePrefix } from "../../../kv/connect/mod.ts";
-import type { ShardedClient } from "../../../raft/sharded/mod.ts";
+import {
+  clientKey,
+  decodeKey,
+  encodeKey,
+  storedKey,
+} from "../../../servers/kv_connect/internal.ts";
+import { databasePrefix } from "../../../servers/kv_connect/mod.ts";
+import type { ShardedClient } from "../../../servers/denokv/mod.ts";
 import type { Filter, GridRow, GridSource } from "../../console/grid.ts";
 import { parseTypedJson } from "../../console/typed_json.ts";
 

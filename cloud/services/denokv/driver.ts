@@ -1,9 +1,9 @@
 import { closeStream, type Connection } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { splice } from "../../../_internal/net/splice.ts";
-import { KvConnectServer } from "../../../kv/connect/mod.ts";
+import { KvConnectServer } from "../../../servers/kv_connect/mod.ts";
 import { Database, MemoryFileSystem } from "../../../kv/mod.ts";
-import type { Driver, DriverContext, Server } from "../../runtime/driver.ts";
+import type { Driver, DriverContext, Server } from "../../drivers/driver.ts";
 import { DENOKV, OPEN_TOKEN, TEST_TOKEN, tokenOf } from "./definition.ts";
 import type { OpenSharded } from "./page.ts";
 

@@ -6,8 +6,8 @@ import { decodeText } from "../../../_internal/text_file.ts";
 import { COMMANDS } from "../../../kv/cli.ts";
 import { type Codec, codecs, type CodecTypes, Database } from "../../../kv/mod.ts";
 import { parse } from "../../../parser/json/mod.ts";
-import { Engine, type QueryResult, SqlError } from "../../../orm/engine/mod.ts";
-import { ShardedClient } from "../../../raft/sharded/mod.ts";
+import { Engine, type QueryResult, SqlError } from "../../../servers/postgres/mod.ts";
+import { ShardedClient } from "../../../servers/denokv/mod.ts";
 
 interface Table {
   keyEncoding: keyof CodecTypes;

@@ -3,8 +3,8 @@ import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { Database } from "../../../kv/mod.ts";
-import { Engine } from "../../../orm/engine/mod.ts";
-import { type ShardedClient, ShardedCluster } from "../../../raft/sharded/mod.ts";
+import { Engine } from "../../../servers/postgres/mod.ts";
+import { type ShardedClient, ShardedCluster } from "../../../servers/denokv/mod.ts";
 import { runProgram } from "./kv_query.ts";
 
 const ORDERS = { keyEncoding: "tuple", valueEncoding: "json" } as const;

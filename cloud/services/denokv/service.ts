@@ -1,5 +1,5 @@
-import { ShardedCluster } from "../../../raft/sharded/mod.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
+import { ShardedCluster } from "../../../servers/denokv/mod.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import { CLUSTER_SHAPE } from "./_cluster.ts";
 import { driver, type Entries, type OpenKv, type ShardedServiceOptions } from "./driver.ts";

@@ -4,7 +4,7 @@ import type {
   SearchIndex,
   SearchRequest,
   WriteOperation,
-} from "../../../kv/search/mod.ts";
+} from "../../../servers/elasticsearch/mod.ts";
 
 /** The requests that make a copy of a server, each with the documents of the index that it creates. */
 export type SearchData = {

@@ -1,7 +1,7 @@
 /** The HTTPS of Elasticsearch's and OpenSearch's images, where security is on. */
 import { posix } from "node:path";
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 
 /** What the products call the same things. Files are in the folder of the configuration. */
 const PRODUCTS = {

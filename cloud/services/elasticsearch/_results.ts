@@ -9,7 +9,7 @@ import {
   parseQueryString,
   type Query,
   type SearchIndex,
-} from "../../../kv/search/mod.ts";
+} from "../../../servers/elasticsearch/mod.ts";
 import { parse, stringify } from "../../../parser/json/mod.ts";
 import { safeHtml } from "../../../web/mod.ts";
 import { textOf } from "../../console/grid.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { SearchIndex } from "../../../kv/search/mod.ts";
+import { SearchIndex } from "../../../servers/elasticsearch/mod.ts";
 import { JsonNumber } from "../../../parser/json/mod.ts";
 import { resultsOf } from "./_results.ts";
 

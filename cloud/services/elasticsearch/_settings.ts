@@ -1,6 +1,6 @@
 /** The templates, indexes and documents of the service's settings. */
 import { Buffer } from "node:buffer";
-import type { SearchHandler } from "../../../kv/search/mod.ts";
+import type { SearchHandler } from "../../../servers/elasticsearch/mod.ts";
 import { JsonNumber, parse, stringify } from "../../../parser/json/mod.ts";
 import { JsonFile } from "../../stack/json_file.ts";
 import type { ElasticsearchSettings } from "./definition.ts";

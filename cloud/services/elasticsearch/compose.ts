@@ -1,8 +1,13 @@
 /** The images of Elasticsearch and OpenSearch. */
 import { ELASTICSEARCH_VERSIONS, OPENSEARCH_VERSIONS } from "../../../_internal/versions.ts";
-import { type Container, type Image, readFlags, type Reading } from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { readYamlSettings } from "../../images/yaml_settings.ts";
+import {
+  type Container,
+  type Image,
+  readFlags,
+  type Reading,
+} from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 import { isHttpsSetting, type Product, readHttps } from "./_image_tls.ts";
 
 const DEFAULT_PORT = 9_200;

@@ -7,7 +7,7 @@ import {
 } from "../../../_internal/cli/command_line.ts";
 import { type Command, command, type Given } from "../../../_internal/cli/commands.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
-import { PageIndex } from "../../../kv/search/pages/mod.ts";
+import { PageIndex } from "../../../servers/elasticsearch/pages/mod.ts";
 import { Crawler } from "../../../web/crawler/mod.ts";
 import { indexSite } from "./index_site.ts";
 

@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { PageIndex } from "../../../kv/search/pages/mod.ts";
+import { PageIndex } from "../../../servers/elasticsearch/pages/mod.ts";
 import { serve } from "../../../web/mod.ts";
 
 ifAllowed.test("`crawl` fills an index as deep as it is told, and makes no folder for a wrong URL", async () => {

@@ -5,10 +5,10 @@ import {
   createHandler,
   DEFAULT_SEARCH_HTTP_LIMITS,
   type SearchHandler,
-} from "../../../kv/search/mod.ts";
-import type { DriverContext } from "../../runtime/driver.ts";
-import { appOf } from "../../runtime/http_door.ts";
-import { type HttpDriver, httpDriver, type HttpStore } from "../../runtime/http_driver.ts";
+} from "../../../servers/elasticsearch/mod.ts";
+import type { DriverContext } from "../../drivers/driver.ts";
+import { appOf } from "../../drivers/http_door.ts";
+import { type HttpDriver, httpDriver, type HttpStore } from "../../drivers/http_driver.ts";
 import { fillOnce } from "../../stack/first_start.ts";
 import { capture, replay, type SearchData } from "./_capture.ts";
 import { withCors } from "./_cors.ts";

@@ -1,4 +1,4 @@
-import type { PageIndex, PageOutcome } from "../../../kv/search/pages/mod.ts";
+import type { PageIndex, PageOutcome } from "../../../servers/elasticsearch/pages/mod.ts";
 import {
   Crawler,
   type CrawlOptions,

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { PageIndex } from "../../../kv/search/pages/mod.ts";
+import { PageIndex } from "../../../servers/elasticsearch/pages/mod.ts";
 import { serve } from "../../../web/mod.ts";
 import { indexSite } from "./index_site.ts";
 

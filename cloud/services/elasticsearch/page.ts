@@ -1,8 +1,8 @@
 /** The console's page that searches the manual, or any index of the search service, as one types. */
-import { SearchError, type SearchIndex } from "../../../kv/search/mod.ts";
+import { SearchError, type SearchIndex } from "../../../servers/elasticsearch/mod.ts";
 import { type Context, safeHtml } from "../../../web/mod.ts";
 import { ELASTICSEARCH } from "./definition.ts";
-import type { Manual } from "./_manual.ts";
+import type { Manual } from "./manual.ts";
 import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
 import { renderMarkdown } from "../../console/markdown.ts";
 import { resultsOf, resultsOfJson, type Search } from "./_results.ts";

@@ -1,11 +1,11 @@
-import type { SearchHandler } from "../../../kv/search/mod.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
-import type { HttpServer } from "../../runtime/http_driver.ts";
+import type { SearchHandler } from "../../../servers/elasticsearch/mod.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
+import type { HttpServer } from "../../drivers/http_driver.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import type { SearchData } from "./_capture.ts";
 import type { ElasticsearchSettings } from "./definition.ts";
 import { driver, namesIn } from "./driver.ts";
-import { loadManual, type Manual } from "./_manual.ts";
+import { loadManual, type Manual } from "./manual.ts";
 import { searchPage } from "./page.ts";
 
 /** Options of {@linkcode searchService}. */

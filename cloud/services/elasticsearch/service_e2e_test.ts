@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { SearchIndex } from "../../../kv/search/mod.ts";
+import { SearchIndex } from "../../../servers/elasticsearch/mod.ts";
 import { loadServices } from "../load_services.ts";
 import { Stack } from "../../stack/stack.ts";
 

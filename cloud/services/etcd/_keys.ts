@@ -1,7 +1,7 @@
 /** etcd's keys as the source of a grid. They are read from one node, with or without a quorum. */
 import { escapeBytes, unescapeBytes } from "../../../kv/mod.ts";
-import type { KeyValue } from "../../../raft/etcd/client.ts";
-import type { EtcdMember } from "../../../raft/etcd/mod.ts";
+import type { KeyValue } from "../../../servers/etcd/client.ts";
+import type { EtcdMember } from "../../../servers/etcd/mod.ts";
 import { type Filter, type GridRow, type GridSource, valueOfBytes } from "../../console/grid.ts";
 
 /** As the start or the end of a range, it stands for no limit. */

@@ -1,9 +1,14 @@
 /** The images of etcd, whose flags are also variables: `--name` is `ETCD_NAME`. */
 import { ETCD_VERSION } from "../../../_internal/versions.ts";
 import { parseDuration } from "../../../_internal/cli/units.ts";
-import { type Container, type Image, readFlags, type Reading } from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { readYamlSettings } from "../../images/yaml_settings.ts";
+import {
+  type Container,
+  type Image,
+  readFlags,
+  type Reading,
+} from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 
 const PEER_PORT = 2_380;
 const DEFAULT_PORT = 2_379;

@@ -1,19 +1,19 @@
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
-import { setRootPassword } from "../../../raft/etcd/internal.ts";
+import { setRootPassword } from "../../../servers/etcd/internal.ts";
 import {
   DEFAULT_ETCD_LIMITS,
   type EtcdLimits,
   EtcdMember,
   type ExternalAuth,
   LocalCluster,
-} from "../../../raft/etcd/mod.ts";
+} from "../../../servers/etcd/mod.ts";
 import { GrpcError, type ServerInterceptor, status } from "../../../rpc/grpc/mod.ts";
 import { http2 } from "../../../web/http2/mod.ts";
 import type { RouteHandler } from "../../../web/mod.ts";
-import type { Driver, DriverContext, Server, ServerClock } from "../../runtime/driver.ts";
-import { accessOf, appOf, type HttpDoor, openHttpDoor } from "../../runtime/http_door.ts";
+import type { Driver, DriverContext, Server, ServerClock } from "../../drivers/driver.ts";
+import { accessOf, appOf, type HttpDoor, openHttpDoor } from "../../drivers/http_door.ts";
 import { Access } from "../../stack/access.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { ETCD } from "./definition.ts";

@@ -1,6 +1,6 @@
 /** The console's page for the replicated store: its nodes and their messages, its keys, and their changes. */
-import type { EtcdMember, LocalCluster, LocalNode } from "../../../raft/etcd/mod.ts";
-import type { KeyValue } from "../../../raft/etcd/client.ts";
+import type { EtcdMember, LocalCluster, LocalNode } from "../../../servers/etcd/mod.ts";
+import type { KeyValue } from "../../../servers/etcd/client.ts";
 import { GrpcError } from "../../../rpc/grpc/mod.ts";
 import { ETCD } from "./definition.ts";
 import type { MessageCounts } from "./_message_counts.ts";

@@ -1,5 +1,5 @@
-import { LocalCluster } from "../../../raft/etcd/mod.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
+import { LocalCluster } from "../../../servers/etcd/mod.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import { driver, type EtcdData, type OpenEtcd, type RaftServiceOptions, TIMING } from "./driver.ts";
 import { MessageCounts } from "./_message_counts.ts";

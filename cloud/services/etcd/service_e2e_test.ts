@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { EtcdClient } from "../../../raft/etcd/client.ts";
+import { EtcdClient } from "../../../servers/etcd/client.ts";
 import { GrpcError } from "../../../rpc/grpc/mod.ts";
 import { raftService } from "./service.ts";
 import type { Service } from "../../stack/service.ts";

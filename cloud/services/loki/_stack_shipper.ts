@@ -1,6 +1,6 @@
 /** Stores the entries of the stack's own log, with each service as a source. */
 import { systemClock, type Timer } from "../../../_internal/time.ts";
-import type { LogStore, NewLogLine } from "../../../kv/logs/mod.ts";
+import type { LogStore, NewLogLine } from "../../../servers/loki/mod.ts";
 import type { LogEntry } from "../../stack/log.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { LOKI } from "./definition.ts";

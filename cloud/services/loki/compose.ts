@@ -1,8 +1,13 @@
 /** Loki's image. */
 import { LOKI_VERSION } from "../../../_internal/versions.ts";
-import { type Container, type Image, readFlags, type Reading } from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { readYamlSettings } from "../../images/yaml_settings.ts";
+import {
+  type Container,
+  type Image,
+  readFlags,
+  type Reading,
+} from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 
 const GRPC_PORT = 9_095;
 const DEFAULT_PORT = "3100";

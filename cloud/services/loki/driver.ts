@@ -1,9 +1,14 @@
-import { createHandler, type LogHandler, type LogLine, LogStore } from "../../../kv/logs/mod.ts";
+import {
+  createHandler,
+  type LogHandler,
+  type LogLine,
+  LogStore,
+} from "../../../servers/loki/mod.ts";
 import type { App, RouteHandler } from "../../../web/mod.ts";
 import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
-import { type DriverContext, settingsReader } from "../../runtime/driver.ts";
-import { appOf } from "../../runtime/http_door.ts";
-import { type HttpDriver, httpDriver, type HttpStore } from "../../runtime/http_driver.ts";
+import { type DriverContext, settingsReader } from "../../drivers/driver.ts";
+import { appOf } from "../../drivers/http_door.ts";
+import { type HttpDriver, httpDriver, type HttpStore } from "../../drivers/http_driver.ts";
 import { copyFolder } from "../../stack/copy.ts";
 import { consoleUrlOf } from "../../stack/defined_service.ts";
 import { type LokiConfig, readLokiConfig } from "./_config.ts";

@@ -1,6 +1,6 @@
 /** The console's page for logs: live tail, search, a histogram, fields, context and agents. */
 import { commandLine } from "../../../_internal/cli/command_name.ts";
-import type { LogHandler } from "../../../kv/logs/mod.ts";
+import type { LogHandler } from "../../../servers/loki/mod.ts";
 import type { Context } from "../../../web/mod.ts";
 import { describeAlerts } from "../../console/alerts_view.ts";
 import { LOKI } from "./definition.ts";

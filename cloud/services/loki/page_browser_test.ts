@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { LogClient } from "../../../kv/logs/mod.ts";
+import { LogClient } from "../../../servers/loki/mod.ts";
 import { logsService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";

@@ -1,6 +1,6 @@
-import type { LogLine } from "../../../kv/logs/mod.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
-import type { HttpServer } from "../../runtime/http_driver.ts";
+import type { LogLine } from "../../../servers/loki/mod.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
+import type { HttpServer } from "../../drivers/http_driver.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import { driver, type LogsServiceOptions } from "./driver.ts";
 import { logsPage, type OpenLogs } from "./page.ts";

@@ -2,7 +2,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { LogClient, LogsError, LogStore } from "../../../kv/logs/mod.ts";
+import { LogClient, LogsError, LogStore } from "../../../servers/loki/mod.ts";
 import { fileHost } from "../files/service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";

@@ -1,6 +1,6 @@
 /** The options of a mail catcher's container, each of which may be a flag or a variable. */
-import { type Container, readFlags } from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
+import { type Container, readFlags } from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 
 /** The effects of an image's options, apart from those that are read. */
 export interface OptionTable {

@@ -1,5 +1,5 @@
 /** The inbox on the service's own port, where there is no console around it. */
-import type { MailStore } from "../../../kv/mail/internal.ts";
+import type { MailStore } from "../../../servers/mail/internal.ts";
 import { App, type Handler, TemplateSet } from "../../../web/mod.ts";
 import { CONTENT_POLICY, CONTENT_TYPES } from "../../console/assets.ts";
 import { ICON } from "../../console/layout.ts";

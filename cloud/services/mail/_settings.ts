@@ -1,5 +1,5 @@
 import { defined } from "../../../_internal/defined.ts";
-import type { InboxOptions } from "../../../kv/mail/mod.ts";
+import type { InboxOptions } from "../../../servers/mail/mod.ts";
 import type { MailSettings } from "./definition.ts";
 
 /**

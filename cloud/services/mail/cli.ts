@@ -10,9 +10,9 @@ import {
 } from "../../../_internal/cli/server_options.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
-import { listenForMail } from "../../../kv/mail/internal.ts";
-import { DEFAULT_MAIL_LIMITS } from "../../../kv/mail/mod.ts";
-import { PRODUCT_NAMES } from "../../../kv/mail/products/internal.ts";
+import { listenForMail } from "../../../servers/mail/internal.ts";
+import { DEFAULT_MAIL_LIMITS } from "../../../servers/mail/mod.ts";
+import { PRODUCT_NAMES } from "../../../servers/mail/products/internal.ts";
 import { inboxSite } from "./_inbox_site.ts";
 
 const LIMITS = Object.keys(DEFAULT_MAIL_LIMITS);

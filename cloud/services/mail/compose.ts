@@ -2,8 +2,8 @@
 import { posix } from "node:path";
 import { parseDuration } from "../../../_internal/cli/units.ts";
 import { defined } from "../../../_internal/defined.ts";
-import { PRODUCTS } from "../../../kv/mail/products/internal.ts";
-import type { Container, Image, Reading, Reference } from "../../images/container.ts";
+import { PRODUCTS } from "../../../servers/mail/products/internal.ts";
+import type { Container, Image, Reading, Reference } from "../../image_settings/container.ts";
 import { ImageOptions, OFF, type OptionTable } from "./_image_options.ts";
 
 const MAILPIT = PRODUCTS.mailpit.defaults;

@@ -3,10 +3,10 @@ import {
   Inbox,
   type MailSnapshot,
   type MailStore,
-} from "../../../kv/mail/internal.ts";
+} from "../../../servers/mail/internal.ts";
 import type { RouteHandler } from "../../../web/mod.ts";
-import type { Driver, DriverContext, Server } from "../../runtime/driver.ts";
-import { appOf, type HttpDoor, openHttpDoor } from "../../runtime/http_door.ts";
+import type { Driver, DriverContext, Server } from "../../drivers/driver.ts";
+import { appOf, type HttpDoor, openHttpDoor } from "../../drivers/http_door.ts";
 import { MAIL, type MailSettings } from "./definition.ts";
 import { inboxSite } from "./_inbox_site.ts";
 import { inboxOptionsOf } from "./_settings.ts";

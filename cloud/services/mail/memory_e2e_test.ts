@@ -5,8 +5,8 @@ import { onSmallHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
-import { SmtpClient, storeInFormat1 } from "../../../kv/mail/_test_client.ts";
-import { listenForMail } from "../../../kv/mail/internal.ts";
+import { SmtpClient, storeInFormat1 } from "../../../servers/mail/_test_client.ts";
+import { listenForMail } from "../../../servers/mail/internal.ts";
 import { inboxSite } from "./_inbox_site.ts";
 
 const LINE = "a few € short words of a long text \r\n";

@@ -11,7 +11,7 @@ import {
   type MailHeader,
   type MailStore,
   PLAIN_TEXT,
-} from "../../../kv/mail/internal.ts";
+} from "../../../servers/mail/internal.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import type { Context } from "../../../web/mod.ts";
 import { serveModule } from "../../console/assets.ts";

@@ -4,7 +4,7 @@ import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { sendMail } from "../../../kv/mail/_test_client.ts";
+import { sendMail } from "../../../servers/mail/_test_client.ts";
 import { find, MARKUP } from "../../console/_test_user.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";

@@ -1,5 +1,5 @@
-import type { MailSnapshot } from "../../../kv/mail/internal.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
+import type { MailSnapshot } from "../../../servers/mail/internal.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import type { MailSettings } from "./definition.ts";
 import { driver, type OpenMail } from "./driver.ts";

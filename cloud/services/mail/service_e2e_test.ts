@@ -6,7 +6,7 @@ import nodemailer from "npm:nodemailer@6.10.1";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { findProgram } from "../../../_internal/testing/programs.ts";
-import { sendMail } from "../../../kv/mail/_test_client.ts";
+import { sendMail } from "../../../servers/mail/_test_client.ts";
 import { projectWith } from "../../compose/_test_project.ts";
 import { Stack } from "../../stack/stack.ts";
 import { startMail } from "../../testing/mod.ts";

@@ -1,7 +1,7 @@
 // Slow: its tests start threads.
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { RICH_MESSAGE, sendMail } from "../../../kv/mail/_test_client.ts";
+import { RICH_MESSAGE, sendMail } from "../../../servers/mail/_test_client.ts";
 import { startMail, TestServiceError } from "../../testing/mod.ts";
 
 ifAllowed.test("`waitForMessage()` returns each matching message once, with its text and links", async () => {

@@ -1,5 +1,5 @@
 /** What Bitnami's image of PostgreSQL does beyond the official one. */
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 import { DEFAULT_NAME } from "./definition.ts";
 
 const YES = /^(?:yes|true|1)$/i;

@@ -1,6 +1,6 @@
 /** A mounted `postgresql.conf` (PostgreSQL's manual, "Parameter Interaction via the Configuration File"). */
 import { posix } from "node:path";
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 
 /** As in PostgreSQL. */
 const MAX_INCLUDE_DEPTH = 10;

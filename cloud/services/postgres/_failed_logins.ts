@@ -1,6 +1,6 @@
 /** Tells a test run of the logins that have never worked. Tools try one to learn whether their database exists. */
 import type { Buffer } from "node:buffer";
-import { type Login, notePassword, tellRun } from "../../runtime/refusals.ts";
+import { type Login, notePassword, tellRun } from "../../drivers/refusals.ts";
 import { POSTGRES } from "./definition.ts";
 import { HEADER_BYTES, typeOf } from "./_messages.ts";
 

@@ -1,6 +1,6 @@
 /** The variables of PostgreSQL's image, and the images that are built on it. */
-import type { ImageFacts, Reference, Relative } from "../../images/container.ts";
-import { wantsInstalled } from "../../runtime/installed.ts";
+import type { ImageFacts, Reference, Relative } from "../../image_settings/container.ts";
+import { wantsInstalled } from "../../drivers/installed.ts";
 
 const NEWEST_VERSION = 18;
 /** From this version on, the data folder has the version in its path. */

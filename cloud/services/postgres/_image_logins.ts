@@ -1,6 +1,6 @@
 /** A mounted `pg_hba.conf` (PostgreSQL's manual, "The pg_hba.conf File"), as it applies to a published port. */
 import { BlockList, isIPv4 } from "node:net";
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 
 /** Where a container sees this machine's clients come from: the gateways of Docker's first networks. */
 const GATEWAYS = ["172.17.0.1", "172.18.0.1"];

@@ -1,7 +1,7 @@
 /** `ssl=on` and its files (PostgreSQL's manual, "Secure TCP/IP Connections with SSL"). */
 import { posix } from "node:path";
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 import { bitnamiNames } from "./_bitnami.ts";
 import { ON } from "./_image_settings.ts";
 

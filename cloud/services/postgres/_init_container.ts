@@ -2,9 +2,9 @@
 import { statSync } from "node:fs";
 import { basename, dirname, join, posix } from "node:path";
 import process from "node:process";
-import { findUnsupported } from "../../exec/find_unsupported.ts";
-import type { Endpoint, Guest } from "../../exec/guest.ts";
-import { Files, Input, Output, spawn, type Surroundings } from "../../exec/internal.ts";
+import { findUnsupported } from "../../programs/find_unsupported.ts";
+import type { Endpoint, Guest } from "../../programs/guest.ts";
+import { Files, Input, Output, spawn, type Surroundings } from "../../programs/internal.ts";
 import type { InitTarget, ServerFiles } from "./_init_target.ts";
 import { inheritedVariables, RUN_FILE, runBash, ShellOutput, type ShellResult } from "./_shell.ts";
 import { loginOf, type PostgresSettings } from "./definition.ts";

@@ -1,7 +1,7 @@
-import { confineLinks } from "../../../orm/engine/internal.ts";
-import type { Engine } from "../../../orm/engine/mod.ts";
-import type { DriverContext } from "../../runtime/driver.ts";
-import { isInTestRun } from "../../runtime/refusals.ts";
+import { confineLinks } from "../../../servers/postgres/internal.ts";
+import type { Engine } from "../../../servers/postgres/mod.ts";
+import type { DriverContext } from "../../drivers/driver.ts";
+import { isInTestRun } from "../../drivers/refusals.ts";
 import { DEFAULT_NAME, POSTGRES } from "./definition.ts";
 
 /** Has a server for tests link as the image does, since this machine's usual port may have the developer's data. */

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../../_internal/text_file.ts";
 import { runScript, type ScriptTarget } from "./_script.ts";
-import { TestServiceError } from "../../runtime/test_service_error.ts";
+import { TestServiceError } from "../../drivers/test_service_error.ts";
 
 /** `1_users`, Flyway's `V1.2__users` and `V1_2__users`, and Diesel's `2024-01-31-120000_users`. */
 const VERSION = /^(?:V(\d+(?:[._]\d+)*)__|(\d+(?:[.-]\d+)*))/i;

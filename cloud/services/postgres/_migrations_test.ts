@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { Engine } from "../../../orm/engine/mod.ts";
+import { Engine } from "../../../servers/postgres/mod.ts";
 import { migrate, readMigrations } from "./_migrations.ts";
 import { folderWith } from "../../testing/_test_folder.ts";
-import { TestServiceError } from "../../runtime/test_service_error.ts";
+import { TestServiceError } from "../../drivers/test_service_error.ts";
 
 ifAllowed.test("readMigrations() orders each layout by number and leaves out the way back", () => {
   const layouts: Record<string, string>[] = [

@@ -1,5 +1,5 @@
 /** The session that a tab of the console keeps, and results as the page takes them. */
-import type { Engine } from "../../../orm/engine/mod.ts";
+import type { Engine } from "../../../servers/postgres/mod.ts";
 import {
   DatabaseError,
   type PostgresConnection,

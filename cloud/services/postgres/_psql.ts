@@ -13,7 +13,7 @@ import {
   runPsqlScript,
   Session,
   spawn,
-} from "../../exec/internal.ts";
+} from "../../programs/internal.ts";
 import type { InitContainer } from "./_init_container.ts";
 import { lineOf, reasonOf, ScriptError, StatementError } from "./_script.ts";
 

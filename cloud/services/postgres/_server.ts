@@ -13,10 +13,10 @@ import {
   type SharedAdmission,
   storedSettingsOf,
   warmUpBeside,
-} from "../../../orm/engine/internal.ts";
-import type { Engine } from "../../../orm/engine/mod.ts";
-import type { DriverContext, Server } from "../../runtime/driver.ts";
-import { noteRefusal, tellRun } from "../../runtime/refusals.ts";
+} from "../../../servers/postgres/internal.ts";
+import type { Engine } from "../../../servers/postgres/mod.ts";
+import type { DriverContext, Server } from "../../drivers/driver.ts";
+import { noteRefusal, tellRun } from "../../drivers/refusals.ts";
 import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
 import { isNamed, loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { IdleWork } from "./_idle_work.ts";

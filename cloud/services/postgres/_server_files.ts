@@ -1,5 +1,5 @@
 /** The configuration files in `$PGDATA` as init scripts find them, and the effect of changes to them. */
-import type { Engine } from "../../../orm/engine/mod.ts";
+import type { Engine } from "../../../servers/postgres/mod.ts";
 import { quote } from "../../../orm/internal.ts";
 import { isInclude, parseConfig } from "./_config_file.ts";
 import { checkSettings } from "./_image_settings.ts";

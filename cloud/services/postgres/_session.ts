@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { fromNodeSocket } from "../../../_internal/net/byte_stream.ts";
-import type { Engine } from "../../../orm/engine/mod.ts";
+import type { Engine } from "../../../servers/postgres/mod.ts";
 import {
   PostgresConnection,
   type ServerFields,

@@ -1,5 +1,5 @@
 /** What the settings mean for an engine, in a stack and in tests. */
-import type { Engine, EngineOptions } from "../../../orm/engine/mod.ts";
+import type { Engine, EngineOptions } from "../../../servers/postgres/mod.ts";
 import { quote } from "../../../orm/internal.ts";
 import { DEFAULT_NAME, loginOf, type PostgresSettings } from "./definition.ts";
 

@@ -9,8 +9,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
-import { changesSince, type TableChange } from "../../../orm/engine/internal.ts";
-import { Engine, type EngineOptions } from "../../../orm/engine/mod.ts";
+import { changesSince, type TableChange } from "../../../servers/postgres/internal.ts";
+import { Engine, type EngineOptions } from "../../../servers/postgres/mod.ts";
 import { replacementOf } from "../../stack/data_folder.ts";
 import {
   copyFirstStart,

@@ -3,7 +3,7 @@ import { join } from "@std/path";
 import { cpSync, existsSync, readdirSync, renameSync } from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { Engine } from "../../../orm/engine/mod.ts";
+import { Engine } from "../../../servers/postgres/mod.ts";
 import type { SnapshotRequest } from "../../stack/snapshots.ts";
 import { recoverRestore, Snapshots } from "./_snapshots.ts";
 

@@ -1,6 +1,6 @@
 /** The console's tab for snapshots. */
 import { messageOf } from "../../../_internal/message_of.ts";
-import type { TableChange } from "../../../orm/engine/internal.ts";
+import type { TableChange } from "../../../servers/postgres/internal.ts";
 import type { ExtraView } from "../../console/database_page.ts";
 import { formatSize } from "../../console/format.ts";
 import type { SnapshotRequest, WithSnapshots } from "../../stack/snapshots.ts";

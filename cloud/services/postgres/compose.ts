@@ -1,9 +1,9 @@
 /** PostgreSQL's images, after `docker-entrypoint.sh` of the official one, and Bitnami's variables. */
-import type { Container, Image, Reading } from "../../images/container.ts";
+import type { Container, Image, Reading } from "../../image_settings/container.ts";
 import { ComposeError } from "../../compose_file/compose_error.ts";
 import { splitWords } from "../../compose_file/values.ts";
-import { wantsInstalled } from "../../runtime/installed.ts";
-import { noteRefusal } from "../../runtime/refusals.ts";
+import { wantsInstalled } from "../../drivers/installed.ts";
+import { noteRefusal } from "../../drivers/refusals.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { bitnamiNames, bitnamiRoleScripts, checkBitnami } from "./_bitnami.ts";
 import { DEFAULT_NAME, FIRST_START_SETTINGS, POSTGRES } from "./definition.ts";

@@ -6,11 +6,11 @@ import {
   imageReader,
   imageWriter,
   type SharedImage,
-} from "../../../orm/engine/internal.ts";
-import { Engine, type EngineOptions, SqlError } from "../../../orm/engine/mod.ts";
-import { type Driver, warnOnConsole } from "../../runtime/driver.ts";
-import { noteRefusal } from "../../runtime/refusals.ts";
-import { TestServiceError } from "../../runtime/test_service_error.ts";
+} from "../../../servers/postgres/internal.ts";
+import { Engine, type EngineOptions, SqlError } from "../../../servers/postgres/mod.ts";
+import { type Driver, warnOnConsole } from "../../drivers/driver.ts";
+import { noteRefusal } from "../../drivers/refusals.ts";
+import { TestServiceError } from "../../drivers/test_service_error.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { fillOnce, scriptError } from "../../stack/first_start.ts";
 import { withFirstStart } from "../../stack/first_start_settings.ts";

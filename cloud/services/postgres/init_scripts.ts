@@ -2,9 +2,9 @@
 import type { Socket } from "node:net";
 import { NodeStream } from "../../../_internal/net/byte_stream.ts";
 import { isWindows } from "../../../_internal/platform.ts";
-import { prepareAdmission } from "../../../orm/engine/internal.ts";
-import { type Engine, EngineServer } from "../../../orm/engine/mod.ts";
-import { noteRefusal } from "../../runtime/refusals.ts";
+import { prepareAdmission } from "../../../servers/postgres/internal.ts";
+import { type Engine, EngineServer } from "../../../servers/postgres/mod.ts";
+import { noteRefusal } from "../../drivers/refusals.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import type { InitTarget } from "./_init_target.ts";
 import type { ScriptOutput } from "./_psql.ts";

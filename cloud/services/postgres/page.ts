@@ -3,7 +3,7 @@ import { timeoutSignal } from "../../../_internal/time.ts";
 import { CATALOG, IS_USER_FUNCTION, IS_USER_SCHEMA } from "./_page_catalog.ts";
 import { describePlan, EXPLAIN } from "./_page_plan.ts";
 import { cutTo, EngineSession, formatNotice, queryAll } from "./_page_session.ts";
-import { type Engine, SqlError } from "../../../orm/engine/mod.ts";
+import { type Engine, SqlError } from "../../../servers/postgres/mod.ts";
 import type { PostgresConnection, ServerFields } from "../../../orm/postgres/mod.ts";
 import { connectTo } from "./_session.ts";
 import { listDatabases } from "./_setup.ts";

@@ -1,8 +1,8 @@
-import { DriverService } from "../../runtime/driver_service.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { resolveSettings } from "../../stack/resolve_settings.ts";
 import type { ConsolePage, Endpoint, Service } from "../../stack/service.ts";
-import type { ClusterImage } from "../../../orm/engine/internal.ts";
+import type { ClusterImage } from "../../../servers/postgres/internal.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { driver } from "./driver.ts";
 import { EngineView, sqlPage } from "./page.ts";

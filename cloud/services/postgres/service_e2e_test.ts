@@ -9,7 +9,7 @@ import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { Engine } from "../../../orm/engine/mod.ts";
+import { Engine } from "../../../servers/postgres/mod.ts";
 import { PostgresConnection } from "../../../orm/postgres/mod.ts";
 import { sqlService, type SqlServiceOptions } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
@@ -113,7 +113,9 @@ ifAllowed.test("The stack logs a failed login to the SQL engine", async () => {
 ifAllowed.test("The console's SQL page outlives a result that is larger than the heap", async () => {
   const output = await runWithHeap(
     64,
-    `import { Engine } from ${JSON.stringify(import.meta.resolve("../../../orm/engine/mod.ts"))};
+    `import { Engine } from ${
+      JSON.stringify(import.meta.resolve("../../../servers/postgres/mod.ts"))
+    };
     import { EngineView } from ${JSON.stringify(import.meta.resolve("./page.ts"))};
     import { systemClock } from ${
       JSON.stringify(import.meta.resolve("../../../_internal/time.ts"))

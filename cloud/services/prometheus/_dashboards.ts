@@ -4,7 +4,7 @@ import { join } from "@std/path";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
-import type { TimeSeries } from "../../../kv/tsdb/mod.ts";
+import type { TimeSeries } from "../../../servers/prometheus/mod.ts";
 import { findDashboard, type Panel, panelListsOf, readDashboard } from "./_grafana.ts";
 import { ALL, type Choice, chooseValues, interpolate, type Period } from "./_variables.ts";
 

@@ -2,7 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { TimeSeries } from "../../../kv/tsdb/mod.ts";
+import { TimeSeries } from "../../../servers/prometheus/mod.ts";
 import { Dashboards } from "./_dashboards.ts";
 import { readDashboard } from "./_grafana.ts";
 import { chooseValues, interpolate } from "./_variables.ts";

@@ -1,6 +1,6 @@
 /** Completes PromQL: metrics, functions, labels and their values, by what stands before the caret. */
-import { FUNCTION_NAMES } from "../../../kv/series/promql/internal.ts";
-import type { TimeSeries } from "../../../kv/tsdb/mod.ts";
+import { FUNCTION_NAMES } from "../../../servers/series/promql/internal.ts";
+import type { TimeSeries } from "../../../servers/prometheus/mod.ts";
 
 /** A way to go on with a query. */
 export interface Suggestion {

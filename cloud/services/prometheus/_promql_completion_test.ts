@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { FUNCTION_NAMES } from "../../../kv/series/promql/internal.ts";
-import { TimeSeries } from "../../../kv/tsdb/mod.ts";
+import { FUNCTION_NAMES } from "../../../servers/series/promql/internal.ts";
+import { TimeSeries } from "../../../servers/prometheus/mod.ts";
 import { complete } from "./_promql_completion.ts";
 
 Deno.test("complete() continues a query by what stands before the caret", async () => {

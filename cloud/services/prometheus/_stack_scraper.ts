@@ -1,6 +1,10 @@
 /** Stores the stack's own metrics. It reads them in the process, so it needs no console and no password. */
 import { systemClock, type Timer } from "../../../_internal/time.ts";
-import { type MetricsRecorder, recordMetrics, type TimeSeries } from "../../../kv/tsdb/mod.ts";
+import {
+  type MetricsRecorder,
+  recordMetrics,
+  type TimeSeries,
+} from "../../../servers/prometheus/mod.ts";
 import { Metrics } from "../../../web/mod.ts";
 import type { Target } from "./page.ts";
 import type { ServiceContext } from "../../stack/service.ts";

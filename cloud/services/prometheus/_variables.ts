@@ -1,5 +1,5 @@
 /** Finds the values of a dashboard's variables, and puts them into queries as Grafana does. */
-import { type TimeSeries, TimeSeriesError } from "../../../kv/tsdb/mod.ts";
+import { type TimeSeries, TimeSeriesError } from "../../../servers/prometheus/mod.ts";
 import { Re2, Re2Error } from "../../../parser/regexp/mod.ts";
 import type { Variable } from "./_grafana.ts";
 import { selectorOf } from "./_promql_completion.ts";

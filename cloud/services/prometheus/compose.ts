@@ -10,9 +10,9 @@ import {
   type Link,
   readFlags,
   type Reading,
-} from "../../images/container.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
-import { readYamlSettings } from "../../images/yaml_settings.ts";
+} from "../../image_settings/container.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 
 const PROMETHEUS_PORT = 9_090;
 const ALERTMANAGER_PORT = 9_093;

@@ -11,11 +11,11 @@ import {
   TimeSeriesError,
   type TimeSeriesHandler,
   type TimeSeriesLimits,
-} from "../../../kv/tsdb/mod.ts";
+} from "../../../servers/prometheus/mod.ts";
 import type { App, RouteHandler } from "../../../web/mod.ts";
-import { type DriverContext, requireNothingAfter } from "../../runtime/driver.ts";
-import { appOf } from "../../runtime/http_door.ts";
-import { type HttpDriver, httpDriver, type HttpStore } from "../../runtime/http_driver.ts";
+import { type DriverContext, requireNothingAfter } from "../../drivers/driver.ts";
+import { appOf } from "../../drivers/http_door.ts";
+import { type HttpDriver, httpDriver, type HttpStore } from "../../drivers/http_driver.ts";
 import { copyFolder } from "../../stack/copy.ts";
 import { consoleUrlOf } from "../../stack/defined_service.ts";
 import { PROMETHEUS } from "./definition.ts";

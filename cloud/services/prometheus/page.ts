@@ -10,7 +10,7 @@ import {
   type RuleGroupStatus,
   type TimeSeries,
   TimeSeriesError,
-} from "../../../kv/tsdb/mod.ts";
+} from "../../../servers/prometheus/mod.ts";
 import type { Context } from "../../../web/mod.ts";
 import { PROMETHEUS } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";

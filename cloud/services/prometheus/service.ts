@@ -1,6 +1,6 @@
-import type { MatrixSeries } from "../../../kv/tsdb/mod.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
-import type { HttpServer } from "../../runtime/http_driver.ts";
+import type { MatrixSeries } from "../../../servers/prometheus/mod.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
+import type { HttpServer } from "../../drivers/http_driver.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { resolveSettings } from "../../stack/resolve_settings.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";

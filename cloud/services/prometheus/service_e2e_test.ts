@@ -9,7 +9,7 @@ import {
 import { join } from "@std/path";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { TimeSeries } from "../../../kv/tsdb/mod.ts";
+import { TimeSeries } from "../../../servers/prometheus/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { readConfigFile } from "../../commands/config_file.ts";
 import { backup, restore } from "../../commands/backup_commands.ts";

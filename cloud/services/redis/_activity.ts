@@ -1,5 +1,5 @@
 /** The panels of the Redis page for replicas and loaded functions. */
-import { RespErrorReply, type RespValue } from "../../../cache/redis/mod.ts";
+import { RespErrorReply, type RespValue } from "../../../servers/redis/mod.ts";
 import type { RedisSession } from "./_session.ts";
 import { formatSize } from "../../console/format.ts";
 import { decode, toMap } from "./_reply.ts";

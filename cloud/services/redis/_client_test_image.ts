@@ -1,5 +1,5 @@
 /** `redislabs/client-libs-test`, against which Redis' client libraries test. Its script reads variables. */
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 
 export const CLIENT_TEST_IMAGE = /^redislabs\/client-libs-test$/;
 export const CLIENT_TEST_PORT = 3_000;

@@ -5,7 +5,7 @@ import {
   type RespValue,
   splitArguments,
   utf8ByteString,
-} from "../../../cache/redis/mod.ts";
+} from "../../../servers/redis/mod.ts";
 import type { TabSession } from "../../console/tab_sessions.ts";
 import { decode, formatReply, MAX_SHOWN_CHARACTERS } from "./_reply.ts";
 import { type RedisAddress, RedisSession } from "./_session.ts";

@@ -1,7 +1,7 @@
 /** The configuration that a container gives redis-server: its file, what that includes, and its flags. */
 import { posix } from "node:path";
 import { globToRegExp } from "@std/path";
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 
 /** A line of a redis.conf, or a flag. */
 export interface Directive {

@@ -3,7 +3,12 @@
  * dragonflydb.io/docs/managing-dragonfly/flags.
  */
 import { findVersion, REDIS_VERSIONS } from "../../../_internal/versions.ts";
-import { type Container, type Image, readFlags, type Reading } from "../../images/container.ts";
+import {
+  type Container,
+  type Image,
+  readFlags,
+  type Reading,
+} from "../../image_settings/container.ts";
 
 const DEFAULT_PORT = 6_379;
 const VARIABLE_PREFIX = "DFLY_";

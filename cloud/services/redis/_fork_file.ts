@@ -4,8 +4,8 @@
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "@std/path";
-import { applyRuntimeState, runtimeStateOf } from "../../../cache/redis/internal.ts";
-import type { RedisServer } from "../../../cache/redis/mod.ts";
+import { applyRuntimeState, runtimeStateOf } from "../../../servers/redis/internal.ts";
+import type { RedisServer } from "../../../servers/redis/mod.ts";
 
 const FORK_FILE = "fork.json";
 const VERSION = 1;

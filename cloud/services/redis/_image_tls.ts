@@ -1,5 +1,5 @@
 /** The `tls-*` parameters that a container gives redis-server. */
-import type { Container } from "../../images/container.ts";
+import type { Container } from "../../image_settings/container.ts";
 import type { Directive } from "./_directives.ts";
 
 /** The parameters that name a file or a folder. */

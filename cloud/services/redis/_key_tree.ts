@@ -1,6 +1,6 @@
 /** The keys of a database as a tree, whose branches end at colons. Each level is one pass of `SCAN`. */
 import { systemClock } from "../../../_internal/time.ts";
-import { RespErrorReply } from "../../../cache/redis/mod.ts";
+import { RespErrorReply } from "../../../servers/redis/mod.ts";
 import { formatSize } from "../../console/format.ts";
 import { textOf } from "../../console/grid.ts";
 import { decode } from "./_reply.ts";

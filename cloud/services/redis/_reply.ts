@@ -1,6 +1,6 @@
 /** Replies of Redis as text. */
 import { Buffer } from "node:buffer";
-import { RespErrorReply, RespStatus, type RespValue } from "../../../cache/redis/mod.ts";
+import { RespErrorReply, RespStatus, type RespValue } from "../../../servers/redis/mod.ts";
 import { textOf, valueOfBytes } from "../../console/grid.ts";
 
 const MAX_REPLY_LINES = 200;

@@ -13,8 +13,8 @@ import {
   ENGINES,
   type SentinelView,
   type Watched,
-} from "../../../cache/redis/internal.ts";
-import { type RedisServer, RespErrorReply, utf8ByteString } from "../../../cache/redis/mod.ts";
+} from "../../../servers/redis/internal.ts";
+import { type RedisServer, RespErrorReply, utf8ByteString } from "../../../servers/redis/mod.ts";
 import type { WatchedPrimary } from "./definition.ts";
 import { OwnUse, RedisSession } from "./_session.ts";
 

@@ -9,9 +9,9 @@ import {
   runCommands,
   runtimeStateOf,
   setClockBack,
-} from "../../../cache/redis/internal.ts";
-import { type RedisServer, RespErrorReply } from "../../../cache/redis/mod.ts";
-import type { DriverContext, Server } from "../../runtime/driver.ts";
+} from "../../../servers/redis/internal.ts";
+import { type RedisServer, RespErrorReply } from "../../../servers/redis/mod.ts";
+import type { DriverContext, Server } from "../../drivers/driver.ts";
 import { linkOrCopy } from "../../stack/copy.ts";
 import type { Settings } from "../../stack/definition.ts";
 import { writeAppendSet } from "./append_set.ts";

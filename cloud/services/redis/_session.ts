@@ -4,7 +4,7 @@ import { concat } from "@std/bytes";
 import { type ByteStream, streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { systemClock, type Timer } from "../../../_internal/time.ts";
-import { GREETERS } from "../../../cache/redis/internal.ts";
+import { GREETERS } from "../../../servers/redis/internal.ts";
 import {
   encodeRequest,
   type RedisServer,
@@ -13,7 +13,7 @@ import {
   RespErrorReply,
   type RespValue,
   utf8ByteString,
-} from "../../../cache/redis/mod.ts";
+} from "../../../servers/redis/mod.ts";
 
 /** Where the server is, what it asks for, and what the stack itself has asked it so far. */
 export interface RedisAddress {

@@ -5,7 +5,7 @@ import {
   type RespValue,
   splitArguments,
   utf8ByteString,
-} from "../../../cache/redis/mod.ts";
+} from "../../../servers/redis/mod.ts";
 import type { Script } from "../../stack/first_start.ts";
 import { addressOf, type RedisAddress, RedisSession } from "./_session.ts";
 

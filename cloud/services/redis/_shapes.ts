@@ -1,5 +1,5 @@
 /** The types of Redis that have elements: how the console reads them in pages, and changes them. */
-import { RespErrorReply, type RespValue } from "../../../cache/redis/mod.ts";
+import { RespErrorReply, type RespValue } from "../../../servers/redis/mod.ts";
 import { decode } from "./_reply.ts";
 import type { RedisSession } from "./_session.ts";
 

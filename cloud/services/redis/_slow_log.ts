@@ -1,5 +1,5 @@
 /** The slow log on the console's page. */
-import type { RespValue } from "../../../cache/redis/mod.ts";
+import type { RespValue } from "../../../servers/redis/mod.ts";
 import { formatTime } from "../../console/format.ts";
 import { textOf } from "../../console/grid.ts";
 import { decode } from "./_reply.ts";

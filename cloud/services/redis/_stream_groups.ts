@@ -1,5 +1,5 @@
 /** The consumer groups of a stream on the console's page. */
-import type { RespValue } from "../../../cache/redis/mod.ts";
+import type { RespValue } from "../../../servers/redis/mod.ts";
 import { formatNumber } from "../../console/format.ts";
 import { decode, toMap } from "./_reply.ts";
 import type { RedisSession } from "./_session.ts";

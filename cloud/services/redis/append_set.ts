@@ -1,6 +1,6 @@
 /** Data folders that begin with a snapshot. The service reads only its append-only files, so it becomes their base. */
 import { join } from "@std/path";
-import { RedisServer } from "../../../cache/redis/mod.ts";
+import { RedisServer } from "../../../servers/redis/mod.ts";
 import type { RedisSettings } from "./definition.ts";
 import { readSetup } from "./settings.ts";
 

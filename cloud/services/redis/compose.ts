@@ -7,9 +7,9 @@ import type {
   Link,
   Reading,
   Reference,
-} from "../../images/container.ts";
+} from "../../image_settings/container.ts";
 import { splitWords } from "../../compose_file/values.ts";
-import { wantsInstalled } from "../../runtime/installed.ts";
+import { wantsInstalled } from "../../drivers/installed.ts";
 import type { WatchedPrimary } from "./definition.ts";
 import {
   CLIENT_TEST_IMAGE,

@@ -9,12 +9,12 @@ import {
   GREETERS,
   runCommands,
   startBehind,
-} from "../../../cache/redis/internal.ts";
-import type { RedisServer, RedisServerOptions } from "../../../cache/redis/mod.ts";
-import { HOSTNAME } from "../../runtime/control.ts";
-import { type Driver, settingsReader } from "../../runtime/driver.ts";
-import { notePassword, noteRefusal, tellRun } from "../../runtime/refusals.ts";
-import { TestServiceError } from "../../runtime/test_service_error.ts";
+} from "../../../servers/redis/internal.ts";
+import type { RedisServer, RedisServerOptions } from "../../../servers/redis/mod.ts";
+import { HOSTNAME } from "../../drivers/control.ts";
+import { type Driver, settingsReader } from "../../drivers/driver.ts";
+import { notePassword, noteRefusal, tellRun } from "../../drivers/refusals.ts";
+import { TestServiceError } from "../../drivers/test_service_error.ts";
 import { readScripts, runFirstStart, scriptError } from "../../stack/first_start.ts";
 import { APPEND_FILE } from "./append_set.ts";
 import { CONFIG_FILE, configOf } from "./_config.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { RedisServer } from "../../../cache/redis/mod.ts";
+import { RedisServer } from "../../../servers/redis/mod.ts";
 import { redisService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { find, MARKUP, User } from "../../console/_test_user.ts";

@@ -1,5 +1,5 @@
 import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
 import type { Settings, Site } from "../../stack/definition.ts";
 import { resolveSettings } from "../../stack/resolve_settings.ts";
 import type { ConsolePage, Endpoint, Service } from "../../stack/service.ts";

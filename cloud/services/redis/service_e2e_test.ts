@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { RespStatus } from "../../../cache/redis/mod.ts";
+import { RespStatus } from "../../../servers/redis/mod.ts";
 import { RedisClient } from "../../../cache/redis_client/mod.ts";
 import { formatReply } from "./page.ts";
 import { redisService } from "./service.ts";

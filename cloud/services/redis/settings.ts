@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { defined } from "../../../_internal/defined.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
-import { canonicalName, Config, quote } from "../../../cache/redis/internal.ts";
-import { splitArguments, utf8ByteString } from "../../../cache/redis/mod.ts";
+import { canonicalName, Config, quote } from "../../../servers/redis/internal.ts";
+import { splitArguments, utf8ByteString } from "../../../servers/redis/mod.ts";
 import type { RedisSettings } from "./definition.ts";
 
 /** Files, addresses and the process, which the service chooses itself. Nearly every redis.conf has some. */

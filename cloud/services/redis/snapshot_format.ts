@@ -1,5 +1,5 @@
 /** Chooses the format of the `dump.rdb` that a container has, so that the image's own server can read it. */
-import { convertRdb, exceedsRdbVersion, rdbVersionOf } from "../../../cache/redis/internal.ts";
+import { convertRdb, exceedsRdbVersion, rdbVersionOf } from "../../../servers/redis/internal.ts";
 
 /** That of Redis 2.6 to 3.0. */
 const OLDEST_FORMAT = 6;

@@ -1,6 +1,6 @@
 /** The rows of the S3 page: buckets, or the folders and objects below a prefix, with their sizes. */
 import { immediate } from "../../../_internal/time.ts";
-import { encode, listObjects, type ObjectStore } from "../../../kv/s3/internal.ts";
+import { encode, listObjects, type ObjectStore } from "../../../servers/s3/internal.ts";
 import { formatNumber, formatSize, formatTime } from "../../console/format.ts";
 import { S3 } from "./definition.ts";
 

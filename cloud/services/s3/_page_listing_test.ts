@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { ObjectStore, S3Handler } from "../../../kv/s3/internal.ts";
+import { ObjectStore, S3Handler } from "../../../servers/s3/internal.ts";
 import { measure } from "./_page_listing.ts";
 
 Deno.test("measure() stops at its limit, and marks the figures that are incomplete", async () => {

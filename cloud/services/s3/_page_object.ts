@@ -1,6 +1,6 @@
 /** One object on the S3 page: its metadata, its preview and its bytes. */
 import { Buffer } from "node:buffer";
-import { encode, encodePath, type ObjectStore } from "../../../kv/s3/internal.ts";
+import { encode, encodePath, type ObjectStore } from "../../../servers/s3/internal.ts";
 import { contentDisposition, HttpError } from "../../../web/mod.ts";
 import { SANDBOX_POLICY } from "../../console/assets.ts";
 import { formatNumber, formatSize, formatTime } from "../../console/format.ts";

@@ -6,8 +6,8 @@ import {
   parseXml,
   type S3Handler,
   withAnonymousLevel,
-} from "../../../kv/s3/internal.ts";
-import type { S3Options } from "../../../kv/s3/mod.ts";
+} from "../../../servers/s3/internal.ts";
+import type { S3Options } from "../../../servers/s3/mod.ts";
 import { DEFAULT_KEY, type S3Settings } from "./definition.ts";
 
 /** A store with its API. */

@@ -1,7 +1,7 @@
 /** The routes at which LocalStack and RustFS say that they are ready. */
 import { existsSync, readFileSync } from "node:fs";
 import type { Handler } from "../../../web/server/mod.ts";
-import type { HookState } from "../../images/container.ts";
+import type { HookState } from "../../image_settings/container.ts";
 import { HOOK_STAGES, type ImageSettings } from "./image_settings.ts";
 
 const STATUS_URL = /^\w+:\/\/[^/]*(?<path>\/(?:health|_localstack\/)[\w/]*?)\/?(?:\?reload)?$/;

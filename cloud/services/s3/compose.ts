@@ -6,10 +6,10 @@ import {
   readFlags,
   type Reading,
   type ServerScript,
-} from "../../images/container.ts";
+} from "../../image_settings/container.ts";
 import { leniently } from "../../compose_file/compose_error.ts";
 import { isFolder } from "../../compose_file/files.ts";
-import { type FixedSetting, reportUnread } from "../../images/fixed_settings.ts";
+import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { DEFAULT_KEY, RUSTFS_CONSOLE } from "./definition.ts";
 import { HOOK_STAGES, isBucketFolder } from "./image_settings.ts";
 

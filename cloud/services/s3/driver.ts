@@ -1,9 +1,14 @@
 import { systemClock } from "../../../_internal/time.ts";
-import { HTTP_LIMITS, ObjectStore, S3Handler, type StoreImage } from "../../../kv/s3/internal.ts";
-import { DEFAULT_S3_LIMITS } from "../../../kv/s3/mod.ts";
+import {
+  HTTP_LIMITS,
+  ObjectStore,
+  S3Handler,
+  type StoreImage,
+} from "../../../servers/s3/internal.ts";
+import { DEFAULT_S3_LIMITS } from "../../../servers/s3/mod.ts";
 import type { Handler } from "../../../web/server/mod.ts";
-import { type DriverContext, warnOnConsole } from "../../runtime/driver.ts";
-import { type HttpDriver, httpDriver, type HttpStore } from "../../runtime/http_driver.ts";
+import { type DriverContext, warnOnConsole } from "../../drivers/driver.ts";
+import { type HttpDriver, httpDriver, type HttpStore } from "../../drivers/http_driver.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { S3, type S3Settings } from "./definition.ts";
 import { FolderBuckets } from "./_folder_buckets.ts";

@@ -1,6 +1,6 @@
 /** The console's page for S3: it browses buckets, and uploads, downloads and deletes objects. */
-import { encode, listObjects, presignedUrl } from "../../../kv/s3/internal.ts";
-import type { S3Options } from "../../../kv/s3/mod.ts";
+import { encode, listObjects, presignedUrl } from "../../../servers/s3/internal.ts";
+import type { S3Options } from "../../../servers/s3/mod.ts";
 import { readMultipart } from "../../../web/internal.ts";
 import { type Context, HttpError } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";

@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { signedHeaders } from "../../../kv/s3/internal.ts";
+import { signedHeaders } from "../../../servers/s3/internal.ts";
 import { find, MARKUP, User } from "../../console/_test_user.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";

@@ -1,6 +1,6 @@
-import type { StoreImage } from "../../../kv/s3/internal.ts";
-import { DriverService } from "../../runtime/driver_service.ts";
-import type { HttpServer } from "../../runtime/http_driver.ts";
+import type { StoreImage } from "../../../servers/s3/internal.ts";
+import { DriverService } from "../../drivers/driver_service.ts";
+import type { HttpServer } from "../../drivers/http_driver.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import type { S3Settings } from "./definition.ts";
 import { driver } from "./driver.ts";

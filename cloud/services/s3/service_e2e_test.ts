@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { S3 } from "npm:@aws-sdk/client-s3@3.1194.0";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { findProgram } from "../../../_internal/testing/programs.ts";
-import { exchange } from "../../../kv/s3/_test_client.ts";
+import { exchange } from "../../../servers/s3/_test_client.ts";
 import { projectWith } from "../../compose/_test_project.ts";
 import { Stack } from "../../stack/stack.ts";
 import { startS3 } from "../../testing/mod.ts";

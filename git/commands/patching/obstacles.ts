@@ -16,10 +16,10 @@ import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../../objects/objects.ts";
 import type { Repository } from "../../repository.ts";
 import { findInTree } from "../../revision.ts";
-import { flattenTree, writeFilesTree } from "../../status.ts";
+import { flattenTree, writeFilesTree } from "../../worktree/status.ts";
 import type { Context } from "../../verbs/context.ts";
 import { checkoutFile, type TreeFile } from "../../worktree.ts";
-import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../../worktree/worktree_gate.ts";
 
 /** A merged file whose path is taken. */
 export interface BlockedFile extends TreeFile {

@@ -27,13 +27,13 @@ import type { LockFile } from "../../lock_file.ts";
 import { readBlob } from "../../objects/object_store.ts";
 import { isGitlinkMode, MODE_SYMLINK, recordedMode } from "../../objects/objects.ts";
 import type { Repository } from "../../repository.ts";
-import { ensureSafePath } from "../../safe_path.ts";
-import { readWorktreeFile, WorktreeComparer } from "../../status.ts";
+import { ensureSafePath } from "../../worktree/safe_path.ts";
+import { readWorktreeFile, WorktreeComparer } from "../../worktree/status.ts";
 import { die, Exit } from "../../verbs/context.ts";
-import { smudgeContent } from "../../worktree_content.ts";
+import { smudgeContent } from "../../worktree/worktree_content.ts";
 import type { Cli } from "../cli.ts";
 import { type Changes, type Files, type PathState, plannedState, type Version } from "./plan.ts";
-import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../../worktree/worktree_gate.ts";
 
 /** The version that an entry of a tree or of the index stands for in a patch. */
 export function storedVersion(

@@ -3,7 +3,7 @@ import type { ByteString } from "../../_bytes.ts";
 import { exists } from "../../_files.ts";
 import type { ConfigEntry } from "../../config.ts";
 import type { RefEntry } from "../../refs/ref_store.ts";
-import { prettyRef, type Refspec, unmapRef } from "../../refspec.ts";
+import { prettyRef, type Refspec, unmapRef } from "../../refs/refspec.ts";
 import { readRemote, type Remote, remoteNames } from "../../transport/remote.ts";
 import type { Context } from "../../verbs/context.ts";
 import { appending, type Edits, type SettingEdit } from "./edits.ts";

@@ -9,7 +9,7 @@ import {
   parseRefspec,
   type Refspec,
   unmapRef,
-} from "../../refspec.ts";
+} from "../../refs/refspec.ts";
 import type { Remote } from "../../transport/remote.ts";
 import { sourceRefName } from "../../verbs/push_plan.ts";
 import type { Context } from "../../verbs/context.ts";

@@ -1,6 +1,6 @@
 /** The refs that a remote has now, and what follows from them for this repository. */
 import type { ByteString } from "../../_bytes.ts";
-import { prettyRef } from "../../refspec.ts";
+import { prettyRef } from "../../refs/refspec.ts";
 import { FetchSession, type RemoteRef } from "../../transport/fetch_pack.ts";
 import type { Remote } from "../../transport/remote.ts";
 import { connect, protocolVersion } from "../../verbs/connect.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
-import { splitWords } from "../../_program.ts";
+import { splitWords } from "../../system/program.ts";
 import { isAncestor, mergeBases } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { readCommit } from "../../objects/object_store.ts";
-import { subjectOf } from "../../pretty.ts";
+import { subjectOf } from "../../history/pretty.ts";
 import { walkCommits, type WalkedCommit } from "../../rev_list.ts";
 import { bestTestable, bisectionOf, estimateSteps } from "../bisection.ts";
 import type { Context } from "../context.ts";

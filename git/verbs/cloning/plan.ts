@@ -6,7 +6,7 @@
 import type { ByteString } from "../../_bytes.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { isRefName } from "../../refs/ref_name.ts";
-import { EVERY_TAG, isLeftOut, mapRef, parseRefspec, type Refspec } from "../../refspec.ts";
+import { EVERY_TAG, isLeftOut, mapRef, parseRefspec, type Refspec } from "../../refs/refspec.ts";
 import type { RemoteRef } from "../../transport/fetch_pack.ts";
 import { refuse } from "../context.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../../_bytes.ts";
 import { peelTo } from "../../objects/object_store.ts";
-import { prettyRef } from "../../refspec.ts";
+import { prettyRef } from "../../refs/refspec.ts";
 import { anonymousUrl } from "../../transport/remote.ts";
 import type { Context } from "../context.ts";
 import { kindOf, type RefChange } from "./ref_changes.ts";

@@ -15,7 +15,7 @@ import {
   parseRefspec,
   refPrefixes,
   type Refspec,
-} from "../../refspec.ts";
+} from "../../refs/refspec.ts";
 import { currentBranch } from "../../revision.ts";
 import type { RemoteRef } from "../../transport/fetch_pack.ts";
 import type { Remote } from "../../transport/remote.ts";

@@ -6,9 +6,9 @@
 import type { ByteString } from "../../_bytes.ts";
 import { currentProcess } from "../../_process.ts";
 import { editConfig, updateConfigFile } from "../../config.ts";
-import { approximateDate } from "../../date.ts";
+import { approximateDate } from "../../text/date.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { FULL_DEPTH } from "../../shallow.ts";
+import { FULL_DEPTH } from "../../history/shallow.ts";
 import {
   type FetchRequest,
   FetchSession,
@@ -18,12 +18,12 @@ import {
 import type { NegotiationAlgorithm } from "../../transport/negotiator.ts";
 import { anonymousUrl, type Remote } from "../../transport/remote.ts";
 import { newShallowRoots } from "../../transport/shallow_roots.ts";
-import { hasWildcard } from "../../glob.ts";
+import { hasWildcard } from "../../text/glob.ts";
 import { connect, protocolVersion, remoteMessages } from "../connect.ts";
 import { parseRevs } from "../revisions.ts";
 import { type Context, die, Exit, refuse } from "../context.ts";
 import type { FetchOptions } from "../fetch.ts";
-import { hasPromisor } from "../../config_files.ts";
+import { hasPromisor } from "../../repository/config_files.ts";
 
 const DEFAULT_UNPACK_LIMIT = 100;
 

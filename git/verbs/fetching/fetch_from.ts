@@ -15,7 +15,7 @@ import {
 } from "../../_files.ts";
 import { currentBranch } from "../../revision.ts";
 import type { Remote } from "../../transport/remote.ts";
-import { checkedOutAt, listWorktrees } from "../../worktree_list.ts";
+import { checkedOutAt, listWorktrees } from "../../worktree/worktree_list.ts";
 import { recordUpstream } from "../create_branch.ts";
 import { mustRun } from "../nested.ts";
 import { type Context, die, Exit } from "../context.ts";

@@ -9,7 +9,7 @@ import { isAncestor } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { peelTo } from "../../objects/object_store.ts";
 import type { RefUpdate } from "../../refs/ref_store.ts";
-import { isLeftOut, type Refspec, unmapRef } from "../../refspec.ts";
+import { isLeftOut, type Refspec, unmapRef } from "../../refs/refspec.ts";
 import type { Context } from "../context.ts";
 import type { FetchOptions } from "../fetch.ts";
 import type { Assignment } from "./_selection.ts";

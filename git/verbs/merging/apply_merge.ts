@@ -16,10 +16,10 @@ import {
   switchTree,
 } from "../../worktree.ts";
 import { type Context, Exit } from "../context.ts";
-import { writeIndexTree } from "../../status.ts";
+import { writeIndexTree } from "../../worktree/status.ts";
 import { switchMessage } from "../switch_messages.ts";
 import { GitError } from "../../errors.ts";
-import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../../worktree/worktree_gate.ts";
 
 /** The advice for submodules that could not be merged. */
 function submoduleAdvice(submodules: readonly MergeSubmodule[]): ByteString {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, shellQuote } from "../../_bytes.ts";
-import { splitWords } from "../../_program.ts";
+import { splitWords } from "../../system/program.ts";
 import { parseSignature } from "../../objects/objects.ts";
 import type { Context } from "../context.ts";
 

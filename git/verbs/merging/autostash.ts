@@ -15,7 +15,7 @@ import { applyStash, hasLocalChanges, makeStash, stashTrees, storeStash } from "
 import { type Context, die, Exit } from "../context.ts";
 import { switchTree } from "../../worktree.ts";
 import { diffTrees } from "../../diff/tree_diff.ts";
-import { flattenTree } from "../../status.ts";
+import { flattenTree } from "../../worktree/status.ts";
 import { headTree } from "../head_tree.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 

@@ -15,7 +15,7 @@ import type { GitIndex } from "../../index_file.ts";
 import { commitLinks, isAncestor, octopusBases, rememberLinks } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import type { Commit } from "../../objects/objects.ts";
-import { diffTreeIndex, writeIndexTree } from "../../status.ts";
+import { diffTreeIndex, writeIndexTree } from "../../worktree/status.ts";
 import { SwitchError, switchTree } from "../../worktree.ts";
 import { applyMerge, showMerge } from "./apply_merge.ts";
 import { type Context, Exit, refuse } from "../context.ts";

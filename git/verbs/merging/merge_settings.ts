@@ -6,7 +6,7 @@
  */
 import { type ByteString, shellQuote } from "../../_bytes.ts";
 import { nativePath, removeFile } from "../../_files.ts";
-import { runChild, shellPath } from "../../_program.ts";
+import { runChild, shellPath } from "../../system/program.ts";
 import {
   type MergeAttributes,
   mergeContents,
@@ -18,7 +18,11 @@ import type { MergeTreesOptions, SubmoduleRepository } from "../../diff/merge_tr
 import { FULL_SCORE } from "../../diff/tree_diff.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { Repository } from "../../repository.ts";
-import { attributesOf, cleanWorktreeContent, smudgeContent } from "../../worktree_content.ts";
+import {
+  attributesOf,
+  cleanWorktreeContent,
+  smudgeContent,
+} from "../../worktree/worktree_content.ts";
 import { type Context, die } from "../context.ts";
 
 /** How conflicts are marked, from the configuration. */

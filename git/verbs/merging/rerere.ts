@@ -25,9 +25,9 @@ import { mergeFile } from "../../diff/merge_file.ts";
 import { type GitIndex, unmergedPaths } from "../../index_file.ts";
 import { isFileMode } from "../../objects/objects.ts";
 import { stageFile } from "../../worktree.ts";
-import { attributesOf } from "../../worktree_content.ts";
+import { attributesOf } from "../../worktree/worktree_content.ts";
 import { type Context, die } from "../context.ts";
-import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../../worktree/worktree_gate.ts";
 
 /** Whether resolutions are recorded. */
 export function rerereEnabled(context: Context): boolean {

@@ -6,7 +6,7 @@
 import type { ByteString } from "../../_bytes.ts";
 import { isAncestor, isFastForward } from "../../merge_base.ts";
 import { peelTo } from "../../objects/object_store.ts";
-import { fullNames } from "../../refspec.ts";
+import { fullNames } from "../../refs/refspec.ts";
 import type { Remote } from "../../transport/remote.ts";
 import type { PushUpdate } from "../../transport/send_pack.ts";
 import { type Context, Exit } from "../context.ts";

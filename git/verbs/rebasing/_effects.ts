@@ -6,13 +6,13 @@
  */
 import { type ByteString, decodeText } from "../../_bytes.ts";
 import { currentProcess } from "../../_process.ts";
-import { runChild, shellPath } from "../../_program.ts";
+import { runChild, shellPath } from "../../system/program.ts";
 import type { MergeTreesResult } from "../../diff/merge_trees.ts";
 import type { GitError } from "../../errors.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { type Commit, parseSignature } from "../../objects/objects.ts";
 import type { RefUpdate } from "../../refs/ref_store.ts";
-import { writeIndexTree } from "../../status.ts";
+import { writeIndexTree } from "../../worktree/status.ts";
 import { makeCommit, type MakeCommitOptions } from "../commit.ts";
 import { announceRewrites } from "../commit_notes.ts";
 import { type Context, Exit } from "../context.ts";

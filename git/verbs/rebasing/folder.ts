@@ -6,7 +6,7 @@
  */
 import { type ByteString, joinLines, shellQuote } from "../../_bytes.ts";
 import { exists, makeDirectories, readTextIfAny, removeTree, writeFile } from "../../_files.ts";
-import { splitWords } from "../../_program.ts";
+import { splitWords } from "../../system/program.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { type Context, die } from "../context.ts";
 import { finishAutostash } from "../merging/autostash.ts";

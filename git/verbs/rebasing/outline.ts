@@ -5,8 +5,8 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
-import { subjectOf } from "../../pretty.ts";
-import { checkedOutAt, listWorktrees } from "../../worktree_list.ts";
+import { subjectOf } from "../../history/pretty.ts";
+import { checkedOutAt, listWorktrees } from "../../worktree/worktree_list.ts";
 import type { Context } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";
 import type { Step } from "./todo.ts";

@@ -10,7 +10,7 @@ import { GitError } from "../../errors.ts";
 import { unmergedPaths } from "../../index_file.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import type { RefUpdate } from "../../refs/ref_store.ts";
-import { writeIndexTree } from "../../status.ts";
+import { writeIndexTree } from "../../worktree/status.ts";
 import { SwitchError } from "../../worktree.ts";
 import { announceRewrites } from "../commit_notes.ts";
 import { type Context, Exit } from "../context.ts";

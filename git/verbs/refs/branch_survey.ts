@@ -10,7 +10,7 @@ import { isAddressable, isShortName } from "../../refs/ref_name.ts";
 import type { RefValue } from "../../refs/ref_store.ts";
 import { inspectRef } from "../../refs/ref_trail.ts";
 import type { Repository } from "../../repository.ts";
-import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../../worktree_list.ts";
+import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../../worktree/worktree_list.ts";
 import type { GitErrorReason } from "../../errors.ts";
 import { decline } from "../context.ts";
 

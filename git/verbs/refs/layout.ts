@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../../_bytes.ts";
 import { absolutePath, directoryName, joinPath, realPath } from "../../_files.ts";
-import { commonDirectory, holdsRepository, readGitFile } from "../../_git_directory.ts";
+import { commonDirectory, holdsRepository, readGitFile } from "../../repository/git_directory.ts";
 import { Config } from "../../config.ts";
-import { loadConfig } from "../../config_files.ts";
+import { loadConfig } from "../../repository/config_files.ts";
 import type { Environment } from "../../ident.ts";
 import type { RepositoryPaths } from "../../repository.ts";
 

@@ -18,13 +18,13 @@ import { GitError } from "../../errors.ts";
 import { type GitIndex, unmergedPaths } from "../../index_file.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { Pathspec } from "../../pathspec.ts";
-import { prettyRef } from "../../refspec.ts";
-import { diffTreeIndex, flattenTree, writeIndexTree } from "../../status.ts";
+import { prettyRef } from "../../refs/refspec.ts";
+import { diffTreeIndex, flattenTree, writeIndexTree } from "../../worktree/status.ts";
 import { checkoutFile, type SubmoduleMover, SwitchError, switchTree } from "../../worktree.ts";
-import { sparseFilterOf } from "../../sparse_checkout.ts";
+import { sparseFilterOf } from "../../worktree/sparse_checkout.ts";
 import type { Route, SwitchRequest } from "../switch.ts";
 import { reportConflicts } from "../stash_commit.ts";
-import { FORCE, WorktreeGate } from "../../worktree_gate.ts";
+import { FORCE, WorktreeGate } from "../../worktree/worktree_gate.ts";
 
 /** Local changes, replayed on another tree. Only objects and the index in memory reflect it. */
 interface Replay {

@@ -10,8 +10,8 @@ import type { GitIndex } from "../../index_file.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { peelTo } from "../../objects/object_store.ts";
 import { walkCommits } from "../../rev_list.ts";
-import { diffTreeIndex } from "../../status.ts";
-import { quotePath } from "../../quote.ts";
+import { diffTreeIndex } from "../../worktree/status.ts";
+import { quotePath } from "../../text/quote.ts";
 import type { Route } from "../switch.ts";
 
 /** The words before the name of the branch, by whether `HEAD` was on it before. Scripts match them. */

@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import { quote } from "../../_sql_tokens.ts";
+import { quote } from "../../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../../errors.ts";
 import type { PoolLease } from "../pool_lease.ts";
 import type { AdapterContext } from "./_adapter_context.ts";

@@ -11,7 +11,7 @@ import {
   type StandardSchema,
 } from "../../../_internal/standard_schema.ts";
 import { warnOnce } from "../../../_internal/warn_once.ts";
-import { jsonText } from "../../_json_text.ts";
+import { jsonText } from "../../response/json_text.ts";
 import { isContainer } from "../_response_shapes.ts";
 import { breachOf, checkJson, passes } from "../_validated_output.ts";
 import { ADVICE, chooseOutput, isSameJson } from "./_input_or_output.ts";

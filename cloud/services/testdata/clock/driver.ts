@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "@std/path";
-import { type HttpDriver, httpDriver, type HttpStore } from "../../../runtime/http_driver.ts";
+import { type HttpDriver, httpDriver, type HttpStore } from "../../../drivers/http_driver.ts";
 import { CLOCK } from "./definition.ts";
 
 export const driver: HttpDriver<{ zone: string }, string, HttpStore<string>> = httpDriver({

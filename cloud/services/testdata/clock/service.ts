@@ -1,4 +1,4 @@
-import { DriverService } from "../../../runtime/driver_service.ts";
+import { DriverService } from "../../../drivers/driver_service.ts";
 import type { Service } from "../../../stack/service.ts";
 import { driver } from "./driver.ts";
 

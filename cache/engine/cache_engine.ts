@@ -1,0 +1,485 @@
+import { checkOptions, integer, numeric, type OptionRules } from "../../_internal/options.ts";
+import { isWorkerd } from "../../_internal/runtime.ts";
+import { isWorkerdStarting } from "../../_internal/sync/request_work.ts";
+import { callerClock, type Timer } from "../../_internal/time.ts";
+import type {
+  CacheOptions,
+  CacheStats,
+  EvictionReason,
+  Loader,
+  LoadOptions,
+  SetOptions,
+} from "../cache.ts";
+import type { EvictionPolicy } from "../eviction_policy.ts";
+import type { Flight } from "../singleflight.ts";
+import { Flights, PATIENCE_MS } from "./flights.ts";
+import { LruPolicy } from "../eviction/lru_policy.ts";
+import type { SlotList } from "../eviction/slot_list.ts";
+import { TimerWheel } from "./_timer_wheel.ts";
+import { CACHE_POLICY, checkEntryOptions } from "../_options.ts";
+
+/** One less than the number of entries at which a JavaScript `Map` throws. */
+const MAX_ENTRIES = 16_777_215;
+const FIRST_CAPACITY = 64;
+/** Steps of promises within which whoever awaits a load has got its value. */
+const HAND_OVER_STEPS = 16;
+const DURATION = numeric("nonNegative");
+const RULES: OptionRules<CacheOptions<unknown, unknown>> = {
+  maxEntries: integer(1, MAX_ENTRIES),
+  maxBytes: numeric("positive"),
+  sizeOf: "function",
+  ttlMs: "nonNegative",
+  staleWhileRevalidateMs: DURATION,
+  staleIfErrorMs: DURATION,
+  refreshAheadMs: DURATION,
+  renewOnUse: "boolean",
+  sweepIntervalMs: DURATION,
+  onEvict: "function",
+  now: "function",
+};
+const NO_OPTIONS: LoadOptions = {};
+const NO_KEY: unique symbol = Symbol();
+
+/**
+ * The store beneath {@linkcode BoundedCache}: values, sizes, expiry, shared loads and counters.
+ *
+ * Entries are slots in parallel arrays, so an entry costs no object of its own. A class of its own,
+ * not the base of the caches: a private field costs 80 ns to reach once objects of several classes
+ * have it, and every request reaches a dozen.
+ */
+export class CacheEngine<K, V> {
+  readonly #policy: EvictionPolicy<K>;
+  /** The list of an LRU policy, used directly: with several policies in a program, calls are not inlined. */
+  readonly #recency: SlotList | undefined;
+  /** The lifetime of each slot, where hits renew it. */
+  readonly #lifetimes: number[] | undefined;
+  readonly #timer: Timer | undefined;
+  readonly #maxEntries: number;
+  readonly #maxBytes: number;
+  readonly #options: CacheOptions<K, V>;
+  readonly #now: () => number;
+  /** How long after its time an entry is kept for `getOrLoad()`. */
+  readonly #staleMs: number;
+  readonly #index = new Map<K, number>();
+  readonly #flights: Flights<K, V>;
+  readonly #free: number[] = [];
+  readonly #events: [key: K, value: V, reason: EvictionReason][] | undefined;
+  #keys: (K | undefined)[] = [undefined];
+  #values: (V | undefined)[] = [undefined];
+  #sizes: Float64Array | undefined;
+  #wheel: TimerWheel | undefined;
+  /** The key that `get()` has just missed, which spares the `set()` that follows a search. */
+  #absent: K | typeof NO_KEY = NO_KEY;
+  #capacity = 0;
+  #sizeBytes = 0;
+  #hits = 0;
+  #misses = 0;
+  #loads = 0;
+  #loadErrors = 0;
+  #loadTimeMs = 0;
+  #longestLoadMs = 0;
+  #evictions = 0;
+  #expirations = 0;
+
+  constructor(policy: EvictionPolicy<K>, options: CacheOptions<K, V>) {
+    options = checkOptions("a cache", options, RULES, CACHE_POLICY);
+    const { maxEntries, maxBytes, ttlMs = Infinity } = options;
+    if (maxEntries === undefined && maxBytes === undefined) {
+      throw new RangeError("Cannot create a cache without a bound: set maxEntries or maxBytes");
+    }
+    if (maxBytes !== undefined && maxBytes > Number.MAX_SAFE_INTEGER) {
+      throw new RangeError(`"maxBytes" must be a positive safe integer: ${maxBytes}`);
+    }
+    this.#policy = policy;
+    if (policy instanceof LruPolicy) this.#recency = policy.list;
+    if (options.renewOnUse === true) this.#lifetimes = [0];
+    if (options.sweepIntervalMs !== undefined && !isWorkerdStarting()) {
+      this.#timer = sweepEvery(new WeakRef(this), options.sweepIntervalMs);
+    }
+    this.#options = options;
+    this.#maxEntries = maxEntries ?? MAX_ENTRIES;
+    this.#maxBytes = maxBytes ?? Infinity;
+    this.#now = options.now ?? (isWorkerdStarting() ? sinceFirstUse() : callerClock.monotonic);
+    this.#flights = new Flights(this.#now);
+    this.#events = options.onEvict === undefined ? undefined : [];
+    this.#staleMs = Math.max(options.staleWhileRevalidateMs ?? 0, options.staleIfErrorMs ?? 0);
+    if (maxBytes !== undefined || options.sizeOf !== undefined) this.#sizes = new Float64Array(0);
+    if (ttlMs !== Infinity) this.#wheel = new TimerWheel(this.#now());
+    this.#grow(Math.min(FIRST_CAPACITY, this.#maxEntries + 1));
+  }
+
+  get size(): number {
+    return this.#index.size;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  get(key: K): V | undefined {
+    const slot = this.#index.get(key);
+    if (slot === undefined || (this.#wheel !== undefined && !this.#isFresh(slot))) {
+      this.#misses++;
+      if (this.#recency === undefined) this.#policy.miss?.(key);
+      else if (slot === undefined && typeof key !== "object") this.#absent = key;
+      return undefined;
+    }
+    this.#hits++;
+    if (this.#recency !== undefined) this.#recency.moveToHead(slot);
+    else this.#policy.hit(slot, this.#weight(slot));
+    if (this.#lifetimes !== undefined) this.#schedule(slot, this.#lifetimes[slot]!);
+    return this.#values[slot];
+  }
+
+  peek(key: K): V | undefined {
+    const slot = this.#index.get(key);
+    return slot !== undefined && this.#isFresh(slot) ? this.#values[slot] : undefined;
+  }
+
+  has(key: K): boolean {
+    const slot = this.#index.get(key);
+    return slot !== undefined && this.#isFresh(slot);
+  }
+
+  set(key: K, value: V, options?: SetOptions): boolean {
+    if (options != null) options = checkEntryOptions("set()", options);
+    if (this.#flights.size > 0) this.#flights.forget(key);
+    if (options === undefined && this.#recycle(key, value)) return true;
+    const stored = this.#store(key, value, options);
+    this.#notify();
+    return stored;
+  }
+
+  delete(key: K): boolean {
+    this.#flights.forget(key);
+    const slot = this.#index.get(key);
+    if (slot === undefined) return false;
+    const wasFresh = this.#isFresh(slot);
+    this.#drop(slot, wasFresh ? "deleted" : "expired");
+    this.#notify();
+    return wasFresh;
+  }
+
+  clear(): void {
+    this.#flights.forgetAll();
+    for (const slot of this.#index.values()) this.#drop(slot, "cleared");
+    this.#notify();
+  }
+
+  dispose(): void {
+    this.#timer?.cancel();
+    this.clear();
+  }
+
+  async getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = NO_OPTIONS): Promise<V> {
+    if (options !== NO_OPTIONS) options = checkEntryOptions("getOrLoad()", options);
+    options.signal?.throwIfAborted();
+    const slot = this.#index.get(key);
+    if (slot === undefined) return await this.#loadMissing(key, loader, options);
+    const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = this.#options;
+    const leftMs = this.#freshUntil(slot) - this.#clock();
+    if (leftMs > 0) {
+      const value = this.get(key) as V;
+      return leftMs <= refreshAheadMs ? this.#refresh(key, value, loader, options) : value;
+    }
+    const stale = this.#values[slot] as V;
+    if (-leftMs < staleWhileRevalidateMs) {
+      this.#misses++;
+      return this.#refresh(key, stale, loader, options);
+    }
+    try {
+      return await this.#loadMissing(key, loader, options);
+    } catch (error) {
+      if (options.signal?.aborted || -leftMs >= staleIfErrorMs) throw error;
+      return stale;
+    }
+  }
+
+  remainingMs(key: K): number | undefined {
+    const slot = this.#index.get(key);
+    const leftMs = slot === undefined ? 0 : this.#freshUntil(slot) - this.#clock();
+    return leftMs > 0 ? leftMs : undefined;
+  }
+
+  sweep(): number {
+    const before = this.#expirations;
+    this.#expire(true);
+    this.#notify();
+    return this.#expirations - before;
+  }
+
+  /** Walks the entries as they were when it began; those that left since are passed over. */
+  *entries(): IterableIterator<[key: K, value: V]> {
+    const slots = [...this.#policy.slots()];
+    const keys = slots.map((slot) => this.#keys[slot] as K);
+    for (let index = 0; index < slots.length; index++) {
+      const key = keys[index]!;
+      const slot = slots[index]!;
+      if (this.#index.get(key) !== slot || !this.#isServable(slot)) continue;
+      yield [key, this.#values[slot] as V];
+    }
+  }
+
+  stats(): CacheStats {
+    return {
+      hits: this.#hits,
+      misses: this.#misses,
+      loads: this.#loads,
+      loadErrors: this.#loadErrors,
+      loadTimeMs: this.#loadTimeMs,
+      evictions: this.#evictions,
+      expirations: this.#expirations,
+    };
+  }
+
+  #clock(): number {
+    return this.#wheel === undefined ? 0 : this.#now();
+  }
+
+  #freshUntil(slot: number): number {
+    return this.#wheel === undefined ? Infinity : this.#wheel.deadline(slot) - this.#staleMs;
+  }
+
+  #isFresh(slot: number): boolean {
+    if (this.#wheel === undefined) return true;
+    const deadlineMs = this.#wheel.deadline(slot);
+    return deadlineMs === Infinity || this.#now() < deadlineMs - this.#staleMs;
+  }
+
+  /** Whether the entry is fresh, or stale so that `getOrLoad()` may still return it. */
+  #isServable(slot: number): boolean {
+    return this.#wheel === undefined || this.#now() < this.#wheel.deadline(slot);
+  }
+
+  #weight(slot: number): number {
+    return this.#maxBytes === Infinity ? 1 : this.#sizes![slot]!;
+  }
+
+  #sizeOf(key: K, value: V, options: SetOptions | undefined): number {
+    const size = options?.sizeBytes ?? this.#options.sizeOf?.(value, key);
+    if (size === undefined) {
+      if (this.#maxBytes === Infinity) return 0;
+      throw new RangeError("Cannot store an entry of unknown size: set sizeOf or sizeBytes");
+    }
+    if (!(size >= 0 && size < Infinity)) {
+      throw new RangeError(`An entry's size must be a finite number of at least 0: ${size}`);
+    }
+    return size;
+  }
+
+  #store(key: K, value: V, options: SetOptions | undefined): boolean {
+    const sizeBytes = options === undefined && this.#sizes === undefined
+      ? 0
+      : this.#sizeOf(key, value, options);
+    const ttlMs = options?.ttlMs ?? this.#options.ttlMs ?? Infinity;
+    if (this.#wheel !== undefined) this.#expire(false);
+    const present = this.#index.get(key);
+    if (sizeBytes > this.#maxBytes) {
+      if (present !== undefined) this.#drop(present, "replaced");
+      return false;
+    }
+    if (sizeBytes > 0) this.#sizes ??= new Float64Array(this.#capacity);
+    if (present !== undefined) return this.#replace(present, key, value, sizeBytes, ttlMs);
+    this.#makeRoom(sizeBytes, 1);
+    const slot = this.#free.pop() ?? this.#newSlot();
+    this.#keys[slot] = key;
+    this.#values[slot] = value;
+    this.#index.set(key, slot);
+    this.#absent = NO_KEY;
+    if (this.#sizes !== undefined) this.#sizes[slot] = sizeBytes;
+    this.#sizeBytes += sizeBytes;
+    this.#policy.insert(slot, key, this.#maxBytes === Infinity ? 1 : sizeBytes);
+    this.#schedule(slot, ttlMs);
+    return true;
+  }
+
+  /** The usual write to a full LRU without sizes, times or listener: the new key takes the oldest slot. */
+  #recycle(key: K, value: V): boolean {
+    const recency = this.#recency;
+    if (recency === undefined || recency.length < this.#maxEntries) return false;
+    const index = this.#index;
+    if ((this.#sizes ?? this.#wheel ?? this.#events) !== undefined) return false;
+    if (key !== this.#absent && index.has(key)) return false;
+    this.#absent = NO_KEY;
+    const slot = recency.tail;
+    index.delete(this.#keys[slot] as K);
+    index.set(key, slot);
+    this.#keys[slot] = key;
+    this.#values[slot] = value;
+    recency.moveToHead(slot);
+    this.#evictions++;
+    return true;
+  }
+
+  #replace(slot: number, key: K, value: V, sizeBytes: number, ttlMs: number): boolean {
+    const old = this.#values[slot] as V;
+    const reason = this.#isFresh(slot) ? "replaced" : "expired";
+    this.#values[slot] = value;
+    if (this.#sizes !== undefined) {
+      this.#sizeBytes += sizeBytes - this.#sizes[slot]!;
+      this.#sizes[slot] = sizeBytes;
+    }
+    this.#schedule(slot, ttlMs);
+    this.#policy.hit(slot, this.#weight(slot));
+    this.#makeRoom(0, 0);
+    if (reason === "expired") this.#expirations++;
+    if (old !== value) this.#events?.push([key, old, reason]);
+    return this.#index.get(key) === slot;
+  }
+
+  #makeRoom(sizeBytes: number, entries: number): void {
+    while (
+      this.#index.size + entries > this.#maxEntries ||
+      this.#sizeBytes + sizeBytes > this.#maxBytes
+    ) {
+      if (this.#index.size === 0) return;
+      this.#drop(this.#policy.victim(), "capacity");
+    }
+  }
+
+  #schedule(slot: number, ttlMs: number): void {
+    if (this.#lifetimes !== undefined) this.#lifetimes[slot] = ttlMs;
+    if (this.#wheel === undefined) {
+      if (ttlMs === Infinity) return;
+      this.#wheel = new TimerWheel(this.#now());
+      this.#wheel.resize(this.#capacity);
+    }
+    const deadlineMs = ttlMs === Infinity ? Infinity : this.#now() + ttlMs + this.#staleMs;
+    this.#wheel.schedule(slot, deadlineMs);
+  }
+
+  /** Drops the entries that no read may return any more. */
+  #expire(all: boolean): void {
+    const wheel = this.#wheel;
+    if (wheel === undefined) return;
+    const nowMs = this.#now();
+    if (all || wheel.isDue(nowMs)) wheel.advance(nowMs, (slot) => this.#drop(slot, "expired"));
+  }
+
+  #drop(slot: number, reason: EvictionReason): void {
+    const key = this.#keys[slot] as K;
+    const value = this.#values[slot] as V;
+    if (reason === "capacity") this.#evictions++;
+    else if (reason === "expired") this.#expirations++;
+    this.#policy.remove(slot);
+    this.#wheel?.cancel(slot);
+    this.#index.delete(key);
+    this.#keys[slot] = undefined;
+    this.#values[slot] = undefined;
+    if (this.#sizes !== undefined) {
+      this.#sizeBytes -= this.#sizes[slot]!;
+      this.#sizes[slot] = 0;
+    }
+    this.#free.push(slot);
+    this.#events?.push([key, value, reason]);
+  }
+
+  /** Tells the listener what left, once the cache is whole again: it may call back into it. */
+  #notify(): void {
+    const events = this.#events;
+    if (events === undefined) return;
+    for (let event = events.shift(); event !== undefined; event = events.shift()) {
+      this.#options.onEvict!(...event);
+    }
+  }
+
+  /** Tells the listener of a loaded value that is not kept, once those who waited for it have it. */
+  async #giveUp(key: K, value: V, reason: EvictionReason): Promise<void> {
+    const { onEvict } = this.#options;
+    if (onEvict === undefined) return;
+    for (let step = 0; step < HAND_OVER_STEPS; step++) await undefined;
+    onEvict(key, value, reason);
+  }
+
+  #newSlot(): number {
+    const slot = this.#keys.length;
+    if (slot >= this.#capacity) this.#grow(Math.min(this.#capacity * 2, this.#maxEntries + 1));
+    return slot;
+  }
+
+  #grow(capacity: number): void {
+    this.#capacity = capacity;
+    this.#policy.resize(capacity);
+    this.#wheel?.resize(capacity);
+    if (this.#sizes !== undefined) {
+      const sizes = new Float64Array(capacity);
+      sizes.set(this.#sizes);
+      this.#sizes = sizes;
+    }
+  }
+
+  #loadMissing(key: K, loader: Loader<K, V>, options: LoadOptions): Promise<V> {
+    this.#misses++;
+    this.#policy.miss?.(key);
+    return this.#flights.run(key, this.#loadOf(key, loader, options), options.signal);
+  }
+
+  /** Returns `current`, and loads in the background; a failure leaves the entry as it is and is counted. */
+  #refresh(key: K, current: V, loader: Loader<K, V>, options: LoadOptions): V | Promise<V> {
+    // On workerd, only joining a load reveals that it has ended with its request.
+    if (this.#flights.isJoinable(key) && !isWorkerd()) return current;
+
+    const mustWait = isWorkerd() && options.waitUntil === undefined;
+    const load = this.#loadOf(key, loader, options);
+    const started = isWorkerd()
+      ? this.#flights.run(key, load, mustWait ? options.signal : undefined)
+      : this.#flights.runInBackground(key, load, this.#reloadPatienceMs());
+    const loading = started.catch(() => {});
+    options.waitUntil?.(loading);
+    return mustWait ? loading.then(() => current) : current;
+  }
+
+  /** A reload counts as stalled once it has outlasted the time for reloads, unless loads are known to be that slow. */
+  #reloadPatienceMs(): number {
+    const { refreshAheadMs = 0, staleWhileRevalidateMs = 0 } = this.#options;
+    const windowMs = Math.min(refreshAheadMs + staleWhileRevalidateMs, PATIENCE_MS);
+    return Math.max(windowMs, 2 * this.#longestLoadMs);
+  }
+
+  #loadOf(key: K, loader: Loader<K, V>, options: LoadOptions): (flight: Flight) => Promise<V> {
+    return async (flight) => {
+      const startMs = this.#now();
+      try {
+        const slot = this.#index.get(key);
+        const previous = slot === undefined ? undefined : this.#values[slot];
+        const value = await loader(key, flight.signal, previous);
+        if (!flight.forgotten) {
+          this.#longestLoadMs = Math.max(this.#longestLoadMs, this.#now() - startMs);
+        }
+        const isStored = !flight.forgotten && this.#store(key, value, options);
+        this.#notify();
+        if (!isStored) this.#giveUp(key, value, flight.forgotten ? "deleted" : "capacity");
+        return value;
+      } catch (error) {
+        this.#loadErrors++;
+        throw error;
+      } finally {
+        this.#loads++;
+        this.#loadTimeMs += this.#now() - startMs;
+      }
+    };
+  }
+}
+
+/** A clock that skips workerd's jump from 0 to the present, which would expire every entry. */
+function sinceFirstUse(): () => number {
+  let originMs = 0;
+  return () => {
+    const nowMs = callerClock.monotonic();
+    originMs ||= nowMs;
+    return nowMs - originMs;
+  };
+}
+
+function sweepEvery(
+  cache: WeakRef<{ sweep(): number }>,
+  intervalMs: number,
+): Timer {
+  if (!(intervalMs >= 1 && intervalMs < 2 ** 31)) {
+    throw new RangeError(`sweepIntervalMs must be a number from 1 to 2^31 - 1: ${intervalMs}`);
+  }
+  const timer = callerClock.every(intervalMs, () => {
+    if (cache.deref()?.sweep() === undefined) timer.cancel();
+  });
+  return timer.unref();
+}

@@ -1,0 +1,254 @@
+// @ts-nocheck: tests need no type annotations
+/**
+ * `run` beside the developer's own servers. A decoy counts as changed once anything connects to it.
+ * `GROUNDWORK_LIFE_SOURCE` names the source of a release to test instead.
+ */
+import "../../_internal/testing/whole_file_if_allowed.ts";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { setting } from "../../_internal/testing/settings.ts";
+import { Installations } from "../parallel/_test_runners.ts";
+import { testInNamespaces } from "../installed/_test_namespaces.ts";
+import { commandLine } from "../stack/_test_cli.ts";
+import { folderWith } from "../testing/_test_folder.ts";
+import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy_projects.ts";
+
+const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
+const RELEASES = ["GROUNDWORK_V0_3_0", "GROUNDWORK_V0_4_0"].map(setting).filter(Boolean);
+const SHORT_COUNT = 6;
+const MODULES = "DECOYS_MODULES";
+const SEED = "DECOYS_SEED";
+const OUTPUT_FILE = "DECOYS_OUTPUT_FILE";
+const REFUSAL = /^.*Cannot run the tests: they could reach/m;
+
+const installations = new Installations();
+globalThis.addEventListener("unload", () => installations[Symbol.dispose]());
+
+async function installTurbo() {
+  return { [MODULES]: await installations.modulesFor({ turbo: 2 }) };
+}
+
+/** Returns the output, the ports that were visited, and those that the run named at its start. */
+async function runBesideDecoys(project, release = setting("GROUNDWORK_LIFE_SOURCE")) {
+  const { files, options = [], command = ["npm", "test"], decoys } = project;
+  await using resources = new AsyncDisposableStack();
+  const folder = resources.use(folderWith(files));
+  const visits = new Set();
+  for (const port of decoys) {
+    const decoy = createServer((socket) => {
+      visits.add(port);
+      socket.destroy();
+    });
+    await once(decoy.listen(port, "127.0.0.1"), "listening");
+    resources.defer(() => once(decoy.close(), "close"));
+  }
+
+  const words = ["run", ...options, "--", ...command];
+  const args = release === undefined ? commandLine(words, ENTRY) : [
+    ...["run", "-A", "--no-check", `--import-map=${release}/.ci/std_npm.json`],
+    ...[`${release}/cloud/groundwork.ts`, ...words],
+  ];
+  const env = {
+    PATH: `${Deno.env.get(MODULES)}/.bin:${Deno.env.get("PATH")}`,
+    NO_COLOR: "1",
+    TURBO_TELEMETRY_DISABLED: "1",
+    TURBO_NO_UPDATE_NOTIFIER: "1",
+    npm_config_update_notifier: "false",
+  };
+  const { stdout } = await new Deno.Command("sh", {
+    args: ["-c", 'exec "$@" 2>&1', "sh", Deno.execPath(), ...args],
+    cwd: folder.path,
+    env,
+  }).output();
+
+  const output = new TextDecoder().decode(stdout);
+  const [start] = output.split(/^(?:api:test: )?(?:> |postgres \w|redis \w)/m);
+  const named = decoys.filter((port) => start.includes(`Port ${port} belongs to`));
+  return { output, visits: [...visits], named };
+}
+
+const TWO_SOURCES = {
+  ...jobOf({ postgres: 5_432 }),
+  "compose.yaml": composeOf({ postgres: 5_433, redis: 6_379 }),
+};
+const asking = (words) => workspaceOf({ test: `node client.mjs ${words}` });
+
+/** Each has a project, and the pattern of its output unless our server answers. */
+const CASES = {
+  "a client in a pretest script stops the run": [{
+    files: {
+      ...jobOf({ redis: 6_379 }),
+      ...workspaceOf({ pretest: "redis-cli flushall", test: "node --test" }),
+    },
+    options: ["--parallel"],
+    decoys: [6_379],
+  }, REFUSAL],
+  "a port of the source that was not chosen leads to ours": [{
+    files: {
+      ...TWO_SOURCES,
+      ...asking("postgres DB_PORT"),
+      ".env": "DB_HOST=localhost\nDB_PORT=5433",
+    },
+    decoys: [5_433],
+  }],
+  "tests that are set up for the developer's servers reach none of them": [{
+    files: {
+      ...TWO_SOURCES,
+      ...asking("redis REDIS_URL"),
+      ".env": `REDIS_URL=${urlOf("redis", 6_379)}`,
+    },
+    decoys: [5_432, 6_379],
+  }, /Cannot connect to port 6379: .* --allow-port 6379/],
+  "psql with an address before the tests stops the run": [{
+    files: {
+      ...jobOf({ postgres: 5_432 }),
+      ...workspaceOf({ test: `psql ${urlOf("postgres", 5_432)} -f schema.sql && node --test` }),
+      "schema.sql": "",
+    },
+    decoys: [5_432],
+  }, REFUSAL],
+  "Bun in a shell script stops the run": [{
+    files: {
+      ...jobOf({ redis: 6_379 }),
+      ...workspaceOf({ test: "sh test.sh" }),
+      "test.sh": "bun client.mjs redis 6379",
+    },
+    decoys: [6_379],
+  }, REFUSAL],
+  "the tests' code may have the port of the source that was not chosen": [{
+    files: { ...TWO_SOURCES, ...workspaceOf({}) },
+    command: ["node", "client.mjs", "postgres", "5433"],
+    decoys: [5_433],
+  }],
+  "a named service has the port of the Compose file": [{
+    files: { ...TWO_SOURCES, ...workspaceOf({}) },
+    options: ["postgres", "redis"],
+    command: ["node", "client.mjs", "postgres", "5433"],
+    decoys: [5_433],
+  }],
+  "the server of a skipped profile is named": [{
+    files: {
+      "compose.yaml": composeOf({ redis: 6_379, postgres: 5_433 }, {
+        postgres: { profiles: ["a"] },
+      }),
+    },
+    command: ["true"],
+    decoys: [5_433],
+  }, /Port 5433 belongs to another program/],
+  "a job's service with any free port has its usual one": [{
+    files: { ...jobOf({ postgres: 0 }), ...workspaceOf({}) },
+    command: ["node", "client.mjs", "postgres", "5432"],
+    decoys: [5_432],
+  }],
+  "psql in a task of Turborepo stops the run": [{
+    files: workspaceOf({}, { test: "psql -w -h localhost -c ''" }),
+    options: ["postgres"],
+    command: ["turbo", "run", "test"],
+    decoys: [5_432],
+  }, /pass PGPORT on to it/],
+  "a service without a published port has its usual one": [{
+    files: { "compose.yaml": composeOf({ postgres: null }), ...asking("postgres 5432") },
+    decoys: [5_432],
+  }],
+  "a task of Turborepo gets our variables": [{
+    files: {
+      ...workspaceOf({}, { test: "node client.mjs postgres DATABASE_URL; echo user=$PGUSER" }),
+      "api/.env": `DATABASE_URL=${urlOf("postgres", 5_433)}`,
+    },
+    options: ["postgres"],
+    command: ["turbo", "run", "test"],
+    decoys: [5_433],
+  }, /answered\n.*user=postgres/],
+  "an env file may name the taken port": [{
+    files: {
+      ...workspaceOf({}),
+      "compose.yaml": composeOf({ postgres: 5_432 }),
+      ".env": `DATABASE_URL=${urlOf("postgres", 5_432)}`,
+    },
+    command: ["node", "--env-file=.env", "client.mjs", "postgres", "DATABASE_URL"],
+    decoys: [5_432],
+  }],
+  "a port that could mean several servers is refused by name": [{
+    files: {
+      ...asking("redis 6379"),
+      "compose.yaml": "services: { cache: { image: redis }, queue: { image: redis } }",
+    },
+    decoys: [6_379],
+  }, /Cannot connect to port 6379: it could mean cache or queue/],
+};
+
+/** A child process asks at Redis's port before, while and after the test listens there. */
+const OWN_SERVER = `import { exec } from "node:child_process";
+  import { once } from "node:events";
+  import { createServer } from "node:net";
+  import { promisify } from "node:util";
+  const ask = async () => (await promisify(exec)("node client.mjs redis 6379")).stdout.trim();
+  const before = await ask();
+  const server = createServer((socket) => socket.resume().end()).listen(6379);
+  await once(server, "listening");
+  const during = await ask();
+  await once(server.close(), "close");
+  console.log(before, during, await ask());`;
+
+for (const options of [["redis"], ["redis", "--parallel=1"]]) {
+  CASES[`a free port leads to ours unless the tests listen on it: ${options.join(" ")}`] = [{
+    files: { ...workspaceOf({}), "own.test.mjs": OWN_SERVER },
+    options,
+    command: ["node", "--test", "own.test.mjs"],
+    decoys: [],
+  }, /answered redis 6379 hung up redis 6379 answered/];
+}
+
+testInNamespaces("Known ports keep tests from the developer's servers", async (t) => {
+  for (const [name, [project, expected = /answered/]] of Object.entries(CASES)) {
+    await t.step(name, async () => {
+      const { output, visits } = await runBesideDecoys(project);
+      assertEquals(visits, [], output);
+      assertMatch(output, expected);
+    });
+  }
+}, installTurbo);
+
+/** Checks the project of one seed, inside the namespaces. */
+async function checkDrawnProject() {
+  const project = drawProject(Number(Deno.env.get(SEED)));
+  const { output, visits, named } = await runBesideDecoys(project);
+  Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), output);
+
+  const shown = JSON.stringify(project, (key, value) => /mjs$/.test(key) ? undefined : value);
+  const story = `${shown}\n${output}`;
+  assertNotMatch(output, /: (?:command )?not found/);
+  assertEquals(visits.filter((port) => !named.includes(port)), [], `Unnamed: ${story}`);
+
+  for (const port of project.hasOtherStep ? [] : visits) {
+    assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
+  }
+
+  // The releases run from source, which is too slow for the short form.
+  for (const release of visits.length > 0 && !IS_SHORT_FORM ? RELEASES : []) {
+    const before = await runBesideDecoys(project, release);
+    const spared = visits.filter((port) => !before.visits.includes(port));
+    assertEquals(spared, [], `Spared by ${release}: ${story}\n${before.output}`);
+  }
+}
+
+testInNamespaces(
+  "A drawn project changes only decoys that were named and never spared (seeded)",
+  checkDrawnProject,
+  installTurbo,
+  async (enter) => {
+    using folder = folderWith({});
+    const path = `${folder.path}/output`;
+    const outputs = [];
+    for (const seed of drawSeeds(SHORT_COUNT)) {
+      await enter({ [SEED]: `${seed}`, [OUTPUT_FILE]: path });
+      outputs.push(Deno.readTextFileSync(path));
+    }
+
+    for (const outcome of IS_SHORT_FORM ? [REFUSAL, /reach our .* answered/s] : []) {
+      assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
+    }
+  },
+);

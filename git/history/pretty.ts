@@ -1,0 +1,904 @@
+/**
+ * How commits are shown: `oneline` to `raw`, and format strings.
+ *
+ * @module
+ */
+import {
+  type ByteString,
+  decodeText,
+  encodeText,
+  joinLines,
+  splitLines,
+  trimSpaceEnd,
+} from "../_bytes.ts";
+import { COLOR_RESET, colorSequence } from "../color.ts";
+import { currentTime, type DateStyle, formatDate } from "../text/date.ts";
+import type { Mailmap } from "../mailmap.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
+import { splitTrailers } from "../text/trailers.ts";
+
+/** The inputs of a format other than the commit. */
+export interface PrettyContext {
+  /** Expands `%G` followed by a letter. */
+  signature?: (letter: string) => ByteString;
+  /** `oneline`, `short`, `medium`, `full`, `fuller`, `reference`, `email`, `raw`, or `format`. */
+  style: string;
+  /** The format string, for `format`. */
+  format?: ByteString | undefined;
+  /** Shortens an id. */
+  abbrev: (id: ObjectId) => string;
+  /** How dates look. */
+  date?: DateStyle | undefined;
+  /** Ref names of a commit, as ` (HEAD -> main, tag: v1)`, or "". */
+  decorate?:
+    | ((id: ObjectId, style: "wrapped" | "bare", color: boolean) => ByteString)
+    | undefined;
+  /** The name of a commit by the nearest tag, for `%(describe)`. */
+  describe?: ((id: ObjectId, args: ByteString[]) => ByteString | undefined) | undefined;
+  /** The ref a commit was found through, for `%S`. */
+  source?: ByteString | undefined;
+  /** Columns of the terminal. Default 80. */
+  columns?: number;
+  /** Columns that a drawing of the history takes in front of the text. */
+  graphWidth?: number;
+  /** Parents to show. */
+  parents?: readonly ObjectId[];
+  /** Now, in seconds. */
+  now?: number;
+  /** Reflog selector and message. */
+  reflog?:
+    | { selector: ByteString; short: ByteString; who: ByteString; message: ByteString }
+    | undefined;
+  /** `%m`: which side a commit is on. */
+  mark?: string;
+  /** Expand tabs in messages. */
+  expandTabs?: number;
+  /** Text of notes, if any. */
+  notes?: ByteString | undefined;
+  /** Colours: for `%C(auto)` and `%Cred`. */
+  color?: boolean;
+  /** Colours of ref names and ids for `%C(auto)`. */
+  autoColor?: (kind: "commit" | "reset") => string;
+  /** Proper names and addresses, for everything but raw headers. */
+  mailmap?: Mailmap | undefined;
+  /** The same, for placeholders that always use it (`%aN` and the like). */
+  readMailmap?: (() => Mailmap) | undefined;
+  /** The mail settings, for `email` and `mboxrd`. */
+  mail?: MailOptions | undefined;
+  /** The encoding of the commit's text, which the headers of a mail name. Default UTF-8. */
+  encoding?: ByteString | undefined;
+}
+
+/** The mail settings of a {@linkcode PrettyContext}. */
+export interface MailOptions {
+  /** In front of the subject, as `[PATCH 1/3] `. */
+  subjectPrefix?: ByteString;
+  /** Header lines after the subject. */
+  moreHeaders?: ByteString;
+  /** The headers give the character set already. */
+  plain?: boolean;
+  /** Keep the subject's line breaks. */
+  keepSubject?: boolean;
+  /** The sender, when it is not the author. */
+  from?: Signature | undefined;
+}
+
+/** The subject: the first paragraph on one line. */
+export function subjectOf(message: ByteString): ByteString {
+  const lines: string[] = [];
+  for (const line of fromFirstText(message).split("\n")) {
+    const text = trimSpaceEnd(line);
+    if (text === "") break;
+    lines.push(text);
+  }
+  return lines.join(" ");
+}
+
+/** Returns the first line of a message, by which a pick or revert names its commit. */
+export function firstLineOf(message: ByteString): ByteString {
+  return fromFirstText(message).split("\n", 1)[0]!;
+}
+
+/** Returns the part of a message that follows the subject. */
+export function bodyOf(message: ByteString): ByteString {
+  const text = fromFirstText(message);
+  const lines = text.split("\n");
+  let i = 0;
+  while (i < lines.length && trimSpaceEnd(lines[i]!) !== "") i++;
+  while (i < lines.length && trimSpaceEnd(lines[i]!) === "") i++;
+  return lines.slice(i).join("\n");
+}
+
+function fromFirstText(message: ByteString): ByteString {
+  return message.replace(/^([\t\r ]*\n)+/, "");
+}
+
+function person(line: ByteString, mailmap: Mailmap | undefined): Signature {
+  const who = parseSignature(line);
+  return mailmap === undefined || mailmap.empty
+    ? who
+    : { ...who, ...mailmap.lookup(who.name, who.email) };
+}
+
+function expandTabs(line: ByteString, width: number): ByteString {
+  if (width === 0 || !line.includes("\t")) return line;
+  let out = "", column = 0;
+  for (const c of decodeText(line)) {
+    if (c === "\t") {
+      const n = width - (column % width);
+      out += " ".repeat(n);
+      column += n;
+    } else {
+      out += c;
+      column += displayWidth(c);
+    }
+  }
+  return encodeText(out);
+}
+
+/** Columns a text takes on a terminal. */
+export function displayWidth(text: string): number {
+  let width = 0;
+  for (const c of text) {
+    const point = c.codePointAt(0)!;
+    if (point < 32 || (point >= 0x7f && point < 0xa0)) continue;
+    if (/\p{M}/u.test(c) || point === 0x200b || point === 0x200d) continue;
+    width += point >= 0x1100 &&
+        (point <= 0x115f || (point >= 0x2e80 && point <= 0xa4cf) ||
+          (point >= 0xac00 && point <= 0xd7a3) ||
+          (point >= 0xf900 && point <= 0xfaff) || (point >= 0xfe30 && point <= 0xfe6f) ||
+          (point >= 0xff00 && point <= 0xff60) ||
+          (point >= 0xffe0 && point <= 0xffe6) || (point >= 0x1f300 && point <= 0x1faff) ||
+          (point >= 0x20000 && point <= 0x3fffd))
+      ? 2
+      : 1;
+  }
+  return width;
+}
+
+function indented(message: ByteString, tabs: number): ByteString {
+  const text = trimSpaceEnd(fromFirstText(message));
+  if (text === "") return "";
+  return text.split("\n").map((line) => {
+    const clean = line.replace(/[\t\r ]+$/, "");
+    return `    ${expandTabs(clean, tabs)}\n`;
+  }).join("");
+}
+
+const REFERENCE = "%C(auto)%h (%s, %ad)";
+
+type Header = readonly [label: string, role: "author" | "committer", part: "name" | "date"];
+
+/** The header lines of each style (git-log, "Pretty formats"). */
+const HEADERS: Readonly<Record<string, readonly Header[]>> = {
+  short: [["Author: ", "author", "name"]],
+  medium: [["Author: ", "author", "name"], ["Date:   ", "author", "date"]],
+  full: [["Author: ", "author", "name"], ["Commit: ", "committer", "name"]],
+  fuller: [
+    ["Author:     ", "author", "name"],
+    ["AuthorDate: ", "author", "date"],
+    ["Commit:     ", "committer", "name"],
+    ["CommitDate: ", "committer", "date"],
+  ],
+};
+
+/** Whether a style is for mails. */
+export function isMailStyle(style: string): boolean {
+  return style === "email" || style === "mboxrd";
+}
+
+/**
+ * The headers and message of a commit as its style shows them, without the line that names the
+ * commit. Ends with a line feed, except for `oneline` and format strings.
+ */
+export function formatMessage(id: ObjectId, commit: Commit, context: PrettyContext): ByteString {
+  switch (context.style) {
+    case "format":
+      return expandFormat(context.format ?? "", id, commit, context);
+    case "reference":
+      return expandFormat(REFERENCE, id, commit, {
+        ...context,
+        date: context.date ?? { type: "short" },
+      });
+    case "oneline":
+      return subjectOf(commit.message);
+    case "email":
+    case "mboxrd":
+      return mailMessage(commit, context);
+    case "raw":
+      return storedHeaders(commit) + quotedMessage(commit.message, context.expandTabs ?? 0);
+    case "short": {
+      const title = fromFirstText(commit.message).split(/\n[\t\r ]*\n/, 1)[0]!;
+      return styledHeaders(commit, context) + quotedMessage(title, context.expandTabs ?? 0);
+    }
+    default:
+      return styledHeaders(commit, context) +
+        quotedMessage(commit.message, context.expandTabs ?? 8);
+  }
+}
+
+function quotedMessage(message: ByteString, tabs: number): ByteString {
+  const lines = indented(message, tabs);
+  return lines === "" ? "" : `\n${lines}`;
+}
+
+function storedHeaders({ tree, parents, author, committer, extra }: Commit): ByteString {
+  const headers = [
+    ["tree", tree],
+    ...parents.map((parent) => ["parent", parent]),
+    ["author", author],
+    ["committer", committer],
+    ...extra,
+  ];
+  return headers.map(([key, value]) => `${key} ${value!.replaceAll("\n", "\n ")}\n`).join("");
+}
+
+function styledHeaders(commit: Commit, context: PrettyContext): ByteString {
+  const parents = context.parents ?? commit.parents;
+  let text = parents.length > 1
+    ? `Merge: ${parents.map((id) => context.abbrev(id)).join(" ")}\n`
+    : "";
+
+  for (const [label, role, part] of HEADERS[context.style] ?? HEADERS.medium!) {
+    const { name, email, time, zone } = person(commit[role], context.mailmap);
+    const value = part === "name"
+      ? `${name} <${email}>`
+      : formatDate(time, zone, context.date ?? { type: "default" }, context.now ?? currentTime());
+    text += `${label}${value}\n`;
+  }
+  return text;
+}
+
+/** Returns a commit as a mail. If another person sends it, the body begins with its author. */
+function mailMessage(commit: Commit, context: PrettyContext): ByteString {
+  const author = person(commit.author, context.mailmap);
+  const { name, email } = context.mail?.from ?? author;
+  const isForwarded = name !== author.name || email !== author.email;
+  const credit = isForwarded ? `From: ${author.name} <${author.email}>\n\n` : "";
+
+  const text = trimSpaceEnd(bodyOf(commit.message));
+  const lines = text === "" ? [] : text.split("\n").map((line) => trimSpaceEnd(line));
+  const body = joinLines(
+    context.style === "mboxrd" ? lines.map((line) => line.replace(/^>*From /, ">$&")) : lines,
+  );
+
+  const { mail = {}, encoding = "UTF-8" } = context;
+  const subject = mail.keepSubject ? firstParagraph(commit.message) : subjectOf(commit.message);
+  const fields = [
+    headerField("From: ", name, PHRASE, encoding, `<${email}>`),
+    `Date: ${formatDate(author.time, author.zone, { type: "rfc" }, author.time)}`,
+    headerField(`Subject: ${mail.subjectPrefix ?? "[PATCH] "}`, subject, UNSTRUCTURED, encoding),
+    ...mail.plain ? [] : charsetFields(credit + commit.message, encoding),
+  ];
+  const headers = `${joinLines(fields)}${mail.moreHeaders ?? ""}\n`;
+  return credit + body === "" ? `${trimSpaceEnd(headers)}\n\n` : headers + credit + body;
+}
+
+/** A kind of text in a header of a mail (RFC 5322, section 3.2.5). */
+interface HeaderSyntax {
+  /** Matches a text that only RFC 2047's encoded words can carry. */
+  readonly foreign: RegExp;
+  /** The bytes that are escaped in those words (RFC 2047, section 5). */
+  readonly unsafe: RegExp;
+  /** Writes any other text. */
+  literal(text: ByteString): ByteString;
+}
+
+const UNSTRUCTURED: HeaderSyntax = {
+  foreign: /[^ -~\t]|=\?/,
+  unsafe: /[^!-~]|[=?_]/g,
+  literal: (text) => text,
+};
+const PHRASE: HeaderSyntax = {
+  foreign: /[^ -~]|=\?/,
+  unsafe: /[^A-Za-z0-9!*+/-]/g,
+  // For printable ASCII, JSON's strings are the quoted strings of mail.
+  literal: (text) => /^[\w !#$%&'*+/=?^`{|}~-]*$/.test(text) ? text : JSON.stringify(text),
+};
+const MAX_HEADER_LINE = 78;
+const MAX_ENCODED_LINE = 76;
+
+/** A word of a mail header in RFC 2047's Q encoding, folded at 76 columns. */
+function encodeHeader(
+  text: ByteString,
+  column: number,
+  unsafe: RegExp,
+  encoding: ByteString,
+): ByteString {
+  const escape = (byte: string) =>
+    `=${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`;
+  const wordOf = (content: string) => `=?${encoding}?q?${content}?=`;
+
+  // A word holds whole characters.
+  const characters = text.match(
+    /^utf-?8$/i.test(encoding) ? /[\xc0-\xff][\x80-\xbf]{0,3}|[^]/g : /[^]/g,
+  );
+  const contents = [""];
+  for (const character of characters ?? []) {
+    const encoded = character.replace(unsafe, escape);
+    const start = contents.length === 1 ? column : " ".length;
+    if (start + wordOf(contents.at(-1) + encoded).length > MAX_ENCODED_LINE) contents.push(encoded);
+    else contents[contents.length - 1] += encoded;
+  }
+  return contents.map(wordOf).join("\n ");
+}
+
+/** A folded header of a mail: its label, a text, and words that are never encoded. */
+function headerField(
+  label: ByteString,
+  text: ByteString,
+  syntax: HeaderSyntax,
+  encoding: ByteString,
+  ...verbatim: ByteString[]
+): ByteString {
+  if (!syntax.foreign.test(text)) {
+    return foldWords(label, [syntax.literal(text), ...verbatim].join(" "), MAX_HEADER_LINE, " ");
+  }
+
+  const encoded = label + encodeHeader(text, label.length, syntax.unsafe, encoding);
+  return encoded.replace(
+    /.*$/,
+    (last) => foldWords(last, ["", ...verbatim].join(" "), MAX_ENCODED_LINE, " "),
+  );
+}
+
+/** Folds words at a column, behind a prefix; further lines start with `indent`. */
+export function foldWords(
+  prefix: ByteString,
+  text: ByteString,
+  columns: number,
+  indent: ByteString,
+): ByteString {
+  const [first, ...words] = text.split(" ");
+  const lines = [prefix + first];
+  for (const word of words) {
+    if (lines.at(-1)!.length + 1 + word.length > columns) lines.push(indent + word);
+    else lines[lines.length - 1] += ` ${word}`;
+  }
+  return lines.join("\n");
+}
+
+function firstParagraph(message: ByteString): ByteString {
+  const lines = `${fromFirstText(message)}\n`.split("\n").map((line) => trimSpaceEnd(line));
+  return lines.slice(0, lines.indexOf("")).join("\n");
+}
+
+/** The headers that a mail needs for its text, which are none for ASCII (RFC 2045). */
+export function charsetFields(text: ByteString, encoding: ByteString): ByteString[] {
+  if (!/[\x80-\xff]/.test(text)) return [];
+  return [
+    "MIME-Version: 1.0",
+    `Content-Type: text/plain; charset=${encoding}`,
+    "Content-Transfer-Encoding: 8bit",
+  ];
+}
+
+/** Largest padding and indentation of a format (columns). */
+const MAX_PADDING = 16 * 1024;
+// deno-lint-ignore no-control-regex
+const ESCAPES = /\x1b\[[\d;]*m/g;
+// deno-lint-ignore no-control-regex
+const TRAILING_BLANKS = /(?: |\x1b\[[\d;]*m)*$/;
+/** A colour, a character of UTF-8, or a stray byte. */
+// deno-lint-ignore no-control-regex
+const GLYPHS = /\x1b\[[\d;]*m|[\xc2-\xf4][\x80-\xbf]+|[^]/g;
+const ELLIPSIS = "..";
+
+/** Columns of a byte string without its colours. */
+function columnsOf(text: ByteString): number {
+  return displayWidth(decodeText(text.replace(ESCAPES, "")));
+}
+
+/** Shortens a text to its first `head` and last `tail` columns around `..`; colours stay. */
+function elide(text: ByteString, head: number, tail: number): ByteString {
+  const tailStart = columnsOf(text) - tail;
+  const parts = { head: "", gap: "", tail: "" };
+  let part: keyof typeof parts = "head";
+  let column = 0;
+
+  for (const glyph of text.match(GLYPHS) ?? []) {
+    // An accent has no width, and shares the fate of its letter.
+    const width = columnsOf(glyph);
+    if (width > 0 && column + width > head) part = column < tailStart ? "gap" : "tail";
+    if (part !== "gap" || glyph.startsWith("\x1b")) parts[part] += glyph;
+    column += width;
+  }
+  return parts.head + ELLIPSIS + parts.gap + parts.tail;
+}
+
+/** The arguments of `%w()`: a width, or 0 for none, and the indentation of lines. */
+interface Wrapping {
+  readonly width: number;
+  readonly first: number;
+  readonly others: number;
+}
+
+/** Fills lines up to a width. A line that begins with a letter or digit continues the one above. */
+function wrapText(text: ByteString, { width, first, others }: Wrapping): ByteString {
+  const lines: ByteString[] = [];
+  const indentation = () => " ".repeat(lines.length === 0 ? first : others);
+  if (width === 0) {
+    for (const line of splitLines(text)) lines.push(indentation() + line);
+    return lines.join("");
+  }
+
+  for (const paragraph of text.replace(/(?<=[^\n])\n(?=[A-Za-z0-9])/g, " ").split("\n")) {
+    const [opening, ...words] = paragraph.match(/[ \t]+[^ \t]*|[^ \t]+/g) ?? [];
+    let line = opening === undefined ? "" : indentation() + opening;
+    let columns = columnsOf(line);
+    for (const word of words) {
+      columns += columnsOf(word.replaceAll("\t", " "));
+      if (columns <= width) {
+        line += word;
+        continue;
+      }
+      lines.push(line);
+      line = indentation() + word.replace(/^[ \t]+/, "");
+      columns = columnsOf(line);
+    }
+    lines.push(line);
+  }
+  return lines.join("\n");
+}
+
+/** The share of the blanks that goes to the left of a text, for each padding directive. */
+const BLANKS_ON_LEFT = { "<": 0, "><": 0.5, ">": 1, ">>": 1 };
+/** The share of the remaining columns that goes before the `..`, for each kind of truncation. */
+const KEPT_ON_LEFT = { trunc: 1, mtrunc: 0.5, ltrunc: 0 };
+
+/** The room that a padding directive gives to a placeholder. */
+interface Cell {
+  readonly alignment: keyof typeof BLANKS_ON_LEFT;
+  /** The cell's width, or with `isPosition` the column where it ends. */
+  readonly columns: number;
+  readonly isPosition: boolean;
+  readonly truncation: keyof typeof KEPT_ON_LEFT | undefined;
+}
+
+/** Pads a text to a width, or cuts it if the cell allows that. */
+function fit(text: ByteString, width: number, { alignment, truncation }: Cell): ByteString {
+  if (truncation !== undefined && columnsOf(text) > width) {
+    const kept = Math.max(0, width - ELLIPSIS.length);
+    const head = Math.floor(kept * KEPT_ON_LEFT[truncation]);
+    text = elide(text, head, kept - head);
+  }
+
+  const blanks = Math.max(0, width - columnsOf(text));
+  const left = Math.floor(blanks * BLANKS_ON_LEFT[alignment]);
+  return " ".repeat(left) + text + " ".repeat(blanks - left);
+}
+
+/** A placeholder or a colour: its name without the `%`, and the `+`, `-` or blank before that. */
+interface Placeholder {
+  readonly kind: "field" | "color";
+  readonly name: ByteString;
+  readonly modifier: string;
+}
+
+/** A part of a parsed format. */
+type Piece =
+  | Placeholder
+  | { readonly kind: "text"; readonly text: ByteString }
+  | { readonly kind: "wrap"; readonly wrapping: Wrapping }
+  | { readonly kind: "cell"; readonly cell: Cell; colors: Placeholder[]; field: Placeholder };
+
+/** The syntax of a format (git-log, "Pretty formats"). The last choice takes all other text. */
+const TOKENS = new RegExp(
+  [
+    /%w\((?<wrap> *\d*(?:, *\d*){0,2})\)/,
+    /%(?<align><|>[<>]?)(?<bar>\|)?\( *(?<columns>-?\d+)(?:,(?<truncation>[lm]?trunc))?\)/,
+    /%(?<colorModifier>[-+ ]?)(?<color>C(?:red|green|blue|reset|\([^)]*\)))/,
+    /%(?<modifier>[-+ ]?)(?<field>\((?:trailers|describe)(?::[^)]*)?\)|x[\da-fA-F]{2}|[acgG][A-Za-z?]|[A-Za-z])/,
+    /%%|%?[^%]*/,
+  ].map(({ source }) => source).join("|"),
+  "g",
+);
+
+type TokenParts = Partial<Record<string, string>>;
+
+function wrappingOf({ wrap }: TokenParts): Wrapping | undefined {
+  if (wrap === undefined) return undefined;
+  const [width = 0, first = 0, others = 0] = wrap.split(",").map(Number);
+  return Math.max(width, first, others) > MAX_PADDING ? undefined : { width, first, others };
+}
+
+function cellOf(parts: TokenParts, terminalColumns: number): Cell | undefined {
+  if (parts.align === undefined) return undefined;
+  const isPosition = parts.bar !== undefined;
+  const given = Number(parts.columns);
+  const columns = isPosition && given < 0 ? terminalColumns + given : given;
+  if (columns <= 0 || columns > MAX_PADDING) return undefined;
+
+  const alignment = parts.align as Cell["alignment"];
+  return { alignment, columns, isPosition, truncation: parts.truncation as Cell["truncation"] };
+}
+
+/** Splits a format into pieces. Directives that are unknown or out of range become text. */
+function parseFormat(format: ByteString, terminalColumns: number): Piece[] {
+  const pieces: Piece[] = [];
+  let waiting: { cell: Cell; from: number } | undefined;
+
+  for (const token of format.matchAll(TOKENS)) {
+    const parts: TokenParts = token.groups!;
+    const wrapping = wrappingOf(parts);
+    const cell = cellOf(parts, terminalColumns);
+
+    if (cell !== undefined) waiting = { cell, from: pieces.length };
+    else if (wrapping !== undefined) pieces.push({ kind: "wrap", wrapping });
+    else if (parts.color !== undefined) {
+      pieces.push({ kind: "color", name: parts.color, modifier: parts.colorModifier! });
+    } else if (parts.field === undefined) {
+      pieces.push({ kind: "text", text: token[0] === "%%" ? "%" : token[0] });
+    } else {
+      const field: Placeholder = { kind: "field", name: parts.field, modifier: parts.modifier! };
+      if (waiting === undefined) pieces.push(field);
+      else {
+        // The colours right before the field go into its cell, so that they spare the blanks.
+        const firstColor = pieces.findLastIndex(({ kind }) => kind !== "color") + 1;
+        const colors = pieces.splice(Math.max(firstColor, waiting.from)) as Placeholder[];
+        pieces.push({ kind: "cell", cell: waiting.cell, colors, field });
+      }
+      waiting = undefined;
+    }
+  }
+  return pieces;
+}
+
+/** A log expands one format for all its commits, so the last one is kept. */
+let lastParsed: { format: ByteString; columns: number; pieces: Piece[] } | undefined;
+
+/** Expands a format string. Throws `GitError` ("invalid") for a colour that is none. */
+export function expandFormat(
+  format: ByteString,
+  id: ObjectId,
+  commit: Commit,
+  context: PrettyContext,
+): ByteString {
+  const columns = context.columns ?? 80;
+  if (lastParsed?.format !== format || lastParsed.columns !== columns) {
+    lastParsed = { format, columns, pieces: parseFormat(format, columns) };
+  }
+
+  const values = new PlaceholderValues(id, commit, context);
+  const page = new Page(context.graphWidth ?? 0);
+  const valueOf = ({ kind, name, modifier }: Placeholder): ByteString =>
+    kind === "color"
+      ? values.color(name, page.isEmpty)
+      : values.field(name) ?? `%${modifier}${name}`;
+
+  for (const piece of lastParsed.pieces) {
+    if (piece.kind === "text") page.add(piece.text);
+    else if (piece.kind === "wrap") page.wrapFromHere(piece.wrapping);
+    else if (piece.kind === "cell") {
+      const text = [...piece.colors, piece.field].map(valueOf).join("");
+      page.add(page.fitted(text, piece.cell), piece.field.modifier);
+    } else page.add(valueOf(piece), piece.modifier);
+  }
+  return page.finish();
+}
+
+/** The text of one expansion, and its layout. */
+class Page {
+  /** Columns to the left of every line. */
+  readonly #margin: number;
+  #text: ByteString = "";
+  /** The wrapping that is in force, and the offset in the text where it began. */
+  #section: { wrapping: Wrapping; start: number } | undefined;
+
+  constructor(margin: number) {
+    this.#margin = margin;
+  }
+
+  get isEmpty(): boolean {
+    return this.#text === "";
+  }
+
+  add(text: ByteString, modifier = ""): void {
+    if (text !== "") {
+      const lead = modifier === "+" ? "\n" : modifier === " " ? " " : "";
+      this.#text += lead + text;
+    } else if (modifier === "-") this.#trimTo(this.#text.replace(/\n+$/, ""));
+  }
+
+  /** Lays a text out in a cell that begins here. A `%>>` cell grows into the blanks before it. */
+  fitted(text: ByteString, cell: Cell): ByteString {
+    const width = cell.isPosition ? cell.columns - this.#column() : cell.columns;
+    const gained = cell.alignment === ">>" ? this.#removeBlanks(columnsOf(text) - width) : 0;
+    return fit(text, width + gained, cell);
+  }
+
+  wrapFromHere(wrapping: Wrapping): void {
+    this.#text = this.finish();
+    this.#section = { wrapping, start: this.#text.length };
+  }
+
+  finish(): ByteString {
+    if (this.#section === undefined) return this.#text;
+    const { wrapping, start } = this.#section;
+    return this.#text.slice(0, start) + wrapText(this.#text.slice(start), wrapping);
+  }
+
+  #column(): number {
+    return this.#margin + columnsOf(this.#text.slice(this.#text.lastIndexOf("\n") + 1));
+  }
+
+  /** Removes up to `wanted` blanks from the end, but no colours. Returns how many it removed. */
+  #removeBlanks(wanted: number): number {
+    const start = this.#text.search(TRAILING_BLANKS);
+    const betweenBlanks = this.#text.slice(start).split(" ");
+    const count = Math.max(0, Math.min(wanted, betweenBlanks.length - 1));
+    const closedUp = betweenBlanks.splice(-count - 1).join("");
+    this.#trimTo(this.#text.slice(0, start) + [...betweenBlanks, closedUp].join(" "));
+    return count;
+  }
+
+  #trimTo(text: ByteString): void {
+    this.#text = text;
+    if (this.#section !== undefined) {
+      this.#section.start = Math.min(this.#section.start, text.length);
+    }
+  }
+}
+
+/** The values of placeholders for one commit. Ask in the format's order, since colours last. */
+class PlaceholderValues {
+  readonly #id: ObjectId;
+  readonly #commit: Commit;
+  readonly #context: PrettyContext;
+  /** `%C(auto)` is in force. */
+  #auto = false;
+
+  constructor(id: ObjectId, commit: Commit, context: PrettyContext) {
+    this.#id = id;
+    this.#commit = commit;
+    this.#context = context;
+  }
+
+  /** Returns the escape sequence of `Cred` or `C(…)`. At the start there is no colour to end. */
+  color(name: ByteString, isAtStart: boolean): ByteString {
+    const description = name.replace(/^C\(?|\)$/g, "");
+    const isOn = this.#context.color ?? false;
+    this.#auto = isOn && description === "auto";
+
+    if (!isOn && !description.startsWith("always,")) return "";
+    if (this.#auto) return isAtStart ? "" : COLOR_RESET;
+    return colorSequence(description.replace(/^(auto|always),/, ""));
+  }
+
+  /** Returns the text of a placeholder, or `undefined` if it is unknown. */
+  field(name: ByteString): ByteString | undefined {
+    const [id, commit, context] = [this.#id, this.#commit, this.#context];
+    const parents = context.parents ?? commit.parents;
+    const detail = name.slice(1);
+
+    switch (name[0]) {
+      case "n":
+        return "\n";
+      case "x":
+        return detail === "" ? undefined : String.fromCharCode(parseInt(detail, 16));
+      case "H":
+        return this.#paintedId(id);
+      case "h":
+        return this.#paintedId(context.abbrev(id));
+      case "T":
+        return commit.tree;
+      case "t":
+        return context.abbrev(commit.tree);
+      case "P":
+        return parents.join(" ");
+      case "p":
+        return parents.map((parent) => context.abbrev(parent)).join(" ");
+      case "m":
+        return context.mark ?? ">";
+      case "s":
+        return subjectOf(commit.message);
+      case "f":
+        return sanitizedSubject(commit.message);
+      case "b":
+        return bodyOf(commit.message);
+      case "B":
+        return commit.message;
+      case "e":
+        return commit.extra.find(([key]) => key === "encoding")?.[1] ?? "";
+      case "d":
+        return context.decorate?.(id, "wrapped", this.#auto) ?? "";
+      case "D":
+        return context.decorate?.(id, "bare", this.#auto) ?? "";
+      case "N":
+        return context.notes;
+      case "S":
+        return context.source;
+      case "a":
+        return this.#person(commit.author, detail);
+      case "c":
+        return this.#person(commit.committer, detail);
+      case "g":
+        return this.#reflog(detail);
+      case "G":
+        return /[?GSKFPT]/.test(detail) ? context.signature?.(detail) ?? "" : undefined;
+      case "(":
+        return this.#withOptions(detail.slice(0, -1));
+      default:
+        return undefined;
+    }
+  }
+
+  #paintedId(id: string): ByteString {
+    const { autoColor } = this.#context;
+    if (!this.#auto || autoColor === undefined) return id;
+    return autoColor("commit") + id + autoColor("reset");
+  }
+
+  #reflog(letter: string): ByteString | undefined {
+    const { reflog } = this.#context;
+    if (letter === "D") return reflog?.selector ?? "";
+    if (letter === "d") return reflog?.short ?? "";
+    if (letter === "s") return reflog?.message ?? "";
+    if (!/[nNeE]/.test(letter)) return undefined;
+    return reflog === undefined ? "" : this.#person(reflog.who, letter);
+  }
+
+  /** Expands `trailers:OPTIONS` or `describe:OPTIONS`. */
+  #withOptions(text: ByteString): ByteString | undefined {
+    const options = text.replace(/^\w+:?/, "");
+    if (text.startsWith("trailers")) return formatTrailers(this.#commit.message, options);
+
+    const args = describeArguments(options);
+    return args && this.#context.describe?.(this.#id, args);
+  }
+
+  #person(line: ByteString, c: string): ByteString | undefined {
+    const context = this.#context;
+    const now = context.now ?? currentTime();
+    let one = parseSignature(line);
+    if ("NEL".includes(c)) {
+      const map = context.readMailmap?.();
+      if (map !== undefined) one = { ...one, ...map.lookup(one.name, one.email) };
+    }
+    const date = (mode: DateStyle): ByteString => formatDate(one.time, one.zone, mode, now);
+    switch (c) {
+      case "n":
+      case "N":
+        return one.name;
+      case "e":
+      case "E":
+        return one.email;
+      case "l":
+      case "L":
+        return one.email.split("@")[0]!;
+      case "d":
+        return date(context.date ?? { type: "default" });
+      case "D":
+        return date({ type: "rfc" });
+      case "r":
+        return date({ type: "relative" });
+      case "t":
+        return String(one.time);
+      case "i":
+        return date({ type: "iso" });
+      case "I":
+        return date({ type: "iso-strict" });
+      case "s":
+        return date({ type: "short" });
+      case "h":
+        return date({ type: "human" });
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** The subject's first line as part of a file name. */
+export function sanitizedSubject(message: ByteString): ByteString {
+  return fromFirstText(message).split("\n", 1)[0]!.replace(/[^A-Za-z0-9._]+/g, "-")
+    .replace(/\.+/g, ".").replace(/^-+|[-.]+$/g, "");
+}
+
+/** The options of `%(describe:…)` as arguments; `undefined` when one is not known. */
+function describeArguments(text: ByteString): ByteString[] | undefined {
+  const out: ByteString[] = [];
+  for (const option of text === "" ? [] : text.split(",")) {
+    const equals = option.indexOf("=");
+    const name = equals < 0 ? option : option.slice(0, equals);
+    const value = equals < 0 ? undefined : option.slice(equals + 1);
+    if (name === "tags") {
+      if (value === undefined || /^(true|yes|on|1)$/i.test(value)) out.push("--tags");
+      else if (!/^(false|no|off|0|)$/i.test(value)) return undefined;
+    } else if (name === "abbrev" && value !== undefined && /^\d+$/.test(value)) {
+      out.push(`--abbrev=${value}`);
+    } else if ((name === "match" || name === "exclude") && value !== undefined && value !== "") {
+      out.push(`--${name}=${value}`);
+    } else return undefined;
+  }
+  return out;
+}
+
+/** A line of the block of trailers; lines that are none have the key "". */
+interface TrailerLine {
+  key: ByteString;
+  value: ByteString;
+  text: ByteString;
+}
+
+/** The lines of the last paragraph, when it is a block of trailers. */
+function trailerBlock(message: ByteString): TrailerLine[] {
+  return splitTrailers(message).trailers.map(({ token, ...rest }) => ({ key: token, ...rest }));
+}
+
+/** How `%(trailers:…)` shows trailers. */
+interface TrailerFormat {
+  keys: string[];
+  only: boolean | undefined;
+  valueOnly: boolean;
+  keyOnly: boolean;
+  unfold: boolean;
+  separator: ByteString | undefined;
+  between: ByteString | undefined;
+}
+
+const TRAILER_OPTION =
+  /^(?<name>key(?==)|key_value_separator|keyonly|only|separator|unfold|valueonly)(?:=(?<value>.*))?$/s;
+
+/** Expands `%n`, `%%` and `%xNN`. */
+function expandLiterals(text: ByteString): ByteString {
+  return text.replace(
+    /%(?:x[0-9a-fA-F]{2}|n|%)/g,
+    (code) => ({ "%n": "\n", "%%": "%" })[code] ?? String.fromCharCode(parseInt(code.slice(2), 16)),
+  );
+}
+
+/**
+ * Reads the options of `%(trailers:…)`; returns what is wrong with them as text: an option that is
+ * not known, or a missing value.
+ */
+export function parseTrailerFormat(text: ByteString): TrailerFormat | string {
+  const words = text === "" ? [] : text.split(",");
+  const wrong = words.find((word) => !TRAILER_OPTION.test(word));
+  if (wrong === "key") return "The option 'key' of %(trailers) needs a value";
+  if (wrong !== undefined) return `%(trailers) has no option '${wrong}'`;
+
+  const options = words.map((word) => TRAILER_OPTION.exec(word)!.groups!);
+  const last = new Map(options.map(({ name, value }) => [name, value]));
+  const isOn = (name: string) =>
+    last.has(name) && /^(true|yes|on|1)$/i.test(last.get(name) ?? "on");
+  const literal = (name: string) =>
+    last.has(name) ? expandLiterals(last.get(name) ?? "") : undefined;
+
+  return {
+    between: literal("key_value_separator"),
+    keyOnly: isOn("keyonly"),
+    keys: options.filter(({ name }) => name === "key").map(({ value }) =>
+      value!.replace(/:$/, "").toLowerCase()
+    ),
+    only: last.has("only") ? isOn("only") : undefined,
+    separator: literal("separator"),
+    unfold: isOn("unfold"),
+    valueOnly: isOn("valueonly"),
+  };
+}
+
+function formatTrailers(message: ByteString, optionsText: ByteString): ByteString | undefined {
+  const format = parseTrailerFormat(optionsText);
+  if (typeof format === "string") return undefined;
+  const only = format.only ?? format.keys.length > 0;
+  const unfold = (text: ByteString): ByteString =>
+    format.unfold ? text.replace(/[\t ]*\n[\t ]+/g, " ") : text;
+  const lines: ByteString[] = [];
+  for (const { key, value, text } of trailerBlock(message)) {
+    if (key === "") {
+      if (!only) lines.push(text);
+      continue;
+    }
+    if (format.keys.length > 0 && !format.keys.includes(key.toLowerCase())) continue;
+    const shown = unfold(value);
+    if (format.valueOnly && format.keyOnly) lines.push("");
+    else if (format.valueOnly) lines.push(shown);
+    else if (format.keyOnly) lines.push(key);
+    else if (format.between !== undefined) lines.push(key + format.between + shown);
+    else lines.push(format.unfold || format.keys.length > 0 || only ? `${key}: ${shown}` : text);
+  }
+  return format.separator === undefined
+    ? lines.map((line) => `${line}\n`).join("")
+    : lines.join(format.separator);
+}

@@ -1,2 +1,0 @@
-/** The parts of `kv/connect` that other units of the package use. Users cannot import this file. */
-export { clientKey, decodeKey, encodeKey, storedKey } from "./_keys.ts";

@@ -1,0 +1,83 @@
+import type { Dialect, DriverValue } from "../dialect.ts";
+import type {
+  Driver,
+  DriverConnection,
+  DriverQueryOptions,
+  DriverResult,
+  StreamQueryOptions,
+} from "../driver.ts";
+import type { CompiledQuery } from "../sql.ts";
+import { type PoolOptions, PostgresPool } from "../postgres/pool.ts";
+import { TypeRegistry } from "../postgres/types.ts";
+import { ORM_SETTINGS, poolDriver } from "../postgres/pool_driver.ts";
+import { copyInOf } from "../postgres/copy_in.ts";
+
+/**
+ * PostgreSQL for the sessions of the object mapper: a pool whose values are integers, floats,
+ * booleans and bytes as such, and everything else as the server's text.
+ *
+ * @example
+ * ```ts
+ * import { Database, postgresDialect, PostgresDriver, sql } from "@groundwork/std/orm";
+ * import { startPostgres } from "@groundwork/std/testing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = await startPostgres();
+ * await using db = new Database(new PostgresDriver(server.url, postgresDialect));
+ * assertEquals(await db.query(sql`SELECT 1 + 1 AS sum`), [{ sum: 2 }]);
+ * ```
+ *
+ * @category Drivers
+ */
+export class PostgresDriver implements Driver {
+  /** The database's SQL dialect. */
+  readonly dialect: Dialect;
+  /** The pool. */
+  readonly pool: PostgresPool;
+  readonly #driver: Driver;
+
+  /** Makes a driver; it connects when it is first used. */
+  constructor(target: string | URL | PoolOptions, dialect: Dialect, options: PoolOptions = {}) {
+    this.dialect = dialect;
+    this.pool = new PostgresPool(target, {
+      ...options,
+      types: new TypeRegistry({ plain: true }),
+      settings: {
+        ...ORM_SETTINGS,
+        ...(typeof target === "string" || target instanceof URL ? {} : target.settings),
+        ...options.settings,
+      },
+    });
+    this.#driver = poolDriver(this.pool, dialect);
+  }
+
+  /** Waits for a session of its own. */
+  async acquire(signal?: AbortSignal): Promise<DriverConnection> {
+    const session = await this.#driver.acquire(signal);
+    session.copyIn = copyInOf(session)!;
+    return session;
+  }
+
+  /** Runs one statement on any free session. */
+  execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
+    return Promise.resolve(this.#driver.execute(query, options));
+  }
+
+  /** Warns or throws if a script relies on a session that outlasts it. */
+  checkScript(text: string): void {
+    this.pool.check(text);
+  }
+
+  /** Reads rows a batch at a time, on a session of its own. */
+  stream(
+    query: CompiledQuery,
+    options: StreamQueryOptions,
+  ): AsyncIterableIterator<DriverValue[][]> {
+    return this.#driver.stream(query, options);
+  }
+
+  /** Waits for those who hold a session, then closes. */
+  close(): Promise<void> {
+    return this.pool.close();
+  }
+}

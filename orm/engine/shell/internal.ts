@@ -1,2 +1,0 @@
-/** The parts of `orm/engine/shell` that other units of the package use. Users cannot import this file. */
-export { EngineShell } from "./engine_shell.ts";

@@ -1,0 +1,49 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { asCallerError } from "../../_internal/sync/caller_error.ts";
+import { DatabaseError } from "../errors.ts";
+
+/** The transactions that the code now running is within, innermost first. */
+interface Enclosing {
+  /** The session whose handle the code has left behind. */
+  readonly session: object;
+  /** What encloses that. */
+  readonly outer: Enclosing | undefined;
+  /** Whether the transaction is over. Work that it started may still be running. */
+  hasEnded: boolean;
+}
+
+/** Where the code now running is. */
+const enclosing = new AsyncLocalStorage<Enclosing | undefined>();
+
+/** Runs a transaction, during which its code may not use `session`. */
+export async function runEnclosed<T>(session: object, run: () => T | Promise<T>): Promise<T> {
+  // A job that schedules its next run from a transaction must not build an endless chain.
+  let outer = enclosing.getStore();
+  while (outer?.hasEnded) outer = outer.outer;
+
+  const context = { session, outer, hasEnded: false };
+  try {
+    return await enclosing.run(context, run);
+  } finally {
+    context.hasEnded = true;
+  }
+}
+
+/** Runs a function as if no transaction enclosed it. */
+export function outsideTransaction<T>(run: () => T): T {
+  return enclosing.getStore() === undefined ? run() : enclosing.run(undefined, run);
+}
+
+/** Refuses what would leave the transaction that the caller is in. */
+export function refuseWithin(session: object): void {
+  for (let at = enclosing.getStore(); at !== undefined; at = at.outer) {
+    if (at.session === session && !at.hasEnded) {
+      throw asCallerError(
+        new DatabaseError(
+          "bad_query",
+          "Refused to leave the transaction: use the handle that its function is given",
+        ),
+      );
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import { systemClock } from "../../_internal/time.ts";
+import { abortedError, checkDeadline, type DeadlineOptions, timeoutReason } from "./deadline.ts";
+import type { Dialect, DriverValue } from "../dialect.ts";
+import type { DriverResult } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+import type { CompiledQuery, StoredColumn } from "../sql.ts";
+import type { TableInfo } from "../table.ts";
+
+/**
+ * The event that a hook receives.
+ *
+ * @category Database
+ */
+export interface HookEvent {
+  /** What happens. */
+  readonly operation: "select" | "insert" | "update" | "delete";
+  /** The table's name. */
+  readonly table: string;
+  /**
+   * In a `before` hook, the rows of an insert or the values of an update. The hook may change them.
+   */
+  readonly values: Record<string, unknown>[];
+  /** In an `after` hook, the rows that were read or returned. */
+  readonly rows: readonly unknown[];
+  /** In an `after` hook, the number of rows that were changed or read. */
+  readonly changes: number;
+}
+
+/**
+ * A hook. It throws to refuse the operation.
+ *
+ * @category Database
+ */
+export type Hook = (event: HookEvent) => void | Promise<void>;
+
+/**
+ * The moments at which hooks run.
+ *
+ * @category Database
+ */
+export type HookMoment = "before" | "after";
+
+/**
+ * The part of a session that a query needs in order to run.
+ *
+ * @category Database
+ */
+export interface Executor {
+  /** The database's SQL dialect. */
+  readonly dialect: Dialect;
+  /** Whether the result of an awaited change gets the deprecated `run()`. */
+  readonly legacyRun?: boolean;
+  /** Runs one statement; with `replica`, a read replica may serve it. */
+  execute(
+    query: CompiledQuery,
+    wide: boolean,
+    replica?: boolean,
+    deadline?: DeadlineOptions,
+  ): DriverResult | Promise<DriverResult>;
+  /** Reads rows in batches. */
+  stream(
+    query: CompiledQuery,
+    wide: boolean,
+    options: {
+      /** The most rows in a batch. */
+      batchRows: number;
+      /** Cancels the operation. @default {none} */
+      signal?: AbortSignal;
+      /** Aborts the stream after this many milliseconds. @default {the database's `timeoutMs`} */
+      timeoutMs?: number;
+      /** Whether a read replica may serve the query. @default {false} */
+      replica?: boolean;
+    },
+  ): AsyncIterableIterator<DriverValue[][]>;
+  /** Runs a function whose statements happen all or not at all. */
+  atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T>;
+  /**
+   * Finds the columns that hold values in another program's format, which must be converted for
+   * comparisons. Returns a promise only if it has to query the database.
+   */
+  findForeign?(
+    columns: readonly StoredColumn[],
+    deadline?: DeadlineOptions,
+  ): StoredColumn[] | Promise<StoredColumn[]>;
+  /** The hooks on a table, `undefined` where there are none. */
+  hooks(
+    moment: HookMoment,
+    operation: HookEvent["operation"],
+    table: TableInfo,
+  ): readonly Hook[] | undefined;
+}
+
+/** Returns an executor whose statements share one deadline, which starts now. */
+export function bounded(executor: Executor, options: DeadlineOptions | undefined): Executor {
+  const { signal, timeoutMs } = checkDeadline("a query", options) ?? {};
+  if (signal === undefined && timeoutMs === undefined) return executor;
+
+  const startMs = systemClock.monotonic();
+  const remaining = (): DeadlineOptions => {
+    if (!timeoutMs) return { signal, timeoutMs };
+    const leftMs = startMs + timeoutMs - systemClock.monotonic();
+    if (leftMs <= 0) throw abortedError("The query", timeoutReason());
+    return { signal, timeoutMs: leftMs };
+  };
+
+  return {
+    dialect: executor.dialect,
+    execute: (query, wide, replica) => executor.execute(query, wide, replica, remaining()),
+    stream: (query, wide, how) => executor.stream(query, wide, how),
+    atomic: (run) => executor.atomic(run, remaining()),
+    findForeign: (columns) => executor.findForeign?.(columns, remaining()) ?? [],
+    hooks: (moment, operation, table) => executor.hooks(moment, operation, table),
+  };
+}
+
+/** Creates the event for a hook that runs before the statement. */
+export function event(operation: HookEvent["operation"], info: TableInfo): HookEvent {
+  return { operation, table: info.name, values: [], rows: [], changes: 0 };
+}
+
+/** The executor of a query that is only ever a part of something else. */
+export const DETACHED: Executor = new Proxy({} as Executor, {
+  get() {
+    throw new DatabaseError("bad_query", "This query belongs to no database: use db.select()");
+  },
+});

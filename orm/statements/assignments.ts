@@ -1,0 +1,129 @@
+import { fitDecimal } from "../values/encode.ts";
+import { showsDigits, withAllDigits } from "../values/integer_sums.ts";
+import {
+  hasMilliseconds,
+  inFormOf,
+  inKind,
+  kindOf,
+  withNow,
+  withoutSortKey,
+} from "../values/kinds.ts";
+import type { Column, ColumnDefinition } from "../column.ts";
+import { DatabaseError } from "../errors.ts";
+import { dialectText, forTarget, identifier, join, Sql, sql, SqlSource, valueFor } from "../sql.ts";
+import type { TableInfo } from "../table.ts";
+
+/** The column behind a property. */
+export function columnOf(info: TableInfo, key: string): Column {
+  const column = info.columns.get(key);
+  if (column === undefined) {
+    throw new DatabaseError("missing_column", `Table ${info.name} has no column ${key}`, {
+      table: info.name,
+      column: key,
+    });
+  }
+  return column;
+}
+
+/** A value for a column. What the column's declaration forbids is refused before it is sent. */
+export function cell(column: Column, content: unknown): Sql {
+  const { definition } = column;
+  if (definition.generated !== undefined) {
+    throw new DatabaseError("bad_query", `Cannot set ${column.key}: the database computes it`);
+  }
+  const { kind, precision, scale = 0 } = definition;
+  const stored = content instanceof Sql ? forTarget(content, column, true) : content;
+  const given = stored === content
+    ? valueFor(column, content, (one) => fit(one, definition))
+    : stored as Sql;
+  if (!(content instanceof Sql || content instanceof SqlSource)) return given;
+
+  const result = assigned(column, hasMilliseconds(kind) ? withNow(given, "stored") : given);
+  if (precision === undefined || kind !== "numeric") return result;
+  const part = (index: 0 | 1) =>
+    dialectText((dialect) => dialect.fitting?.(precision, scale)[index] ?? "").chunks;
+  return new Sql([...part(0), ...result.chunks, ...part(1)], kind);
+}
+
+/** PostgreSQL converts what is assigned to a column of another type, and SQLite would keep it. */
+function assigned(column: Column, given: Sql): Sql {
+  const { kind } = column.definition;
+  if (given.kind === "text") return fromText(column, given);
+
+  const from = kindOf(given);
+  if (from === "real" && showsDigits(kind)) {
+    return inKind(withAllDigits(given), kind);
+  }
+  const isFraction = from === "real" || from === "numeric";
+  const isRounded = isFraction && ["integer", "bigint", "numeric"].includes(kind);
+  if (isRounded || (kind === "text" && from !== undefined)) return inKind(given, kind);
+  return inFormOf(column, withoutSortKey(given));
+}
+
+/** SQLite stores any text in any column, where no select could read it: it is converted, or fails. */
+function fromText(column: Column, text: Sql): Sql {
+  const { kind } = column.definition;
+  if (!["integer", "bigint", "real", "boolean"].includes(kind)) return inFormOf(column, text);
+  const part = (index: 0 | 1) =>
+    dialectText((dialect) => dialect.fromText?.(column.table, column.name, kind)[index] ?? "");
+  return sql`${part(0)}${text}${part(1)}`.reads(kind);
+}
+
+/** A value that the program computes anew at each run of a prepared statement. */
+export function computed(definition: ColumnDefinition, make: () => unknown): Sql {
+  const { kind } = definition;
+  return new Sql([{ type: "placeholder", name: "", kind, make }], kind);
+}
+
+/** A value other than null as its column stores it: converted, rounded, and within its length. */
+export function fit(given: unknown, definition: ColumnDefinition): unknown {
+  const { codec, kind, values } = definition;
+  const content = codec === undefined ? given : codec.write(given);
+  if (!Array.isArray(content) || !kind.endsWith("[]")) return fitOne(content, definition);
+  // A check of SQLite's cannot look into a list.
+  if (values !== undefined && content.flat().some((one) => one !== null && !values.includes(one))) {
+    throw new DatabaseError("bad_value", `The elements must be among ${values.join(", ")}`);
+  }
+  return content.map((one) => fitOne(one, definition));
+}
+
+function fitOne(content: unknown, { precision, scale = 0, length }: ColumnDefinition): unknown {
+  if (length !== undefined && typeof content === "string" && content.length > length) {
+    // Characters beyond the first plane count once.
+    if ([...content].length > length) {
+      throw new DatabaseError("bad_value", `Cannot store a text of more than ${length} characters`);
+    }
+  }
+  return precision === undefined ? content : fitDecimal(content, precision, scale);
+}
+
+/** Whether there is a value for a column, which may be named like a member of `Object.prototype`. */
+export function isSet(set: Readonly<Record<string, unknown>>, key: string): boolean {
+  return Object.hasOwn(set, key) && set[key] !== undefined;
+}
+
+/** Adds the values of `onUpdateWith()` for the columns that `set` leaves out. */
+export function addOnUpdate(info: TableInfo, set: Record<string, unknown>): void {
+  for (const [key, { definition }] of info.columns) {
+    if (definition.makeOnUpdate && !isSet(set, key)) {
+      set[key] = computed(definition, definition.makeOnUpdate);
+    }
+  }
+}
+
+/** The next value of a version column, whose table the statement calls `table`. */
+export function nextVersion(table: string, version: Column): Sql {
+  return sql`${identifier(table, version.name)} + 1`;
+}
+
+/** The terms of a SET. */
+export function assignments(info: TableInfo, set: Readonly<Record<string, unknown>>): Sql {
+  const pieces: Sql[] = [];
+  for (const [key, content] of Object.entries(set)) {
+    const column = columnOf(info, key);
+    if (content === undefined) continue;
+    pieces.push(join([identifier(column.name), cell(column, content)], " = "));
+  }
+  if (pieces.length === 0) throw new DatabaseError("bad_query", "An update sets nothing");
+  return join(pieces);
+}

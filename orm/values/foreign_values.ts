@@ -1,0 +1,51 @@
+/** Adapts statements to the values that `sqlite/foreign_values.ts` finds in a database. */
+import type { Executor } from "../execution/executor.ts";
+import { type CompiledTemplate, Sql, type SqlChunk, type StoredColumn } from "../sql.ts";
+
+const storedOf = (chunk: SqlChunk) =>
+  typeof chunk === "object" && chunk.type === "identifier" ? chunk.stored : undefined;
+
+/** A compiled statement that adapts to the values in the columns that it reads. */
+export class CheckedTemplate {
+  /** The statement for columns whose values are all in their own form. */
+  readonly plain: CompiledTemplate;
+  readonly #executor: Executor;
+  readonly #chunks: readonly SqlChunk[];
+  readonly #columns: StoredColumn[] | undefined;
+
+  constructor(executor: Executor, statement: Sql) {
+    const { dialect } = executor;
+    const { chunks } = statement;
+    this.plain = statement.prepare(dialect);
+    this.#executor = executor;
+    this.#chunks = chunks;
+    if (dialect.foreignKey === undefined) return;
+    for (let at = 0; at < chunks.length; at++) {
+      const stored = storedOf(chunks[at]!);
+      if (stored === undefined || !dialect.foreignKey(stored.kind, stored.scale)) continue;
+      let next = chunks[at + 1];
+      if (typeof next === "object" && next.type === "dialect") next = next.render(dialect);
+      if (next !== " IS NULL" && next !== " IS NOT NULL") (this.#columns ??= []).push(stored);
+    }
+  }
+
+  /** The statement to run now; a promise only where the database has to be asked. */
+  current(): CompiledTemplate | Promise<CompiledTemplate> {
+    const found = this.#columns && this.#executor.findForeign?.(this.#columns);
+    if (found === undefined) return this.plain;
+    return found instanceof Promise
+      ? found.then((late) => this.#normalizing(late))
+      : this.#normalizing(found);
+  }
+
+  #normalizing(foreign: readonly StoredColumn[]): CompiledTemplate {
+    if (foreign.length === 0) return this.plain;
+    const { dialect } = this.#executor;
+    return new Sql(this.#chunks.flatMap((chunk) => {
+      const stored = storedOf(chunk);
+      if (stored === undefined || !foreign.includes(stored)) return [chunk];
+      const [before, after] = dialect.foreignKey!(stored.kind, stored.scale)!;
+      return [before, chunk, after];
+    })).prepare(dialect);
+  }
+}

@@ -1,3 +1,0 @@
-/** The private parts of `rpc/broker` that other units' tests use. */
-export { AmqpClient } from "./amqp/client.ts";
-export { decodeProperties } from "./amqp/message.ts";

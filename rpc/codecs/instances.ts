@@ -1,0 +1,108 @@
+/** Finds the objects that a codec must not write as their own fields. */
+import { CodecError } from "../codec_error.ts";
+import { RpcTarget } from "../rpc_target.ts";
+
+const { hasOwnProperty, toString } = Object.prototype;
+
+/** Whether an object is of a built-in class, such as `Promise` or `Blob`, whose content is not in its fields. */
+export function isOpaque(value: object): boolean {
+  return toString.call(value) !== "[object Object]" || Symbol.asyncIterator in value ||
+    typeof (value as { then?: unknown }).then === "function";
+}
+
+/** Whether an instance has methods or getters but no fields: its state is private. */
+function hasOnlyBehavior(value: object): boolean {
+  if (Object.keys(value).length > 0) return false;
+  return Symbol.dispose in value ||
+    Object.getOwnPropertyNames(Object.getPrototypeOf(value)).some((name) => name !== "constructor");
+}
+
+/**
+ * Checks an instance for which a format has no form of its own.
+ *
+ * @throws {CodecError} If writing its fields would lose its content, or disclose those of an `RpcTarget`.
+ */
+export function checkInstance(value: object, format: string): void {
+  const isTarget = value instanceof RpcTarget;
+  if (!isTarget && !isOpaque(value) && !hasOnlyBehavior(value)) return;
+  const reason = isTarget
+    ? "an RpcTarget must be the whole result of a method"
+    : value instanceof Blob
+    ? "only an HttpRpcClient's arguments can hold files, in arrays and plain objects"
+    : "convert it to plain data first";
+  const name = value.constructor?.name || "this class";
+  throw new CodecError(
+    "unsupported",
+    `Cannot write an instance of ${name} in ${format}: ${reason}`,
+  );
+}
+
+/** The deepest value that a codec writes. */
+const MAX_DEPTH = 512;
+const EXACT_CLASSES = new Set<unknown>([Date.prototype, Map.prototype, Set.prototype]);
+
+/** @throws {CodecError} If a value holds a function, a symbol or an instance that would arrive as something else. */
+export function checkExact(value: unknown, isJson: boolean, depth = 0): void {
+  const refuse = (kind: string) => {
+    throw new CodecError("unsupported", `Cannot write ${kind} with a strict codec`);
+  };
+  if (typeof value === "function" || typeof value === "symbol") refuse(`a ${typeof value}`);
+  if (typeof value !== "object" || value === null) return;
+  if (depth > MAX_DEPTH) refuse(`more than ${MAX_DEPTH} levels`);
+  if (value instanceof Uint8Array && !isJson) return;
+  const prototype = Object.getPrototypeOf(value);
+  const isPlain = prototype === Object.prototype || prototype === null;
+  if (!isPlain && prototype !== Array.prototype && (isJson || !EXACT_CLASSES.has(prototype))) {
+    refuse(`an instance of ${value.constructor?.name || "this class"}`);
+  }
+  if (value instanceof Date) return;
+  for (const member of isPlain ? Object.values(value) : value as Iterable<unknown>) {
+    checkExact(member, isJson, depth + 1);
+  }
+}
+
+/** @throws {CodecError} If JSON would write a number as `null`. */
+export function checkJsonNumber(value: number): void {
+  if (!Number.isFinite(value)) throw new CodecError("unsupported", `Cannot write ${value} in JSON`);
+}
+
+/**
+ * Checks all numbers and instances in an object that `JSON.stringify()` has accepted, which therefore has no cycle. Plain data takes one pass over
+ * its members, without the costlier `Object.getPrototypeOf()`. Searching the text for `{}` instead would miss a `Map` or an `Error`
+ * that has a field.
+ */
+export function checkJsonInstances(value: object): void {
+  if (typeof (value as { toJSON?: unknown }).toJSON === "function") {
+    if (value instanceof Date) return checkJsonNumber(value.getTime());
+    // A `Buffer` has a `toJSON()`, but is bytes like any `Uint8Array`.
+    if (value instanceof Uint8Array) return checkInstance(value, "JSON");
+    value = (value as { toJSON(): object }).toJSON();
+    if (typeof value !== "object" || value === null) return;
+  }
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i++) {
+      const item = value[i];
+      if (typeof item === "object" && item !== null) checkJsonInstances(item);
+      else if (typeof item === "number") checkJsonNumber(item);
+    }
+    return;
+  }
+  const seemsPlain = value.constructor === Object;
+  if (!seemsPlain) checkUnlessPlain(value);
+  let isEmpty = true;
+  for (const key in value) {
+    isEmpty = false;
+    const member = (value as Record<string, unknown>)[key];
+    if (typeof member === "number") checkJsonNumber(member);
+    else if (typeof member === "object" && member !== null && hasOwnProperty.call(value, key)) {
+      checkJsonInstances(member);
+    }
+  }
+  // Built-in iterators can inherit the constructor of `Object`.
+  if (seemsPlain && isEmpty) checkUnlessPlain(value);
+}
+
+function checkUnlessPlain(value: object): void {
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype !== Object.prototype && prototype !== null) checkInstance(value, "JSON");
+}

@@ -1,0 +1,115 @@
+/**
+ * A handler may return the same response to many users, from a constant or a cache. So a request's
+ * headers go on a copy, and never on the object that a handler gave.
+ */
+import { isDecoded, isOfCodedBody, ownResponse } from "./decoded_response.ts";
+import { bodyOf, readResponse, withCheckedFields } from "../server/http1_response.ts";
+import { bindUnlessNative } from "../request/bound_stream.ts";
+import { TextResponse } from "./text_response.ts";
+import { withBody } from "../request/headers.ts";
+
+const BODY_MEMBERS = [
+  "body",
+  "bodyUsed",
+  "arrayBuffer",
+  "blob",
+  "bytes",
+  "formData",
+  "json",
+  "text",
+] as const;
+
+const upgrades = new WeakSet<Response>();
+
+/** Marks a response that stands for one connection's upgrade, and that its server must get back. */
+export function markUpgrade(response: Response): Response {
+  upgrades.add(response);
+  return response;
+}
+
+/**
+ * Returns a response with headers of its own. A whole body stays whole, and a program's stream is
+ * bound to the present async context. An upgrade cannot be shared, so it is returned as it is.
+ *
+ * @throws {TypeError} If the body has been read.
+ */
+export function copyResponse(response: Response): Response {
+  if (response.status === 101 || upgrades.has(response)) return response;
+  const copy = TextResponse.copy(response) ?? copyPlatformResponse(response);
+
+  // Handlers may leave notes for their middleware on a response.
+  for (const name of Object.keys(response)) Reflect.set(copy, name, Reflect.get(response, name));
+  const prototype = Object.getPrototypeOf(response);
+  if (onlyExtendsResponse(prototype)) Object.setPrototypeOf(copy, prototype);
+  return copy;
+}
+
+/** Returns a response with the same headers and a whole body, which it owns. It makes no stream. */
+export function withWholeBody(response: Response, body: string | Uint8Array | null): Response {
+  return TextResponse.withBody(response, body, response.status) ??
+    withBody(response, body as BodyInit | null);
+}
+
+/** Whether it is a subclass that leaves the headers and the body to the platform. */
+function onlyExtendsResponse(prototype: object): boolean {
+  if (prototype === TextResponse.prototype || !(prototype instanceof Response)) return false;
+
+  for (let level = prototype; level instanceof Response; level = Object.getPrototypeOf(level)) {
+    const overrides = (name: string) => name !== "constructor" && name in Response.prototype;
+    if (Object.getOwnPropertyNames(level).some(overrides)) return false;
+  }
+  return true;
+}
+
+function copyPlatformResponse(response: Response): Response {
+  if (isDecoded(response)) return shareStream(response, ownResponse(response));
+
+  // Bun fills in the type of a file only while its body is untouched.
+  if ("Bun" in globalThis) void response.headers;
+  const body = bodyOf(response);
+  if (body instanceof ReadableStream) {
+    return shareStream(response, new Response(bindUnlessNative(body), response));
+  }
+  if (body === null) return new Response(null, response);
+
+  const { status, statusText, fields, memo } = readResponse(response);
+  if (memo !== undefined) {
+    // Deno's `clone()` loses a JSON or text type that was given in an object, but not in a list.
+    return new Response(body as BodyInit, { status, headers: [["content-type", fields[0]![1]]] });
+  }
+
+  const copy = new Response(body as BodyInit, { status, statusText });
+  copy.headers.delete("content-type");
+  return withCheckedFields(copy, fields);
+}
+
+/**
+ * Lets an original still be cloned after a copy has taken its stream, and returns the copy. The
+ * platform's `clone()` would lock that stream, and to split it in advance would buffer every body.
+ */
+function shareStream(original: Response, copy: Response): Response {
+  const value = () => cloneThrough(original, copy);
+  Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });
+  return copy;
+}
+
+function cloneThrough(original: Response, copy: Response): Response {
+  const clone = copy.clone();
+
+  // The copy's headers belong to one request, and may hold its cookies.
+  const wasDecoded = isDecoded(original);
+  for (const name of [...clone.headers.keys()]) clone.headers.delete(name);
+  for (const [name, value] of original.headers) {
+    if (!wasDecoded || !isOfCodedBody(name)) clone.headers.append(name, value);
+  }
+
+  // The copy has a new stream now, and the original's is locked.
+  for (const name of BODY_MEMBERS) {
+    const get = () => {
+      const member = copy[name];
+      return typeof member === "function" ? member.bind(copy) : member;
+    };
+    Reflect.defineProperty(original, name, { get, configurable: true });
+  }
+  return clone;
+}
