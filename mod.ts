@@ -1,6 +1,9 @@
 /**
- * The backend's building blocks. Every module is imported by itself, `@groundwork/std/web` say;
- * this entry holds the few things that one program uses most.
+ * Eight Deno modules for back ends in the style of `@std`, and servers built on them that run your
+ * project's tests unchanged, in parallel and without Docker.
+ *
+ * Import each module by itself, such as `@groundwork/std/web`. This entry has only the few things
+ * that most programs use.
  *
  * @example
  * ```ts

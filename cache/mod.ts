@@ -1,5 +1,5 @@
 /**
- * Caches: in the process, between processes, and as a server.
+ * Caches: in one process, and shared between processes.
  *
  * Begin with these:
  *
@@ -9,7 +9,8 @@
  * - {@linkcode TieredCache} puts a cache in front of a shared store.
  * - {@linkcode Group} spreads one cache over many processes, after groupcache.
  *
- * The Redis server and client are modules of their own. Left out: saving a cache to disk, and finding peers.
+ * The Redis client is `cache/redis_client`, and the server is `servers/redis`.
+ * Left out: saving a cache to disk, and finding peers.
  *
  * @example
  * ```ts

@@ -160,5 +160,5 @@ export function commandTable(): Group<never> {
       return name === module ? table : await loadEntry((table as Group<never>).commands[name]!);
     },
   }]);
-  return { summary: "The backend's building blocks.", commands: Object.fromEntries(commands) };
+  return { summary: "Run groundwork's servers and tools.", commands: Object.fromEntries(commands) };
 }

@@ -19,7 +19,7 @@ import { share } from "./repository/sharing.ts";
 
 /**
  * The platform path of a byte-string path. Throws `GitError` ("invalid") for a path with a NUL byte,
- * which no file system has. Deno's file calls take UTF-8 only: `_raw_names.ts` is for other names.
+ * which no file system has. Deno's file calls take UTF-8 only: `system/raw_names.ts` is for other names.
  */
 export function nativePath(path: ByteString): string {
   if (path.includes("\0")) throw new GitError("invalid", "a path may not contain a NUL byte");

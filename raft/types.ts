@@ -1,6 +1,6 @@
 /**
  * The data of the consensus protocol: log entries, snapshots, membership and the messages between
- * members. The names are those of etcd's `raftpb`, whose encoding `_raftpb.ts` writes.
+ * members. The names are those of etcd's `raftpb`, whose encoding `storage/raftpb.ts` writes.
  *
  * Terms and indexes are numbers. The decoder refuses one past `Number.MAX_SAFE_INTEGER`, which a
  * group that commits a million entries a second reaches after 285 years. Ids of members are random

@@ -43,6 +43,7 @@ const WITHOUT_HELPERS = "public.ts";
 const NAMED_PATH = /(?<=^ *\/?\*.*["`])@groundwork\/std(?<path>\/[\w/]+)(?=["`])/gm;
 /** Any path of `@groundwork/std`, as a README names it. */
 const ANY_PATH = /@groundwork\/std(?<path>\/[\w/]+)/g;
+const TITLE = /^# .*/;
 
 class Workspace {
   readonly #config: Config;
@@ -175,7 +176,7 @@ class Workspace {
       this.#pageOf(`${folderOfPackage(name)}README.md`),
       `${SCOPE}/${name}`,
     );
-    return this.#withOwnNames(page, ANY_PATH);
+    return this.#withOwnNames(page, ANY_PATH).replace(TITLE, `# ${SCOPE}/${name}`);
   }
 
   /**

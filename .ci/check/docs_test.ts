@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { NAMES } from "../../cloud/command_table.ts";
-import { INTERNAL_MODULE } from "../build/jsr_packages.ts";
+import { INTERNAL_MODULE, STD_README } from "../build/jsr_packages.ts";
 import { listFiles, readConfig, ROOT } from "../_project.ts";
 
 const PAGES = listFiles().filter((path) => path.endsWith(".md"));
@@ -40,5 +40,26 @@ Deno.test("each entry point has a module comment, and the manual links to the vi
 
     const isLinked = page.includes(`](../../${path.slice("./".length)})`);
     assertEquals(isLinked, !source.includes(INTERNAL_MODULE), path);
+  }
+});
+
+Deno.test("the package describes itself with one sentence everywhere", () => {
+  const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
+  const plain = (text: string) =>
+    text.replaceAll(/[*`]/g, "").replaceAll(/\s+/g, " ").toLowerCase();
+
+  const sentence = plain(JSON.parse(read("package.json")).description);
+  const paths = ["README.md", "docs/README.md", "mod.ts", STD_README];
+  assertEquals(paths.filter((path) => !plain(read(path)).includes(sentence)), []);
+});
+
+Deno.test("each folder of servers/ has a README, and a row in ARCHITECTURE.md", () => {
+  const map = Deno.readTextFileSync(join(ROOT, "ARCHITECTURE.md"));
+  const folders = [...Deno.readDirSync(join(ROOT, "servers"))].filter((entry) => entry.isDirectory);
+  assert(folders.length > 0);
+
+  for (const { name } of folders) {
+    assert(PAGES.includes(`servers/${name}/README.md`), `servers/${name} has no README`);
+    assert(map.includes(`| \`servers/${name}/\``), `ARCHITECTURE.md lacks servers/${name}`);
   }
 });

@@ -36,9 +36,9 @@ const OLDER_NAMES: Readonly<Record<string, string>> = {
 
 /** Whether a word selects a benchmark. An underscore may stand for a slash, as in `web_router`. */
 function isNamed(path: string, word: string): boolean {
-  const older = Object.entries(OLDER_NAMES).filter(([start]) => path.startsWith(start))
-    .map(([start, name]) => path.replace(start, name));
-  return [path, path.replaceAll("/", "_"), ...older].some((name) => name.includes(word));
+  const older = Object.entries(OLDER_NAMES).find(([start]) => path.startsWith(start));
+  const name = older === undefined ? path.replaceAll("/", "_") : path.replace(...older);
+  return name.includes(word) || `/${path}`.includes(`/${word}`);
 }
 
 async function run(args: string[], only?: string): Promise<string> {

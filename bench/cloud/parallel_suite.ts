@@ -4,7 +4,7 @@
  * are those of the built package on Node.js, so run `deno task pack --build` first. The CPU time is that of
  * the whole machine, which must be otherwise idle.
  *
- *     cloud_parallel_suite.ts [OPTIONS] SERVICE… -- COMMAND…
+ *     parallel_suite.ts [OPTIONS] SERVICE… -- COMMAND…
  *
  * A service is `postgres` or `redis`. The command finds them in `DATABASE_URL`, `PGPORT` and `REDIS_URL`.
  *
@@ -162,7 +162,7 @@ function formatResults(results: readonly Result[]): string {
 if (
   command.length === 0 || services.length === 0 || !services.every((name) => REAL_SERVERS.has(name))
 ) {
-  console.error("Usage: cloud_parallel_suite.ts [OPTIONS] postgres|redis… -- COMMAND…");
+  console.error("Usage: parallel_suite.ts [OPTIONS] postgres|redis… -- COMMAND…");
   Deno.exit(2);
 }
 if (!existsSync(GROUNDWORK)) {

@@ -4,9 +4,9 @@
  * the processor time of all the server's threads, and its multiple of PostgreSQL's. A second line says why the
  * engine had to compile.
  *
- *     orm_sql_suites.ts [OPTIONS]                    replays the recordings, and runs TPC-B
- *     orm_sql_suites.ts [OPTIONS] -- COMMAND…        times a suite's own command
- *     orm_sql_suites.ts --record FILE -- COMMAND…    records it on PostgreSQL
+ *     postgres_suites.ts [OPTIONS]                    replays the recordings, and runs TPC-B
+ *     postgres_suites.ts [OPTIONS] -- COMMAND…        times a suite's own command
+ *     postgres_suites.ts --record FILE -- COMMAND…    records it on PostgreSQL
  *
  * A command finds its server in `PGHOST`, `PGPORT` and `DATABASE_URL`.
  *

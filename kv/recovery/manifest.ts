@@ -1,4 +1,4 @@
-/** Reads and writes whole manifests, and `CURRENT`. `_version.ts` has the format of their edits. */
+/** Reads and writes whole manifests, and `CURRENT`. `version.ts` has the format of their edits. */
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { LogWriter, readLog, refuseLoss } from "../write_ahead_log/log.ts";

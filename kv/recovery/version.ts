@@ -18,7 +18,7 @@ import { ComparatorError, CorruptionError } from "../errors.ts";
 export const LEVELDB_COMPARATOR = "leveldb.BytewiseComparator";
 /** The same order, in tables that LevelDB cannot read. */
 export const OWN_COMPARATOR = "groundwork.BytewiseComparator";
-/** As before, and values in the envelope of `_envelope.ts`. */
+/** As before, and values in the envelope of `kv/engine/envelope.ts`. */
 export const TTL_COMPARATOR = "groundwork.BytewiseComparator.ttl";
 const COMPARATORS: readonly string[] = [LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR];
 

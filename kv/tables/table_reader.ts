@@ -1,4 +1,4 @@
-/** Reads sorted tables; their form is at the top of `_table_builder.ts`. */
+/** Reads sorted tables; their form is at the top of `table_builder.ts`. */
 import zlib from "node:zlib";
 import { Block, BlockCursor, BlockDamage, type BlockOwner, readPlainBlock } from "./block.ts";
 import { FILTER_NAME, FilterReader } from "./bloom.ts";

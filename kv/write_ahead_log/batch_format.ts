@@ -1,4 +1,4 @@
-/** Reads batches as the log holds them; their form is at the top of `_log.ts`. */
+/** Reads batches as the log holds them; their form is at the top of `log.ts`. */
 import { readFixed32, readFixed64, readVarint, varintEnd } from "../_bytes.ts";
 import { MAX_SEQUENCE } from "../tables/internal_key.ts";
 import { BATCH_HEADER } from "./log.ts";

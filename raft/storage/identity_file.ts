@@ -2,7 +2,7 @@
  * The file `member/identity` of a data directory. It is replaced as a whole.
  *
  *     checksum   4 bytes, little-endian: the CRC-32C of the rest
- *     protobuf   { version = 1, directory = 2, roster = 3 }; `_roster.ts` has the roster's encoding
+ *     protobuf   { version = 1, directory = 2, roster = 3 }; `raft/replica/roster.ts` has the roster's encoding
  *
  * The version is 1. Directories of releases before this file get one at their first start.
  */

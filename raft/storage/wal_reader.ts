@@ -1,4 +1,4 @@
-/** Reads a write-ahead log, and finds where it ends; `_wal.ts` has the format. */
+/** Reads a write-ahead log, and finds where it ends; `wal.ts` has the format. */
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import type { Disk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
