@@ -5,7 +5,10 @@ import { ROOT } from "../_project.ts";
 import { unitOf } from "./_layers.ts";
 import { importsOf } from "../_imports.ts";
 
-const WEBSOCKET_SERVER = { "web": 9, "web/server": 6, "web/websocket": 17, "web/http2": 1 };
+const WEBSOCKET_SERVER = {
+  ...{ "web": 4, "web/request": 3, "web/response": 1, "web/failures": 1 },
+  ...{ "web/server": 6, "web/websocket": 17, "web/http2": 1 },
+};
 
 /**
  * What a main entry may bring besides the floor and its own unit: folders, each with its most
@@ -18,11 +21,16 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   kv: {},
   rpc: {
     // The registry is an `App` on a server, and the client dials WebSockets through proxies.
-    ...{ "web": 45, "web/server": 28, "web/static": 10, "web/middleware": 9 },
-    ...{ "web/core": 2, "web/features": 8, "web/request": 12 },
-    ...{ "web/websocket": 25, "web/http_client": 20, "web/http2": 30, "web/telemetry": 1 },
+    ...{ "web": 12, "web/server": 28, "web/static": 10, "web/middleware": 9 },
+    ...{ "web/core": 2, "web/features": 8, "web/routing": 12 },
+    ...{ "web/request": 23, "web/response": 7, "web/failures": 2 },
+    ...{ "web/websocket": 25, "web/http_client": 20, "web/http2": 30, "web/telemetry": 2 },
   },
-  raft: { "rpc": 44, "rpc/http": 3, "rpc/core": 4, ...WEBSOCKET_SERVER },
+  raft: {
+    ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 10, "rpc/codecs": 6, "rpc/balancing": 1 },
+    ...{ "rpc/http": 3, "rpc/core": 4 },
+    ...WEBSOCKET_SERVER,
+  },
   cache: {},
   orm: {},
   git: { "parser/regexp": 6 },
