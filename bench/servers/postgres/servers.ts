@@ -1,6 +1,7 @@
 /** Fresh servers, each in a process of its own, that trust the user `postgres` on 127.0.0.1. */
 import { fromFileUrl, join, toFileUrl } from "@std/path";
 import { toText } from "@std/streams";
+import { fileIn } from "../../../_internal/testing/moved_paths.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { run } from "../../../orm/testdata/run.ts";
 
@@ -84,11 +85,11 @@ export async function startEngine(
   runtime: string,
   entry: string,
 ): Promise<Server> {
-  const urlOf = (...parts: string[]) => toFileUrl(join(clone, ...parts)).href;
+  const urlOf = (root: string, file: string) => toFileUrl(fileIn(root, `${entry}/${file}`)).href;
   const importMap = `--import-map=${join(clone, ".ci", "std_npm.json")}`;
   const args = runtime !== "deno"
-    ? [ENGINE_SERVER, urlOf("dist", entry, "mod.js")]
-    : ["run", "-A", "--no-check", importMap, ENGINE_SERVER, urlOf(entry, "mod.ts")];
+    ? [ENGINE_SERVER, urlOf(join(clone, "dist"), "mod.js")]
+    : ["run", "-A", "--no-check", importMap, ENGINE_SERVER, urlOf(clone, "mod.ts")];
   const child = new Deno.Command(runtime === "deno" ? Deno.execPath() : runtime, {
     args,
     stdin: "piped",
