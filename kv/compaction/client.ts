@@ -3,7 +3,7 @@ import type { Worker } from "node:worker_threads";
 import { messageOf } from "../../_internal/message_of.ts";
 import { parcel } from "../../_internal/parcel.ts";
 import type { CompactionPlan } from "./compaction.ts";
-import type { CompactionReply, CompactionRequest } from "./_compaction_worker.ts";
+import type { CompactionReply, CompactionRequest } from "./_worker.ts";
 import { startWorker } from "./flush_thread.ts";
 import { newTable, type Table } from "../recovery/version.ts";
 import { CorruptionError } from "../errors.ts";
@@ -24,7 +24,7 @@ export class CompactionWorker {
   /** `onStart` is called once the worker takes work, which may be never. */
   constructor(path: string, onStart: () => void) {
     this.#path = path;
-    const script = new URL("./_compaction_worker.ts", import.meta.url);
+    const script = new URL("./_worker.ts", import.meta.url);
     this.#worker = startWorker(script);
 
     this.#worker.on("message", (reply: CompactionReply | null) => {

@@ -14,7 +14,7 @@ import {
   pick,
   type Picked,
 } from "./compaction.ts";
-import { CompactionWorker, WorkerUnavailable } from "./compaction_client.ts";
+import { CompactionWorker, WorkerUnavailable } from "./client.ts";
 import { DeadTables } from "./_dead_tables.ts";
 import type { DatabaseFiles } from "../engine/files.ts";
 import type { Compression } from "../tables/table_builder.ts";

@@ -6,11 +6,11 @@ import type { EncodedTable, EncodeRequest } from "./_flush_worker.ts";
 
 /** Whether a worker has a core to run on, and can load its script without a prompt or an error. */
 export function areWorkersUseful(): boolean {
-  const isBundled = Deno.build.standalone === true ||
-    !/\/flush_thread\.[jt]s$/.test(import.meta.url);
+  const ownUrl = import.meta.url;
+  const isBundled = Deno.build.standalone === true || !/\/flush_thread\.[jt]s$/.test(ownUrl);
   if (isBundled) return false;
 
-  const folder = new URL("../..", import.meta.url);
+  const folder = new URL("../..", ownUrl);
   const needed = folder.protocol === "file:"
     ? { name: "read", path: folder } as const
     : { name: "import", host: folder.host } as const;

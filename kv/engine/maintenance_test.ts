@@ -6,7 +6,7 @@ import { Worker } from "node:worker_threads";
 import { stub } from "@std/testing/mock";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { CompactionWorker } from "../compaction/compaction_client.ts";
+import { CompactionWorker } from "../compaction/client.ts";
 import {
   ChangesGoneError,
   type CommittedBatch,

@@ -12,13 +12,8 @@ import { type Log, logEntry } from "../../_internal/log.ts";
 import { startOnFreePort } from "../../_internal/net/free_port.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { decodeText } from "../../_internal/text_file.ts";
-import {
-  HISTORY_HELP,
-  printable,
-  runInput,
-  talk,
-  withErrorCodes,
-} from "../../orm/shell/internal.ts";
+import { printable } from "../../orm/internal.ts";
+import { HISTORY_HELP, runInput, talk, withErrorCodes } from "../../orm/shell/internal.ts";
 import type { Engine } from "./mod.ts";
 
 const POSTGRES_PORT = 5432;
