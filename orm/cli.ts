@@ -4,7 +4,7 @@
  * @module
  */
 import { resolve, toFileUrl } from "@std/path";
-import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
+import { readNumber, runCommand, UsageError } from "../_internal/cli/command_line.ts";
 import { commandLine } from "../_internal/cli/command_name.ts";
 import { type Command, type Given, type Group, loadEntry } from "../_internal/cli/commands.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
@@ -494,6 +494,9 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
   },
 };
 
+const OLD_POSTGRES_NAMES = ["sql", "postgresql"];
+const POSTGRES_NAMES = ["postgres", ...OLD_POSTGRES_NAMES];
+
 /** These commands are the server's, which the library's own commands do not load. */
 async function loadPostgres(): Promise<Group<void>> {
   const server = await import("../servers/postgres/cli.ts");
@@ -567,7 +570,7 @@ export const COMMANDS: Group<void> = {
     }),
     postgres: {
       name: "postgres",
-      oldNames: ["sql", "postgresql"],
+      oldNames: OLD_POSTGRES_NAMES,
       summary: "Serve, query, dump and repair a PostgreSQL-compatible database.",
       load: loadPostgres,
     },
@@ -575,13 +578,18 @@ export const COMMANDS: Group<void> = {
 };
 
 /** Runs the command line; returns the exit code: 0, 1 for a failure, 2 for a wrong command line. */
-export async function main(args: readonly string[]): Promise<number> {
-  if (!args[0]?.startsWith("-")) return await runCommands(COMMANDS, args, undefined);
+export function main(args: readonly string[]): Promise<number> {
+  const startsWithOption = args[0]?.startsWith("-") ?? false;
+  if (!startsWithOption || !args.some((word) => POSTGRES_NAMES.includes(word))) {
+    return runCommands(COMMANDS, args, undefined);
+  }
 
-  // An option may precede the command. Only the loaded table tells whether it takes a value.
-  const postgres = await loadEntry(COMMANDS.commands["postgres"]!);
-  const table = { ...COMMANDS, commands: { ...COMMANDS.commands, postgres } };
-  return await runCommands(table, args, undefined);
+  // Only the loaded table tells whether an option before `postgres` takes a value.
+  return runCommand(async () => {
+    const postgres = await loadEntry(COMMANDS.commands["postgres"]!);
+    const table = { ...COMMANDS, commands: { ...COMMANDS.commands, postgres } };
+    return await runCommands(table, args, undefined);
+  });
 }
 
 export { main as runProgram };

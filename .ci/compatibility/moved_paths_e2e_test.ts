@@ -86,3 +86,10 @@ Deno.test("`orm/cli.ts` takes an option of `postgres` before that word", async (
   const printed = await deno("run", "-A", MAP, join(ROOT, "orm/cli.ts"), ...words);
   assertStringIncludes(printed, "groundwork postgres shell");
 });
+
+Deno.test("`orm/cli.ts` does not load the server for an option of its own", async () => {
+  // Under this flag, a late import needs a permission.
+  const flags = ["--no-prompt", "--unstable-lazy-dynamic-imports", MAP];
+  const printed = await deno("run", ...flags, join(ROOT, "orm/cli.ts"), "--version");
+  assertStringIncludes(printed, readConfig().version);
+});
