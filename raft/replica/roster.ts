@@ -58,7 +58,7 @@ export function differ(a: bigint, b: bigint): boolean {
 export class Roster {
   /** A digest of the founding members, or of the backup that the cluster was restored from. */
   origin = UNKNOWN;
-  readonly seats = new Map<MemberId, Seat>();
+  readonly seats: Map<MemberId, Seat> = new Map();
 
   /** Throws a `RaftError` (`corrupted`) for bytes that are not a roster. */
   static decode(bytes: Uint8Array): Roster {

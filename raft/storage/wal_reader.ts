@@ -98,7 +98,7 @@ export class WalReader {
   constructor(
     disk: Disk,
     directory: string,
-    segments = segmentsIn(disk, directory),
+    segments: Segment[] = segmentsIn(disk, directory),
     extent: "all" | "metadata" | "until damage" = "all",
   ) {
     this.segments = segments;
