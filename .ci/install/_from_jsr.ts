@@ -20,7 +20,9 @@ const LIBRARIES = `
   import "jsr:@groundwork/cache/redis-client";
   import "jsr:@groundwork/git";
   import "jsr:@groundwork/kv";
+  import "jsr:@groundwork/kv/cli";
   import "jsr:@groundwork/orm";
+  import "jsr:@groundwork/orm/cli";
   import "jsr:@groundwork/parser";
   import "jsr:@groundwork/raft";
   import "jsr:@groundwork/rpc";
@@ -128,6 +130,20 @@ async function checkLibraries(project: Project): Promise<void> {
   });
 }
 
+/** Through `@groundwork/std`, a library's command line brings the server that it loads late. */
+async function checkLateServers(project: Project): Promise<void> {
+  const orm = "jsr:@groundwork/std/orm/cli";
+  await project.afterCaching(orm, async () => {
+    const help = await project.deno(...OFFLINE, orm, "postgres", "serve", "--help");
+    assertStringIncludes(help, "--pg-version");
+  });
+
+  const forKv = await project.downloadsOf(() =>
+    project.deno("cache", "jsr:@groundwork/std/kv/cli")
+  );
+  assert(forKv.some((path) => path.endsWith("/kv_connect/mod.ts")), "kv/cli lacks its server");
+}
+
 async function checkTestHelpers(project: Project): Promise<void> {
   const program = project.write("helpers.ts", TEST_HELPERS);
   await project.afterCaching(program, async () => {
@@ -197,6 +213,7 @@ export async function fromJsr(folder: string): Promise<void> {
 
   await checkLibraries(project);
   console.log("ok     JSR: libraries download no server, and their threads start");
+  await checkLateServers(project);
   await checkTestHelpers(project);
   if (Deno.args.includes("--brief")) {
     return console.log("skipped the commands, paths and READMEs of JSR: --brief");
