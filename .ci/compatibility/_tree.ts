@@ -40,7 +40,11 @@ export function readerOf(folder: string): Read {
   };
 }
 
+/** It quotes private files by name and line, so it must be of the same version as they are. */
+const PLANTED_BUGS = "raft/simulation/testdata/mutants.ts";
+
 function comesFromRelease(path: string): boolean {
+  if (path === PLANTED_BUGS) return false;
   return isTestCode(path) || path.endsWith(".md") || path.startsWith(".ci/test/");
 }
 

@@ -1,6 +1,6 @@
 /**
  * Runs the previous release's tests of the public API, and its manual's examples, on the current
- * source. The arguments are files and folders of that release, and:
+ * source. The arguments are files and folders of either version, and:
  *
  * - `--unit`, `--examples`, `--e2e`: only these parts.
  * - `--list`: runs nothing, and names each file with the reason, if any, to leave it out.
@@ -9,6 +9,7 @@ import { normalize } from "@std/path/posix";
 import process from "node:process";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { currentPathOf } from "../../_internal/testing/moved_paths.ts";
 import { type Config, listFiles, ROOT } from "../_project.ts";
 import { Choice } from "./_choice.ts";
 import { Names } from "./_names.ts";
@@ -42,9 +43,10 @@ function releasedVariables(): Record<string, string> {
   return variables;
 }
 
+/** Either path may be of either layout, so `servers` selects the released tests of the servers. */
 function isWithin(path: string, target: string): boolean {
-  const folder = normalize(`${target}/`);
-  return folder === "./" || `${path}/`.startsWith(folder);
+  const folder = currentPathOf(normalize(`${target}/`));
+  return folder === "./" || `${currentPathOf(path)}/`.startsWith(folder);
 }
 
 /** Returns the test files that run, and prints how many are left out for each reason. */

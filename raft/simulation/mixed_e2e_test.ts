@@ -31,15 +31,15 @@ for (const { variable, marks, kinds } of RELEASES) {
     const released = toFileUrl(`${Deno.realPathSync(checkout!)}/raft/mod.ts`);
     const eitherCore = {
       name: "either core",
-      file: "raft/replica/replica.ts",
+      file: "replica/replica.ts",
       from: 'import { type CoreOptions, type CoreStatus, RaftCore } from "../core.ts";',
       to: `import { RaftCore as Released } from "${released}";
-        import { RaftCore as Current } from "${new URL("raft/core.ts", SOURCES)}";
+        import { RaftCore as Current } from "${new URL("core.ts", SOURCES)}";
         function RaftCore(options) {
           return options.random(2) === 0 ? new Released(options) : new Current(options);
         }`,
     };
-    const { simulate } = await importMutant("raft/simulation/simulate.ts", eitherCore, folder.path);
+    const { simulate } = await importMutant("simulation/simulate.ts", eitherCore, folder.path);
 
     // The replica must recognize the errors of both cores.
     Object.defineProperty(RaftError, Symbol.hasInstance, {

@@ -24,7 +24,7 @@ for (const mutant of MUTANTS) {
   ifAllowed.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
-      const { simulate: run } = await importMutant("raft/simulation/simulate.ts", mutant, folder);
+      const { simulate: run } = await importMutant("simulation/simulate.ts", mutant, folder);
       let seed = 0;
       let violation: string | undefined;
       while (seed < 1000 && violation === undefined) violation = run({ seed: seed++ }).violation;

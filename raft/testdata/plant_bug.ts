@@ -3,15 +3,16 @@ import { dirname } from "@std/path";
 
 export interface Mutant {
   name: string;
-  /** The path from the project's root. */
+  /** Relative to `raft/`. */
   file: string;
   from: string;
   to: string;
 }
 
-export const SOURCES = new URL("../..", import.meta.url);
+export const SOURCES = new URL("..", import.meta.url);
+const ROOT = new URL("..", SOURCES);
 /** No bug is planted there, and it imports nothing else. */
-const FLOOR = new URL("_internal/", SOURCES);
+const FLOOR = new URL("_internal/", ROOT);
 const RELATIVE_IMPORT = /(?<=from ")\.[^"]+/g;
 
 /** Returns the files that a module needs at run time, each with those that import it. */
@@ -28,11 +29,12 @@ function importersIn(entry: string): Map<string, string[]> {
 }
 
 /**
- * Imports a module by its path from the project's root. Only the changed file and those that lead to it are copied
+ * Imports a module by its path from `raft/`. Only the changed file and those that lead to it are copied
  * into the folder, since the others are compiled already.
  */
 export function importMutant(path: string, mutant: Mutant, folder: string) {
   const [entry, changed] = [new URL(path, SOURCES).href, new URL(mutant.file, SOURCES).href];
+  const copyOf = (file: string) => `${folder}/${file.slice(ROOT.href.length)}`;
   const importers = importersIn(entry);
   const copied = new Set([changed]);
   for (const file of copied) for (const importer of importers.get(file)!) copied.add(importer);
@@ -43,9 +45,9 @@ export function importMutant(path: string, mutant: Mutant, folder: string) {
       const { href } = new URL(path, file);
       return copied.has(href) ? path : href;
     });
-    const copy = `${folder}/${file.slice(SOURCES.href.length)}`;
+    const copy = copyOf(file);
     Deno.mkdirSync(dirname(copy), { recursive: true });
     Deno.writeTextFileSync(copy, text);
   }
-  return import(`file://${folder}/${path}`);
+  return import(`file://${copyOf(entry)}`);
 }

@@ -14,37 +14,37 @@ const DURATION_MS = IS_SHORT_FORM ? 600 : undefined;
 const MUTANTS = [
   {
     name: "a write does not conflict with a later commit",
-    file: "servers/denokv/_write_commands.ts",
+    file: "../servers/denokv/_write_commands.ts",
     from: "if (!isBlind && newest && newest.commitTs >= startTs) {",
     to: "if (false) {",
   },
   {
     name: "a read passes over locks",
-    file: "servers/denokv/_read_commands.ts",
+    file: "../servers/denokv/_read_commands.ts",
     from: 'if (pending && pending.lock.startTs <= readTs && pending.content.kind !== "check") {',
     to: "if (false) {",
   },
   {
     name: "a transaction does not validate what it read in other regions",
-    file: "servers/denokv/_commit.ts",
+    file: "../servers/denokv/_commit.ts",
     from: "if (changed.length > 0) return changed;",
     to: "",
   },
   {
     name: "a write whose response is lost is sent again",
-    file: "servers/denokv/_commit.ts",
+    file: "../servers/denokv/_commit.ts",
     from: "return before.commitTs || [];",
     to: "return [];",
   },
   {
     name: "a primary commits after it was rolled back",
-    file: "servers/denokv/_write_commands.ts",
+    file: "../servers/denokv/_write_commands.ts",
     from: "mutation === mutations[0] && startTs <= head.fenceTs;",
     to: "false;",
   },
   {
     name: "the collector removes the version that the safe point sees",
-    file: "servers/denokv/_write_commands.ts",
+    file: "../servers/denokv/_write_commands.ts",
     from: "let keepsOne = isNewer;",
     to: "let keepsOne = false;",
   },
@@ -72,7 +72,11 @@ ifAllowed.test("the planted bugs of transactions fit the sources", () => {
 for (const mutant of IS_SOAK ? MUTANTS : MUTANTS.slice(0, 1)) {
   ifAllowed.test(`the simulator catches: ${mutant.name}`, async () => {
     using folder = temporaryFolder();
-    const workloads = await importMutant("servers/denokv/_test_workloads.ts", mutant, folder.path);
+    const workloads = await importMutant(
+      "../servers/denokv/_test_workloads.ts",
+      mutant,
+      folder.path,
+    );
     for (let seed = 0; seed < 1_000; seed++) {
       const { violation } = await workloads.simulateTransactions(seed, DURATION_MS);
       if (violation === undefined) continue;

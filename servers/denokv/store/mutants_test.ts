@@ -22,7 +22,7 @@ for (const mutant of MUTANTS.filter(({ name }) => IS_SOAK || name === QUICK)) {
     const folder = await Deno.makeTempDir();
     try {
       const { simulate } = await importMutant(
-        "servers/denokv/store/simulation/simulate.ts",
+        "../servers/denokv/store/simulation/simulate.ts",
         mutant,
         folder,
       );
